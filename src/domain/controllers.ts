@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { MusterError } from "../model/errors.ts";
 import { isDomainName } from "../network/dns-text.ts";
+import { hangSignal } from "../platform/clock.ts";
 import { runProgram } from "./programs.ts";
 
 export interface Controller {
@@ -37,7 +38,7 @@ export async function findController(domain: string): Promise<Controller> {
 async function reach(name: string, port: number): Promise<Controller> {
   const socket = connect({ host: name, port });
   try {
-    await once(socket, "connect", { signal: AbortSignal.timeout(CONNECT_LIMIT_MS) });
+    await once(socket, "connect", { signal: hangSignal(CONNECT_LIMIT_MS) });
     return { name, address: socket.remoteAddress! };
   } finally {
     socket.destroy();

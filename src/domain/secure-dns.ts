@@ -2,6 +2,7 @@ import { HOST_TTL_S } from "../model/domain.ts";
 import { MusterError } from "../model/errors.ts";
 import { DnsServer } from "../network/dns-query.ts";
 import { addressType, DNS_PORT } from "../network/dns-text.ts";
+import { hangSignal } from "../platform/clock.ts";
 import type { Session } from "./session.ts";
 
 /**
@@ -14,7 +15,7 @@ const QUERY_LIMIT_MS = 10_000;
 /** The addresses that the controller returns, sorted. @throws MusterError MUSTER_DNS_UNREACHABLE */
 export async function registeredAddresses({ controller, domain }: Session, name: string): Promise<string[]> {
   const server = { host: controller.address, port: DNS_PORT };
-  const dns = await DnsServer.find(server, domain, AbortSignal.timeout(QUERY_LIMIT_MS));
+  const dns = await DnsServer.find(server, domain, hangSignal(QUERY_LIMIT_MS));
   return [...(await dns.lookUp(name)).addresses].sort();
 }
 

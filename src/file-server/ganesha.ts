@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import type { Share, ShareProblem } from "../model/file-servers.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
-import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { PollLimit, sleepMs } from "../platform/clock.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import { isInstalled } from "../storage/tools.ts";
@@ -48,9 +48,9 @@ export class Ganesha {
     if (this.#daemon !== null) {
       this.#daemon.signal("SIGHUP");
       // It reloads in the background, and does not report when that is done.
-      const untilMs = monotonicMs() + RELOAD_LIMIT_MS;
+      const limit = new PollLimit(RELOAD_LIMIT_MS);
       do await sleepMs(RELOAD_POLL_MS);
-      while ((await this.missing(shares)).length > 0 && monotonicMs() < untilMs);
+      while ((await this.missing(shares)).length > 0 && !limit.isOver);
       return;
     }
     mkdirSync(this.#site.recoveryRoot, { recursive: true });

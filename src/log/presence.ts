@@ -1,5 +1,6 @@
 import type { Member } from "../model/identifiers.ts";
 import { sameMember } from "../model/identifiers.ts";
+import { GAP_MAX_MS } from "../model/running-time.ts";
 import { isViewQuorum, newestOfQuorum } from "../quorum/weights.ts";
 import { noteToldByTick } from "./direct.ts";
 import { fetchesWhatItLacks, postponeProposal, startForming } from "./proposing.ts";
@@ -26,8 +27,12 @@ export function presenceTick(state: LogState): void {
   const pausedMs = state.lastTickMs === null ? 0 : nowMs - state.lastTickMs;
   state.lastTickMs = nowMs;
   state.sinceTickMs = pausedMs;
+  // The disk was probably paused together with this node.
+  const stalledMs = Math.max(0, pausedMs - GAP_MAX_MS);
+  if (stalledMs > 0)
+    for (const ticket of state.tickets.values()) ticket.sinceMs = Math.min(nowMs, ticket.sinceMs + stalledMs);
   const oldest = state.tickets.values().next().value;
-  const isSilent = oldest !== undefined && nowMs - oldest.sinceMs > diskLimitMs && pausedMs < detectionMs / 2;
+  const isSilent = oldest !== undefined && nowMs - oldest.sinceMs > diskLimitMs;
   if (isSilent && !isSameForAll(state)) {
     state.effects.push({
       kind: "leave",

@@ -83,7 +83,7 @@ export interface LogState {
   /** Durable requests of this node's service that were not yet seen in an entry, in the order of their numbers. */
   readonly requests: Map<number, string>;
   readonly reads: Map<number, number | null>;
-  readonly tickets: Map<number, { readonly sinceMs: number; readonly proceed: () => void }>;
+  readonly tickets: Map<number, { sinceMs: number; readonly proceed: () => void }>;
   nextTicket: number;
   lastTickMs: number | null;
   /** Time between the last two clock readings. It is much longer than usual after this node has stalled. */

@@ -71,6 +71,7 @@ export class HangTimer {
   #ranMs = 0;
   #step = { sinceMs: 0, lengthMs: 0 };
   #timer: NodeJS.Timeout | undefined;
+  #keepsAlive = true;
 
   constructor(onHang: () => void, limitMs: number) {
     this.#onHang = onHang;
@@ -88,6 +89,12 @@ export class HangTimer {
     clearTimeout(this.#timer);
   }
 
+  /** The process may exit before the limit. */
+  unref(): void {
+    this.#keepsAlive = false;
+    this.#timer?.unref();
+  }
+
   #plan(limitMs: number): void {
     const stepMs = Math.min(Math.max(limitMs / STEPS, STEP_MS_MIN), STEP_MS_MAX);
     const lengthMs = Math.ceil(clampTimerMs(Math.min(stepMs, limitMs - this.#ranMs)));
@@ -97,7 +104,17 @@ export class HangTimer {
       if (this.#ranMs < limitMs) this.#plan(limitMs);
       else this.#onHang();
     }, lengthMs);
+    if (!this.#keepsAlive) this.#timer.unref();
   }
+}
+
+/** `AbortSignal.timeout`, by a {@link HangTimer}. */
+export function hangSignal(limitMs: number): AbortSignal {
+  const controller = new AbortController();
+  const abort = (): void =>
+    controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
+  new HangTimer(abort, limitMs).unref();
+  return controller.signal;
 }
 
 /** The limit of a loop that polls. Like {@link HangTimer}, it leaves out stalls. */

@@ -6,6 +6,7 @@ import type { MachineFiles, MachineOrder, NewImage } from "../model/machine-requ
 import { rbdDiskOf, savedStatePath, uefiVariablesPath } from "../model/machines.ts";
 import type { MachineDisk } from "../model/machines.ts";
 import { writeSize } from "../model/sizes.ts";
+import { hangSignal } from "../platform/clock.ts";
 import { requirePrograms, run as runCeph } from "../storage/ceph/programs.ts";
 import { isInstalled, runTool } from "../storage/tools.ts";
 import { HEADER_BYTES, readImageHeader } from "./image-header.ts";
@@ -55,7 +56,7 @@ async function exists(path: string): Promise<boolean> {
 
 /** Runs `work` with pinned files, which stay pinned for `limitMs`. */
 export function withPins<Result>(work: (pins: Pins) => Promise<Result>, limitMs = SHORT_MS): Promise<Result> {
-  return Pins.with(AbortSignal.timeout(limitMs), work);
+  return Pins.with(hangSignal(limitMs), work);
 }
 
 async function headerOf(path: string, mayBeLink = false): Promise<ImageHeader & { readonly sizeBytes: number }> {

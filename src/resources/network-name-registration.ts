@@ -2,7 +2,7 @@ import { MusterError } from "../model/errors.ts";
 import type { Health, ResourceContext } from "../monitor/resource-type.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
 import type { Marker } from "../network/dns-marker.ts";
-import { clampTimerMs } from "../platform/clock.ts";
+import { clampTimerMs, hangSignal } from "../platform/clock.ts";
 import { NameRecords, isReadByOthers } from "./network-name-records.ts";
 import type { NameConfiguration } from "./network-name-values.ts";
 import { addressesOf, fullName, readConfiguration, requireAddresses } from "./network-name-values.ts";
@@ -190,7 +190,7 @@ export class NameRegistration {
 
   /** @throws also MUSTER_DNS_UNREACHABLE when it takes too long */
   async #bounded<Result>(ending: AbortSignal, action: (records: NameRecords) => Promise<Result>): Promise<Result> {
-    const limit = AbortSignal.timeout(this.#times.limitMs);
+    const limit = hangSignal(this.#times.limitMs);
     const signal = AbortSignal.any([limit, ending, this.#context.signal]);
     try {
       return await action(await NameRecords.open(this.#configuration, this.#owner, signal));

@@ -1,4 +1,5 @@
 import { request as httpRequest } from "node:http";
+import { hangSignal } from "../platform/clock.ts";
 import { connectPinned } from "../security/pinned.ts";
 import type { RecordStore } from "./record-store.ts";
 
@@ -81,7 +82,7 @@ async function ask(
       method,
       headers,
       createConnection: () => socket,
-      signal: AbortSignal.timeout(ASK_LIMIT_MS),
+      signal: hangSignal(ASK_LIMIT_MS),
     });
     call.on("error", (error) =>
       reject(

@@ -4,6 +4,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { AwsV4Signer } from "aws4fetch";
 import { authorities } from "../platform/authorities.ts";
+import { hangSignal } from "../platform/clock.ts";
 
 /** Signed questions to an object store that speaks the protocol of S3, with the bucket in the path. */
 
@@ -110,7 +111,7 @@ async function send(
     method,
     headers: { ...headers, ...length },
     agent: false as const,
-    signal: AbortSignal.timeout(ASK_LIMIT_MS),
+    signal: hangSignal(ASK_LIMIT_MS),
   };
   return new Promise((resolve, reject) => {
     const call = isSecure ? httpsRequest(url, { ...options, ca: authorities() }) : httpRequest(url, options);

@@ -33,7 +33,7 @@ export function wantedRecord(state: ClusterState, current: Weights, profileToken
   if (profileTokenMs === null || state.tables.cluster.get(ONLY) === undefined) return votes;
   const formerTokenMs = current.tokenMs ?? profileTokenMs;
   const tokenMs = current.formerTokenMs === undefined ? wantedToken(state, profileTokenMs, {}).tokenMs : formerTokenMs;
-  // This core decides only when no node runs release 0.4 any more.
+  // This core decides only after every node was upgraded from release 0.4.
   const lacksPermit = current.hasLongPermit !== true && lossTimes(tokenMs).permitMs > PERMIT_MIN_MS;
   if (tokenMs === formerTokenMs && !lacksPermit) return votes;
   return {

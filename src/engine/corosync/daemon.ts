@@ -6,7 +6,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { timeLimits } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
-import { PollLimit, withinMs } from "../../platform/clock.ts";
+import { HangTimer, PollLimit, withinMs } from "../../platform/clock.ts";
 import { programPath } from "../../platform/programs.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { readCorosyncConfiguration } from "./configuration.ts";
@@ -448,9 +448,9 @@ function messageOf(error: unknown): string {
 async function reloadCorosync(lastProblem: () => string): Promise<void> {
   const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", programPath("corosyncReload")], {
     stdio: ["ignore", "pipe", "ignore"],
-    timeout: RELOAD_MS,
-    killSignal: "SIGKILL",
   });
+  const timer = new HangTimer(() => child.kill("SIGKILL"), RELOAD_MS);
+  child.once("close", () => timer.stop());
   let output = "";
   child.stdout.on("data", (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(-OUTPUT_CHARACTERS_MAX)));
   const code = await new Promise<number | null>((resolve) => {

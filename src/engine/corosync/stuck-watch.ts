@@ -1,3 +1,5 @@
+import { RunningTime } from "../../model/running-time.ts";
+
 /** How often {@link StuckWatch.isStuck} is to be called. */
 export const STUCK_CHECK_MS = 250;
 /** Each restart that does not help doubles the wait, up to this many hang timeouts: corosync may only be slow. */
@@ -9,8 +11,7 @@ const HANG_TIMEOUTS_MAX = 10;
  * remedy.
  */
 export class StuckWatch {
-  #aloneMs = 0;
-  #checkedAtMs = 0;
+  #alone = new RunningTime(0);
   /** A node that was admitted is alone only after one hang timeout, so it waits for one less than a new one. */
   #hangTimeouts = 2;
 
@@ -19,14 +20,11 @@ export class StuckWatch {
    * @returns true once for each restart that is due
    */
   isStuck(nowMs: number, seen: "admitted" | "alone" | "absent", hangMs: number): boolean {
-    // Time in which this process was stalled does not count.
-    const passedMs = Math.min(nowMs - this.#checkedAtMs, 2 * STUCK_CHECK_MS);
-    this.#checkedAtMs = nowMs;
-    this.#aloneMs = seen === "alone" ? this.#aloneMs + passedMs : 0;
+    if (seen !== "alone") this.#alone = new RunningTime(nowMs);
     if (seen === "admitted") this.#hangTimeouts = 1;
     if (seen === "absent") this.#hangTimeouts = Math.max(2, this.#hangTimeouts);
-    if (this.#aloneMs < this.#hangTimeouts * hangMs) return false;
-    this.#aloneMs = 0;
+    if (this.#alone.read(nowMs) < this.#hangTimeouts * hangMs) return false;
+    this.#alone = new RunningTime(nowMs);
     this.#hangTimeouts = Math.min(HANG_TIMEOUTS_MAX, 2 * this.#hangTimeouts);
     return true;
   }

@@ -3,7 +3,7 @@ import { isAbsolute } from "node:path";
 import { invalid } from "../../model/errors.ts";
 import type { Health, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { defineResourceType, describeExit } from "../../monitor/resource-type.ts";
-import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
+import { PollLimit, sleepMs, withinMs } from "../../platform/clock.ts";
 import { Probe } from "../../platform/probe.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { SystemUser } from "../../platform/users.ts";
@@ -166,8 +166,8 @@ async function ask(context: ResourceContext, script: Script, entry: ScriptEntry)
 
 /** A module handles one call at a time. */
 async function becomesIdle(script: Script): Promise<boolean> {
-  const deadlineMs = monotonicMs() + CHECK_WAIT_MS;
-  while (script.isChecking && monotonicMs() < deadlineMs) await sleepMs(PROGRESS_MS);
+  const limit = new PollLimit(CHECK_WAIT_MS);
+  while (script.isChecking && !limit.isOver) await sleepMs(PROGRESS_MS);
   return !script.isChecking;
 }
 

@@ -3,6 +3,7 @@ import { totalmem } from "node:os";
 import { rbdDiskOf } from "../../model/machines.ts";
 import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
+import { hangSignal } from "../../platform/clock.ts";
 import type { Probe } from "../../platform/probe.ts";
 import { machineSize } from "../../platform/usage.ts";
 import { UEFI_CODE, UEFI_VARIABLES_TEMPLATE } from "../../qemu/arguments.ts";
@@ -28,7 +29,7 @@ export async function whyNotHere(spec: MachineSpec, { probe, isReadinessCheck }:
 
 /** The same refusals as at a start, for the files that exist already. */
 async function whyUnsafe(spec: MachineSpec, probe: Probe): Promise<string | null> {
-  const signal = AbortSignal.timeout(IMAGE_LIMIT_MS);
+  const signal = hangSignal(IMAGE_LIMIT_MS);
   const isThere = (path: string): boolean => !probe.follows(path);
   const disks = spec.disks.filter(({ source }) => isThere(source));
   const kernel = bootFilesOf(spec).every(([, path]) => isThere(path)) ? spec.kernel : null;

@@ -4,6 +4,7 @@ import { request as httpsRequest } from "node:https";
 import { isWebAddress } from "../../model/alerts.ts";
 import { parseCommandLine } from "../../model/command-line.ts";
 import { authorities } from "../../platform/authorities.ts";
+import { hangSignal } from "../../platform/clock.ts";
 import { environmentOf } from "./message.ts";
 import type { AlertMessage } from "./message.ts";
 
@@ -37,7 +38,7 @@ function post(url: URL, body: string, headers: Readonly<Record<string, string>>)
     method: "POST",
     headers: { ...headers, "content-length": Buffer.byteLength(body), "user-agent": "muster" },
     agent: false as const,
-    signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
+    signal: hangSignal(ANSWER_LIMIT_MS),
   };
   return new Promise((resolve) => {
     const call =

@@ -9,7 +9,7 @@ import type { CopiesInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { SERVICE_NAME, STOPS_OTHER_COPIES } from "../../model/properties/generic-service.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
-import { withinMs } from "../../platform/clock.ts";
+import { hangSignal, withinMs } from "../../platform/clock.ts";
 import { readProcess } from "../../platform/process-table.ts";
 import { isCopyRunning, stopCopy } from "../../resources/systemd/pid-file.ts";
 import { unitNameOf } from "../../resources/systemd/unit-view.ts";
@@ -243,6 +243,6 @@ async function runProgram([program = "", ...words]: readonly string[]): Promise<
   // Like `systemctl stop`, this returns only when the service has stopped.
   const copy = readProcess(Number(words[0]));
   if (copy === null) return;
-  await stopCopy(copy, AbortSignal.timeout(RUN_LIMIT_MS));
+  await stopCopy(copy, hangSignal(RUN_LIMIT_MS));
   if (isCopyRunning(copy)) throw new Error(`process ${copy.processId} has not exited after SIGTERM`);
 }

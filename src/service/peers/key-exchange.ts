@@ -1,5 +1,6 @@
 import { get } from "node:http";
 import type { IncomingMessage } from "node:http";
+import { hangSignal } from "../../platform/clock.ts";
 import type { KeyPair } from "../../security/certificates.ts";
 import type { KeySet } from "../../security/key-set.ts";
 import { connectPinned } from "../../security/pinned.ts";
@@ -29,7 +30,7 @@ export function askForKeys(peer: KnownMember, port: number, identity: KeyPair, l
   const { machine, addresses } = peer;
   if (machine === undefined) return Promise.resolve(null);
   const ask = async (address: string): Promise<KeyAnswer> => {
-    const signal = AbortSignal.timeout(limitMs);
+    const signal = hangSignal(limitMs);
     const host = hostPort(address, port);
     const socket = await connectPinned(new URL(`https://${host}`), { key: machine }, limitMs, identity);
     try {

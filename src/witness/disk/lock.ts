@@ -2,7 +2,7 @@ import { randomInt } from "node:crypto";
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { WITNESS_MS } from "../../model/time-limits.ts";
-import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { monotonicMs, PollLimit, sleepMs } from "../../platform/clock.ts";
 import { lockDevice, writeDirect } from "../../storage/direct-io.ts";
 import { isOfCluster, keyOf, printKey, WRITE_EXCLUSIVE } from "../../storage/drivers/scsi/keys.ts";
 import type { Key, Reservation } from "../../storage/drivers/scsi/keys.ts";
@@ -87,7 +87,7 @@ function newKey(clusterId: string): Key {
 async function take(path: string, own: Key, clusterId: string, patienceMs: number): Promise<void> {
   let isRegistered = false;
   let seen = { key: 0n, sinceMs: 0 };
-  for (const untilMs = monotonicMs() + TAKE_LIMIT_MS; monotonicMs() < untilMs;) {
+  for (const limit = new PollLimit(TAKE_LIMIT_MS); !limit.isOver;) {
     const holder = await readHolder(path);
     const foreign = whyForeign(holder, clusterId, path);
     if (foreign !== null) throw new Error(foreign);

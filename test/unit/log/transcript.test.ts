@@ -221,6 +221,20 @@ describe("three nodes", () => {
     assert.ok(cluster.at(2).left.includes("disk"));
   });
 
+  test("a disk is not blamed for the time in which its node was stalled", () => {
+    cluster.members(1, 2, 3);
+    cluster.settle();
+    cluster.at(2).step({ kind: "request", durable: true, number: 1, payload: "a" });
+    cluster.settle(false);
+    cluster.at(1).sync();
+    cluster.settle(false);
+    for (const afterMs of [100, 30_000, 100, 100]) {
+      cluster.at(2).nowMs += afterMs;
+      cluster.at(2).step({ kind: "tick" });
+    }
+    assert.deepEqual(cluster.at(2).left, []);
+  });
+
   test("a request that overtook a lost one waits for its turn", () => {
     cluster.members(1, 2, 3);
     cluster.settle();

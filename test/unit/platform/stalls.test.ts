@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HangTimer, monotonicMs, PollLimit, sleepMs, withinMs } from "../../../src/platform/clock.ts";
+import { hangSignal, HangTimer, monotonicMs, PollLimit, sleepMs, withinMs } from "../../../src/platform/clock.ts";
 import { stall } from "../../support/stall.ts";
 
 const LIMIT_MS = 600;
@@ -32,4 +32,13 @@ test("a limit that is changed counts from the start", async () => {
   const sinceMs = monotonicMs();
   await new Promise<void>((resolve) => new HangTimer(resolve, 3_600_000).changeLimit(LIMIT_MS));
   assert.ok(monotonicMs() - sinceMs >= LIMIT_MS - 20);
+});
+
+test("a signal is not aborted by a stall, but by a hang", async () => {
+  const signal = hangSignal(LIMIT_MS);
+  stall(2 * LIMIT_MS);
+  await sleepMs(20);
+  assert.equal(signal.aborted, false);
+  await sleepMs(60_000, signal);
+  assert.equal((signal.reason as Error).name, "TimeoutError");
 });

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
-import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
+import { hangSignal, monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { attempt, commandFor, failure } from "../../ceph/programs.ts";
 import { isInstalled } from "../../tools.ts";
 import { mountOfVolume } from "../mount-point.ts";
@@ -70,7 +70,7 @@ export async function mountByFuse(
 
 /** The answer is a length of four bytes, and JSON. */
 async function addressAt(path: string): Promise<string> {
-  const socket = connect({ path, signal: AbortSignal.timeout(ASK_LIMIT_MS) });
+  const socket = connect({ path, signal: hangSignal(ASK_LIMIT_MS) });
   socket.write('{"prefix": "status"}\0');
   const answer = await buffer(socket).catch(() => "");
   const [, address] = /"addr_str": *"(?:v[12]:|any:)?([^"]+)"/.exec(String(answer)) ?? [];

@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import type { CephFileSystem } from "../../../model/cephfs.ts";
-import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
+import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { attempt, commandFor, failure, run } from "../../ceph/programs.ts";
 
 /** The metadata servers (MDS) of a file system, after some of its clients were put on the blocklist. */
@@ -84,7 +84,7 @@ function greets(address: string): Promise<boolean> {
 
 async function untilKnows(ceph: CephFileSystem, rank: number, epoch: number): Promise<void> {
   const words = ["--format", "json", "tell", `mds.${ceph.fileSystem}:${rank}`, "status"];
-  for (const untilMs = monotonicMs() + CONFIRM_LIMIT_MS; monotonicMs() < untilMs; await sleepMs(ASK_AGAIN_MS)) {
+  for (const limit = new PollLimit(CONFIRM_LIMIT_MS); !limit.isOver; await sleepMs(ASK_AGAIN_MS)) {
     const result = await attempt(ceph, "ceph", words, ASK_LIMIT_MS);
     if (Number(/"osdmap_epoch": *(\d+)/.exec(result.output)?.[1]) >= epoch) return;
     if (/EACCES|EPERM/.test(result.errors)) throw failure(ceph, "ceph", result);

@@ -17,7 +17,7 @@ function watched() {
   return { check, msUntilRestart };
 }
 
-test("a corosync that has dropped this node is restarted after one hang timeout, and later each time it does not help", () => {
+test("a stuck corosync is restarted after one hang timeout, and later each time that does not help", () => {
   const { check, msUntilRestart } = watched();
   check("admitted");
   const waits = Array.from({ length: 6 }, () => [msUntilRestart(), check("absent")][0]);
