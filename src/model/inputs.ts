@@ -285,6 +285,8 @@ export interface InventoryInput {
   readonly holdOver?: number;
   /** The release of its service. */
   readonly release?: Release;
+  /** What its machine runs on (`hypervisors.ts`); absent = unknown. */
+  readonly hypervisor?: string;
 }
 
 export interface InventoryItem {

@@ -113,6 +113,8 @@ export interface NodeEnvironment extends Pick<
   readonly heldUntilMs?: number;
   /** Its monitor can keep virtual machines running without a permit (docs/safety.md, "Isolated machines"). */
   readonly keepsMachines?: true;
+  /** What this machine runs on; absent = the nodes share one machine. */
+  readonly hypervisor?: string;
   /** For observers: the outcome of a claim on the witness. */
   onClaim?(outcome: ClaimOutcome): void;
   /** For observers of the history: called after each entry was stepped. */

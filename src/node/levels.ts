@@ -9,6 +9,7 @@ import { Releases } from "./releases.ts";
 const RESEND_MS = 500;
 
 interface Way {
+  readonly hypervisor?: string | undefined;
   nowMs(): number;
   /** The resources that the monitor runs now. */
   inventory(): readonly InventoryItem[];
@@ -122,11 +123,13 @@ export class Levels {
       this.#inventories.sent++;
       const holdOver = this.#way.holdOver();
       const resources = this.#way.inventory();
+      const { hypervisor } = this.#way;
       this.#way.submit({
         kind: "inventory",
         from: this.#self,
         resources,
         release: RELEASE,
+        ...(hypervisor === undefined ? {} : { hypervisor }),
         ...(holdOver === null ? {} : { holdOver }),
       });
     }
@@ -141,6 +144,8 @@ export class Levels {
 
   /** An entry was handled: its content need not be sent again. */
   seen(input: CoreInput): void {
+    // The previous release's core has dropped what it did not know of the last inventory.
+    if (input.kind === "command" && input.command.verb === "cluster.upgrade") this.#inventoryWanted = true;
     if (input.kind === "released") this.#releases.seen(input.released);
     if (input.kind === "inventory" && sameMember(input.from, this.#self)) {
       this.#inventories.seen++;

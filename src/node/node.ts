@@ -73,6 +73,7 @@ export class ClusterNode {
     this.#levels = new Levels(options.self, {
       nowMs,
       inventory,
+      hypervisor: environment.hypervisor,
       holdOver: () => this.#hold.over,
       isWithdrawingMount: () => environment.isWithdrawingMount?.() === true,
       submit: (input) => this.#submitVolatile(input),

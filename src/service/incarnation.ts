@@ -18,6 +18,7 @@ import type { Handled } from "../node/core-machine.ts";
 import type { NodeEnvironment } from "../node/environment.ts";
 import { ClusterNode } from "../node/node.ts";
 import { monotonicMs, utcOffsetMinutes } from "../platform/clock.ts";
+import { ownHypervisor } from "../platform/hypervisor.ts";
 import type { KeySource } from "../platform/key-ring.ts";
 import { openOrder } from "./admission/secret-values.ts";
 import { CatchUpFailures } from "./catch-up-failures.ts";
@@ -302,6 +303,7 @@ function environmentOf(
       : {
           lease,
           keepsMachines: true,
+          hypervisor: ownHypervisor(),
           takeoverWaitsOf: (_excluded: readonly Member[], install: AcceptedInstall) => lease.accept(install),
         }),
     mayBeApartFrom: (nodes) => engines.mayBeApartFrom?.(nodes) === true,

@@ -136,6 +136,11 @@ export class ClusterValidation {
       canFilter: levelOf(state) >= FILTER_LEVEL,
       reservedDisks,
       volumeNetworks: describeVolumeNetworks(state),
+      hypervisors: describeNodes(state).map(({ name, properties }) => ({
+        node: name,
+        hypervisor: String(properties["Hypervisor"]),
+      })),
+      tokenMs: state.failoverWaits?.tokenMs ?? null,
     };
   }
 

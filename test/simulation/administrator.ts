@@ -11,6 +11,8 @@ import { aDiskCommand, giveDisk, SHARED_DRIVERS } from "./shared-disks.ts";
 export const GROUPS = ["batch", "mail", "shop", "store", "web"] as const;
 /** It runs on several nodes; the others have an address, which only one node can have. */
 const FARM = "farm";
+/** It is never changed afterwards, so that the checker knows which copies it covers. */
+export const FENCED = { properties: { RequireFencing: 1 } } as const;
 const RULES = ["rule 1", "rule 2"] as const;
 const SETS = ["base", "front"] as const;
 const DOMAINS: readonly { readonly name: string; readonly type: FaultDomainType }[] = [
@@ -331,7 +333,7 @@ export function firstCommands(random: Random, nodes: number): Command[] {
   const drivers = random.shuffle(SHARED_DRIVERS.filter(() => random.chance(0.5)));
   for (const name of GROUPS) {
     if (random.chance(0.25)) continue;
-    commands.push({ verb: "group.create", name });
+    commands.push({ verb: "group.create", name, ...(name === "mail" && FENCED) });
     if (isTight)
       commands.push({ verb: "group.set", group: name, properties: { Priority: random.pick([1000, 2000, 3000]) } });
     commands.push(createAddress(name), createProgram(name, {}));
@@ -339,7 +341,7 @@ export function firstCommands(random: Random, nodes: number): Command[] {
     commands.push({ verb: "group.online", group: name });
   }
   commands.push(
-    { verb: "group.create", name: FARM, instances: random.pick([2, 3, "all"]) },
+    { verb: "group.create", name: FARM, instances: random.pick([2, 3, "all"]), ...(nodes % 2 === 0 && FENCED) },
     { ...createProgram(FARM, random.chance(0.5) ? { ScoreCommand: "score", ScoreInterval: 100 } : {}), dependency: "" },
     ...(random.chance(0.7) ? [createAddressOfPrimary()] : []),
     { verb: "group.online", group: FARM },

@@ -2,6 +2,7 @@ import { describeDisks, describeNode, describeNodes } from "../../src/core/index
 import type { Command } from "../../src/model/inputs.ts";
 import { createAdministrator, firstCommands, healingCommands } from "./administrator.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
+import { pauseMachine } from "./faults.ts";
 import type { RunHooks } from "./run.ts";
 import { failedAdapterIsLeft, lossIsAsForetold, mustServe } from "./settled.ts";
 import type { Slot, World } from "./world.ts";
@@ -43,6 +44,7 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
       else if (draw < 0.23) replaceSwitch(world, cluster);
       else if (draw < 0.26) cluster.installations.disturb(cluster.nodes.get(slot.node)?.machine.state);
       else if (draw < 0.27) loseOwnerOfDisk(world, cluster, slot);
+      else if (draw < 0.275) pauseMachine(world, slot, world.random.integer(200, 6_000));
       else cluster.command(slot.node, administrators.get(world)!());
     },
     calm: (world) => {

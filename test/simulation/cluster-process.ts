@@ -115,6 +115,8 @@ export class SimulatedCluster {
       if (record === undefined || !needsNoTakeoverWait(state, record)) this.#seen.set(groupOf(resource), entry.epoch);
     }
     for (const effect of result.effects) {
+      if (state.tables.groups.get(effect.group)?.properties["RequireFencing"] === 1)
+        this.machine.fencedGroups.add(effect.group);
       const seen = this.#seen.get(effect.group) === entry.epoch;
       if (effect.action === "online" && !seen && !needsNoTakeoverWait(state, effect.resource))
         this.#world.onStartOfOther(

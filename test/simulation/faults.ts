@@ -199,15 +199,26 @@ function interrupt(world: World, slot: Slot): void {
 }
 
 function freezeClock(world: World, slot: Slot): void {
-  if (slot.isClockFrozen) return;
+  if (!slot.isClockFrozen) stopClock(world, slot, world.random.integer(200, 6_000));
+}
+
+function stopClock(world: World, slot: Slot, forMs: number): void {
   world.trace.add(world.scheduler.nowMs, slot.node, "clock", "stands still");
   slot.isClockFrozen = true;
   world.setClockRate(slot, 0);
-  world.scheduler.after(world.random.integer(200, 6_000), () => {
+  world.scheduler.after(forMs, () => {
     if (!slot.isClockFrozen) return;
     slot.isClockFrozen = false;
     world.setClockRate(slot, 1);
   });
+}
+
+/** As a hypervisor does: nothing runs or answers, and the clock stops, so no permit expires. */
+export function pauseMachine(world: World, slot: Slot, forMs: number): void {
+  if (slot.isClockFrozen || slot.process === null || slot.backlog !== null) return;
+  world.coverage.count("machine paused");
+  stopClock(world, slot, forMs);
+  world.pause(slot, forMs);
 }
 
 function cutOneWay(world: World, slot: Slot): void {

@@ -60,6 +60,8 @@ export class Machine {
   volumes: SharedVolumes | null = null;
   /** Is set before a node starts, or never. */
   isolation: IsolationChecks | null = null;
+  /** The groups that a start was ordered for while they had RequireFencing=1. */
+  readonly fencedGroups = new Set<string>();
 
   constructor(world: World, installations: Installations) {
     this.#world = world;
@@ -80,6 +82,7 @@ export class Machine {
 
   /** @returns false when a newer copy runs: the order is too old */
   start(copy: Copy): boolean {
+    this.#mustRunNowhereElse(copy);
     const current = this.#copies.get(copy.resource.id);
     if (current !== undefined && current.generation > copy.generation) return false;
     // A paused copy counts as a copy.
@@ -102,6 +105,21 @@ export class Machine {
     this.volumes?.onStart(copy);
     if (isMachine(copy.resource)) this.guests.boot(copy);
     return true;
+  }
+
+  /** A role with RequireFencing does not rely on the lock, however long its old node is paused. */
+  #mustRunNowhereElse({ resource, slot }: Copy): void {
+    const isFenced = this.fencedGroups.has(resource.group);
+    if (isFenced) this.#world.coverage.count("start of a role that requires fencing");
+    for (const other of this.#copies.values()) {
+      if (other.resource.group !== resource.group || other.slot === slot || !other.isWatched()) continue;
+      if (other.slot.isClockFrozen) this.#world.coverage.count("second copy beside a paused machine");
+      if (isFenced)
+        throw new BrokenInvariant(
+          `${resource.name} requires fencing and starts on n${slot.node}, while n${other.slot.node} runs ` +
+            other.resource.name,
+        );
+    }
   }
 
   /** On the target of a migration. @returns what the source needs to reach it */

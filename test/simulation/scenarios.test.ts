@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LINEAGE_KEY } from "../../src/node/recovery.ts";
 import { checkSafety } from "../support/safety.ts";
-import { createAddress, createProgram } from "./administrator.ts";
+import { createAddress, createProgram, FENCED } from "./administrator.ts";
 import { loseCopy, restoreOld } from "./copies.ts";
-import { forceQuorum } from "./faults.ts";
+import { crashAndRestart, forceQuorum, pauseMachine } from "./faults.ts";
 import { playScenario } from "./kinds.ts";
 import type { FixedScenario } from "./kinds.ts";
 import type { Bug } from "./nlb/bugs.ts";
@@ -191,6 +191,36 @@ test("cluster: a role that kept running during a hold does not wait for its star
   }
   assert.ok(isReached, "no seed left the role partly online behind a closed start gate");
 });
+
+for (const areOthersRestarted of [false, true])
+  test(`cluster: a role with RequireFencing waits for its paused machine${areOthersRestarted ? ", while the others restart" : ""}`, () => {
+    const pausedOwner = (settings: object): FixedScenario => ({
+      mode: THREE_NODES,
+      commands: [
+        { verb: "group.create", name: "mail", ...settings },
+        { ...createProgram("mail", {}), dependency: "", checkpoints: [] },
+        { verb: "group.online", group: "mail" },
+      ],
+      script(world, cluster) {
+        world.scheduler.after(3_000, () => {
+          const owner = world.slots.find(({ node }) => node === cluster!.machine.running()[0]?.node);
+          if (owner === undefined) return;
+          pauseMachine(world, owner, 8_500);
+          const others = world.slots.filter((slot) => slot !== owner);
+          if (areOthersRestarted)
+            world.scheduler.after(100, () => others.forEach((slot) => crashAndRestart(world, slot)));
+        });
+      },
+    });
+    for (const seed of SEEDS) {
+      const { error, coverage } = playScenario("cluster", pausedOwner(FENCED), seed);
+      checkSafety("simulation", () => assert.equal(error, null, `seed ${seed}: ${error?.message}`));
+      assert.ok("machine paused" in coverage, `seed ${seed} paused no owner`);
+    }
+    const overlaps = (seed: number): boolean =>
+      "second copy beside a paused machine" in playScenario("cluster", pausedOwner({}), seed).coverage;
+    assert.ok(SEEDS.some(overlaps), "the scenario no longer makes two copies of a role without the setting");
+  });
 
 for (const [name, scenario] of Object.entries(BALANCING))
   test(`nlb: ${name}`, () => {

@@ -7,8 +7,10 @@ import { checkClusterAddress, ownName } from "../../host/settings.ts";
 import { MusterError } from "../../model/errors.ts";
 import { PROFILES } from "../../model/heartbeat.ts";
 import type { Profile } from "../../model/heartbeat.ts";
+import { isVirtual, VIRTUAL_PROFILE } from "../../model/hypervisors.ts";
 import { validateProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
+import { ownHypervisor } from "../../platform/hypervisor.ts";
 import { connect } from "../connect.ts";
 import { addressesOf, becomingMember, leftOutNotes } from "../machine-options.ts";
 import type { MemberOptions } from "../machine-options.ts";
@@ -22,7 +24,7 @@ import { witnessOf } from "./quorum.ts";
 import type { NewWitness } from "./quorum.ts";
 
 interface CreateOptions extends MemberOptions {
-  readonly profile: Profile;
+  readonly profile?: Profile;
   readonly address?: string;
   readonly dns?: readonly string[];
   readonly witness?: readonly string[];
@@ -52,9 +54,11 @@ export function clusterCreateCommand(cluster: Program): void {
       "PrimaryKey of the witness is the first line of this file; - for standard input",
     )
     .addOption(
-      new Option("--profile <profile>", "how soon a lost node is detected: standard 1.2 s, fast 0.6 s, slow 5.6 s")
-        .choices(Object.keys(PROFILES))
-        .default("standard"),
+      new Option(
+        "--profile <profile>",
+        "how soon a lost node is detected: standard 1.2 s, fast 0.6 s, slow 5.6 s; " +
+          "default: standard, or slow on a virtual machine",
+      ).choices(Object.keys(PROFILES)),
     )
     .action(create);
 }
@@ -71,13 +75,14 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
     });
   if (core !== null) checkClusterAddress(String(core.address.properties["Address"]));
   const links = addressesOf(options);
-  const notes = leftOutNotes(links);
+  const { profile, why } = chooseProfile(options.profile, ownHypervisor());
+  const notes = [...leftOutNotes(links), ...why];
   const created: NewCluster = {
     directory,
     clusterName,
     node: options.node ?? ownName(),
     addresses: links.addresses,
-    profile: options.profile,
+    profile,
   };
   if (options.dryRun === true) {
     const also = { start: options.start, core, witness: witness?.kind ?? null, notes };
@@ -102,6 +107,14 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
       "With an even number of nodes, configure a witness: muster witness set --help. Without one, if two nodes " +
         "lose each other, only the node with the vote continues ('muster quorum show' names it).",
     );
+}
+
+function chooseProfile(given: Profile | undefined, hypervisor: string): { profile: Profile; why: string[] } {
+  if (given !== undefined || !isVirtual(hypervisor)) return { profile: given ?? "standard", why: [] };
+  const why =
+    `This is a virtual machine (${hypervisor}), which its host can pause, so the profile is ${VIRTUAL_PROFILE}: roles ` +
+    `survive a pause of ${PROFILES[VIRTUAL_PROFILE] / 1_000} s, and a failover takes longer. To choose, use --profile.`;
+  return { profile: VIRTUAL_PROFILE, why: [why] };
 }
 
 /** @throws MusterError naming what is wrong with it */

@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import type { NodeAnswer } from "../../client/queries.ts";
+import { machineKindText, UNKNOWN_HYPERVISOR } from "../../model/hypervisors.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { isAbridged } from "../everyday.ts";
@@ -60,7 +61,11 @@ function realTimeLines({ realTimeProblem = null }: Partial<NodeInformation>): st
 function nodeText(one: NodeAnswer): string {
   const { information } = one;
   const lines = [headline(one), `Roles: ${list(one.groups)}`];
-  if (one.addresses.length > 0) lines.push(`Reached at: ${one.addresses.join(", ")}`);
+  if (one.addresses.length > 0)
+    lines.push(
+      `Reached at: ${one.addresses.join(", ")}`,
+      `Machine: ${machineKindText(String(one.properties["Hypervisor"] ?? UNKNOWN_HYPERVISOR))}`,
+    );
   if (one.faultDomain.length > 0) lines.push(`Site: ${one.faultDomain.join(", ")}`);
   if (one.quarantinedUntil !== null) {
     const until = one.quarantinedUntil === "cleared" ? "it is resumed" : new Date(one.quarantinedUntil).toISOString();

@@ -45,12 +45,14 @@ export function changesBackTo(state: ClusterState, backup: Restored, deletes: bo
   };
 }
 
-/** A backup has no claims, so any node of its cluster may still be writing to a disk without a fence. */
+/** A backup has no claims, so any node of its cluster may still have what needs one. */
 function awaitFormerNodes(state: ClusterState, { clusterId, nodes = [] }: Restored, commands: Changes["commands"]) {
-  const addsDisk = commands.some(
-    (one) => one.verb === "resource.create" && one.type === PHYSICAL_DISK && !hasFence(one.privateProperties ?? {}),
+  const needsClaim = commands.some((one) =>
+    one.verb === "group.create" || one.verb === "group.set"
+      ? one.properties?.["RequireFencing"] === 1
+      : one.verb === "resource.create" && one.type === PHYSICAL_DISK && !hasFence(one.privateProperties ?? {}),
   );
-  if (!addsDisk || clusterId === state.tables.cluster.get(ONLY)?.id) return [];
+  if (!needsClaim || clusterId === state.tables.cluster.get(ONLY)?.id) return [];
   const up = state.nodeIds().filter((id) => state.tables.nodeRuntime.get(String(id))?.state === "Up");
   const absent = nodes.filter((name) => !up.some((id) => foldName(nodeName(state, id)) === foldName(name)));
   return absent.length === 0 ? [] : [{ verb: "disk.await", nodes: absent } as const];

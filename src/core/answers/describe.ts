@@ -24,6 +24,7 @@ import { pathOf } from "../placement/fault-domains.ts";
 import { countedFailovers, countedFailures } from "../roles/failure.ts";
 import { releaseOf } from "../roles/on-hold.ts";
 import { startsAfter } from "../roles/start-order.ts";
+import { hypervisorOf } from "../state/cluster-properties.ts";
 import { printDependency } from "../state/dependency.ts";
 import { embeddedFailureAction } from "../state/embedded-failure.ts";
 import { deriveGroupState } from "../state/group-state.ts";
@@ -41,7 +42,7 @@ import type { ClusterState } from "../state/state.ts";
 import { copyWaitOf } from "../state/unmanaged-copies.ts";
 import { sharedVolumes, volumeAccessOf } from "../state/volumes.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
-import { diskWaitOf } from "../storage/claims.ts";
+import { claimWaitOf } from "../storage/claims.ts";
 import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
 import { nowOf } from "./looking.ts";
@@ -97,6 +98,7 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
       DynamicWeight: voteOf(state, node.id),
       FaultDomain: pathOf(state, node.id),
       FaultDomainId: node.faultDomain ?? "",
+      Hypervisor: hypervisorOf(state, node.id),
       NodeName: node.name,
       NodeDrainStatus: NodeDrainStatus[row.drainStatus],
       NodeHighestVersion: row.release?.highest ?? 0,
@@ -240,7 +242,7 @@ function waitsForVolume(state: ClusterState, group: GroupRecord): Reason | null 
 }
 
 function waitsForCopy(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {
-  const wait = copyWaitOf(state, group) ?? diskWaitOf(state, group);
+  const wait = copyWaitOf(state, group) ?? claimWaitOf(state, group);
   return wait === null ? null : { ...wait, rule: "unmanaged copy", sinceMs: row.reason.sinceMs };
 }
 

@@ -1,27 +1,33 @@
 import { EventCatalogue } from "../../model/events.ts";
 import type { Hypothesis, Plan } from "../../model/explanations.ts";
-import { tokenFromHeartbeat } from "../../model/heartbeat.ts";
+import { PROFILES } from "../../model/heartbeat.ts";
 import type { FailoverWaits } from "../../model/heartbeat.ts";
+import { commandForProfile, isVirtual } from "../../model/hypervisors.ts";
+import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
+import { UNSET } from "../../model/states.ts";
 import type { FailoverTime } from "../../model/views.ts";
 import { quote, quoted } from "../context/words.ts";
 import { whyNotFrozen } from "../roles/frozen-programs.ts";
 import { protectedResources, tenths } from "../roles/takeover-waits.ts";
-import { nodeText } from "../state/cluster-properties.ts";
+import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { startsBehindFence } from "../state/disks.ts";
+import { roleOf } from "../state/instances.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { periodsOf, stoppedAtMs } from "../state/resiliency.ts";
+import { requiresFencing } from "../state/role-claims.ts";
 import type { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { claimIdOf } from "../storage/claims.ts";
+import { isWatchdogTrusted, resetDelayOf } from "../storage/watchdogs.ts";
+import { nodeName } from "./describe.ts";
 
 /** How long a role is away after the loss of its machine, and what would shorten that. */
 
-/** The defaults of this pair stand for the profile, so merely lowering one of them would lengthen the token. */
-const SHORTEST_HEARTBEAT = { SameSubnetDelay: 250, SameSubnetThreshold: 3 } as const;
+const KEEP_HEARTBEAT = "Nodes are virtual machines, so a faster failover would make shorter pauses harmful.";
 const NOTES_MAX = 20;
 
 /** null = the role would not fail over, or the engine has no takeover waits. */
@@ -33,37 +39,84 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const resources = state.resourceIdsOf(group.id).map((id) => state.tables.resources.get(id)!);
   const agent =
     nodeText(state, owner, "FenceAgent") === "" ? "A FenceAgent for its node" : "An answer from its fence agent";
-  const unfenced = resources.find((resource) => claimIdOf(state, resource) !== null);
-  if (unfenced !== undefined)
-    return {
-      waitMs: null,
-      text: `After the loss of its machine it waits until that is known to be off: '${unfenced.name}' has no fence.`,
-      advice: `${agent} would shorten that.`,
-    };
+  if (requiresFencing(group)) return untilOff(state, owner, "it has RequireFencing=1", `${agent} would shorten that.`);
+  const unfenced = resources.filter((resource) => claimIdOf(state, resource) !== null);
+  if (unfenced.length > 0) return withoutFence(state, owner, unfenced, waits, agent);
   const [periodMs] = Object.values(periodsOf(state, [group.id]));
   if (periodMs !== undefined) {
     const waitMs = stoppedAtMs({ permitUntilMs: waits.permitMs }, periodMs)!;
     return timed(waitMs, "its resiliency period has passed", `${agent} or a shorter period would shorten that.`);
   }
-  const programs = protectedResources(state, group.id).filter(({ protection }) => protection !== "gatedNetwork");
+  const unprotected = protectedResources(state, group.id);
+  const hasVirtualNodes = state.nodeIds().some((node) => isVirtual(hypervisorOf(state, node)));
+  const heartbeat = hasVirtualNodes ? KEEP_HEARTBEAT : shorterHeartbeat(waits);
+  const leased = (waitMs: number, when: string, advice: string): FailoverTime => {
+    const time = timed(waitMs, when, advice);
+    if (unprotected.length === 0) return time;
+    const text = `${time.text} If the whole machine is paused for about ${tenths(waitMs)} s or more, two copies can run.`;
+    const prevent = `To rule out two copies: muster role set ${quote(roleName(state, group))} RequireFencing=1`;
+    // Advice to start sooner would also shorten the pause that is safe.
+    return { ...time, text, advice: hasVirtualNodes ? `${KEEP_HEARTBEAT} ${prevent}` : advice };
+  };
+  const programs = unprotected.filter(({ protection }) => protection !== "gatedNetwork");
   for (const { resource } of programs) {
     const problem = whyNotFrozen(state, resource, owner);
     if (problem === null) continue;
     const advice = `${agent} would shorten that.${declaration(state, resource, resources)}`;
-    return timed(waits.permitMs, `'${resource.name}' has been killed there, because ${problem}`, advice);
+    return leased(waits.permitMs, `'${resource.name}' has been killed there, because ${problem}`, advice);
   }
   const [first] = programs;
-  if (first === undefined)
-    return timed(Math.max(waits.detectionMs, waits.leaseMs), "the loss is detected", shorterHeartbeat(waits));
-  const advice = declaration(state, first.resource, resources).trim() || shorterHeartbeat(waits);
-  return timed(Math.max(waits.detectionMs, waits.freezeMs), "its programs are frozen there", advice);
+  if (first === undefined) return leased(Math.max(waits.detectionMs, waits.leaseMs), "the loss is detected", heartbeat);
+  const advice = declaration(state, first.resource, resources).trim() || heartbeat;
+  return leased(Math.max(waits.detectionMs, waits.freezeMs), "its programs are frozen there", advice);
+}
+
+function roleName(state: ClusterState, group: GroupRecord): string {
+  return state.tables.groups.get(roleOf(group))!.name;
+}
+
+function untilOff(state: ClusterState, owner: NodeId, why: string, advice: string): FailoverTime {
+  const name = nodeName(state, owner);
+  const delay = nodeNumber(state, owner, "FenceDelay");
+  const isReset = nodeText(state, owner, "FenceAgent") !== "" && delay !== UNSET;
+  return {
+    waitMs: null,
+    text: `After the loss of its machine it waits until that is back or known to be off: ${why}.`,
+    advice:
+      `${isReset ? `The fence agent resets ${name} after ${delay} s (FenceDelay).` : advice} ` +
+      `If you have checked that ${name} is off: muster node declare-off ${name}`,
+  };
+}
+
+/** For a role with disks or files that have no fence. */
+function withoutFence(
+  state: ClusterState,
+  owner: NodeId,
+  unfenced: readonly ResourceRecord[],
+  waits: FailoverWaits,
+  agent: string,
+): FailoverTime {
+  const why = `'${unfenced[0]!.name}' has no fence`;
+  const delays = unfenced.flatMap((resource) => resetDelayOf(state, claimIdOf(state, resource)!) ?? []);
+  const advice = `${agent} would shorten that.`;
+  if (delays.length < unfenced.length) {
+    const isIgnored = nodeText(state, owner, "Watchdog") !== "" && !isWatchdogTrusted(state, owner);
+    const ignored = ", and the watchdog of a virtual machine counts only with TrustVirtualWatchdog=1";
+    return untilOff(state, owner, isIgnored ? why + ignored : why, advice);
+  }
+  const waitMs = waits.permitMs + Math.max(...delays);
+  const time = timed(waitMs, `its watchdog has reset it, because ${why}`, advice);
+  if (!isVirtual(hypervisorOf(state, owner))) return time;
+  return {
+    waitMs,
+    text: `${time.text} If the machine is paused for about ${tenths(waitMs)} s or more, two nodes can write to it.`,
+    advice: `To rule that out: muster node set ${nodeName(state, owner)} TrustVirtualWatchdog=0`,
+  };
 }
 
 function shorterHeartbeat({ tokenMs }: FailoverWaits): string {
-  if (tokenFromHeartbeat(SHORTEST_HEARTBEAT, [], tokenMs).tokenMs >= tokenMs)
-    return "No heartbeat setting would shorten that.";
-  const { SameSubnetDelay, SameSubnetThreshold } = SHORTEST_HEARTBEAT;
-  const command = `muster cluster set SameSubnetDelay=${SameSubnetDelay}ms SameSubnetThreshold=${SameSubnetThreshold}`;
+  if (tokenMs <= PROFILES.fast) return "Its heartbeat is already that of the fastest profile, or shorter.";
+  const command = commandForProfile(tokenMs > PROFILES.standard ? "standard" : "fast");
   return `On a reliable network, a shorter heartbeat would shorten that: ${command}`;
 }
 

@@ -11,8 +11,10 @@ import { clusterNumber, steppedMembers } from "../state/cluster-properties.ts";
 import { hasInstances, instancesOf, primaryOf, roleOf } from "../state/instances.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { whyNotReady } from "../state/readiness.ts";
+import { requiresFencing } from "../state/role-claims.ts";
 import type { ClusterState } from "../state/state.ts";
-import { diskWaitOf } from "../storage/claims.ts";
+import { claimWaitOf } from "../storage/claims.ts";
+import { isWatchdogTrusted } from "../storage/watchdogs.ts";
 import { whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, votingRules } from "../votes/votes.ts";
 import { groupRow, nodeName, nodeRow } from "./describe.ts";
@@ -78,11 +80,15 @@ export function ifNodeFails(state: ClusterState, group: GroupRecord, able: reado
   if (owner === null || hasInstances(state, roleOf(group))) return goesTo(able);
   if (!goesOnWithout(state, owner)) return "If its node fails, the cluster stops.";
   const { after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, owner) }]);
-  if (diskWaitOf(after, group) !== null)
-    return "If its node fails, it waits until that node is known to be off, because its disk has no fence.";
+  if (claimWaitOf(after, group) !== null)
+    return `If its node fails, it waits until that node is known to be off, because ${whyClaimed(group)}.`;
   const next = groupRow(after, group.id).owner;
   const to = next === null || whyNotReady(after, group, next) !== null ? null : nodeName(after, next);
   return goesTo(to === null ? [] : able.includes(to) ? able : [to]);
+}
+
+function whyClaimed(role: GroupRecord): string {
+  return requiresFencing(role) ? "it has RequireFencing=1" : "its disk has no fence";
 }
 
 function goesTo(nodes: readonly string[]): string {
@@ -135,9 +141,11 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
 
 function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): StrandedRole {
   const isAccepted = numberPropertyOf(groupProperties, role.properties, "AcceptedRisk") === 1;
-  if (diskWaitOf(after, role) !== null) {
+  if (claimWaitOf(after, role) !== null) {
     const name = nodeName(after, lost);
-    const why = `its disk has no fence, so it waits until you declare ${name} off; use a fence agent or a watchdog`;
+    const watchdog = isWatchdogTrusted(after, lost) ? " or a watchdog" : ", as a virtual watchdog pauses with its node";
+    const remedy = `use a fence agent${requiresFencing(role) ? "" : watchdog}`;
+    const why = `${whyClaimed(role)}, so it waits until you declare ${name} off; ${remedy}`;
     return { name: role.name, isAccepted, why, command: `muster node set ${name} --help` };
   }
   // If instances are left, it is their primary that has no node.

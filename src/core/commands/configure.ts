@@ -7,7 +7,7 @@ import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
 import { clusterStopHandlers } from "./cluster-stop.ts";
 import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
 import { databaseHandlers } from "./database.ts";
-import { diskClaimsHandlers, followWatchdogs } from "./disk-claims.ts";
+import { diskClaimsHandlers, followRoleClaims, followWatchdogs } from "./disk-claims.ts";
 import { diskCopiesHandlers, followCopies } from "./disk-copies.ts";
 import { disksHandlers, forgetDisks } from "./disks.ts";
 import { domainHandlers } from "./domain.ts";
@@ -112,6 +112,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   const forgetPromises = followWatchdogs(configuring.state);
+  const forgetClaims = followRoleClaims(configuring.state);
   forgetCheckpoints(configuring.state);
   forgetDisks(configuring.state);
   followCopies(configuring.state);
@@ -119,6 +120,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   return (context) => {
     noteStartedValues(context);
     forgetPromises(context);
+    forgetClaims(context);
     const notes = reactions.map((reaction) => reaction(context));
     follow(context);
     return notes.includes(null) ? null : (notes[0] ?? null);

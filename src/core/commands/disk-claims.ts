@@ -1,5 +1,7 @@
 import { invalid } from "../../model/errors.ts";
 import type { StepContext } from "../context/context.ts";
+import { originalId } from "../state/instances.ts";
+import { claimedRole, requiresFencing } from "../state/role-claims.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { touchUnfencedRoles } from "../storage/claims.ts";
@@ -41,6 +43,29 @@ function promiseWatchdog(_configuring: Configuring, command: CommandOf<"disk.pro
     notePromise(context, command);
     return null;
   };
+}
+
+/**
+ * After every command. A role that no longer requires fencing gives up its claim, or a later setting would find a stale
+ * holder. The claim of a removed instance is kept while its role exists, because the instance can be added again.
+ */
+export function followRoleClaims(state: ClusterState): (context: StepContext) => void {
+  const { disks, endedClaims, groups } = state.tables;
+  const dropped = [...groups.former].filter(
+    ([id, before]) => requiresFencing(before) && !requiresFencing(groups.get(id)),
+  );
+  const deleted = [...groups.former.keys()].filter((id) => originalId(id) === id && !groups.has(id));
+  const removed: string[] = [];
+  for (const id of dropped.length + deleted.length === 0 ? [] : disks.keys()) {
+    const group = claimedRole(id);
+    if (group === null) continue;
+    const role = groups.get(originalId(group));
+    const record = disks.get(id)!;
+    if (role === undefined) removed.push(id);
+    else if (!requiresFencing(role) && record.holder !== null) disks.put(id, { ...record, holder: null });
+  }
+  for (const id of removed) disks.remove(id);
+  return () => removed.forEach((id) => endedClaims.remove(id));
 }
 
 /** After every command. A node stops its watchdog when it is given another one, and promises again if it can. */

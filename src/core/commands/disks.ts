@@ -6,6 +6,7 @@ import type { Stamp } from "../../model/inputs.ts";
 import { GroupType } from "../../model/states.ts";
 import { diskRecord } from "../state/disks.ts";
 import { findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
+import { claimedRole, requiresFencing } from "../state/role-claims.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { touchRolesOf } from "../storage/claims.ts";
@@ -51,6 +52,7 @@ export function addDisk(
 ): Reaction {
   const { state, stamp } = configuring;
   const id = requireText(command.id, "id");
+  if (claimedRole(id) !== null) throw invalid("id", `'${id}' is not the id of a disk. See: muster disk list --help`);
   if (command.uuid !== undefined && command.force === true)
     throw invalid("force", "it formats the disk, and uuid keeps its file system: give one of them");
   const group = { name: AVAILABLE_STORAGE, properties: { GroupType: GroupType.AvailableStorage } };
@@ -106,7 +108,9 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
 function recordDisk({ state }: Configuring, command: CommandOf<"disk.record">): Reaction {
   const id = requireText(command.id, "id");
   const record = diskRecord(state, id);
-  if (record.claims !== command.claims) return () => null;
+  const role = claimedRole(id);
+  if (record.claims !== command.claims || (role !== null && !requiresFencing(state.tables.groups.get(role))))
+    return () => null;
   const holder = command.holder === undefined || command.holder === null ? command.holder : checkHolder(command.holder);
   state.tables.disks.put(id, {
     ...record,

@@ -8,6 +8,7 @@ import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { isIsolated } from "../state/resiliency.ts";
 import { findNode } from "../state/resolve.ts";
+import { claimedRole } from "../state/role-claims.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode } from "../state/unmanaged-copies.ts";
@@ -82,8 +83,10 @@ function giveUpMachine(state: ClusterState, node: NodeRecord): Reaction {
   if (clusterHold(state) !== null) throw refusal(node, "the cluster is on hold", "muster cluster release");
   if (cluster.get(ONLY)!.hold?.unheard?.includes(node.id) === true)
     throw mayBeOn(node, "may still run the roles that it had on hold");
-  if (isAwaited(state, node.name) || disks.keys().some((id) => disks.get(id)!.holder?.node === node.id))
+  const claims = disks.keys().filter((id) => disks.get(id)!.holder?.node === node.id);
+  if (isAwaited(state, node.name) || claims.some((id) => claimedRole(id) === null))
     throw mayBeOn(node, "may still be writing to a disk without a fence");
+  if (claims.length > 0) throw mayBeOn(node, "may still run a role with RequireFencing=1");
   const reactions = replicatedDisks(state).flatMap((disk) => {
     const own = copyOn(disk.copies, node.name);
     if (own === undefined) return [];

@@ -22,6 +22,7 @@ import { checkName, findGroup, findNode, mergeProperties } from "../state/resolv
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodeUpdateKey, runningUpdate } from "../state/updates.ts";
+import { touchUnfencedRoles } from "../storage/claims.ts";
 import { checkPreferredSite } from "./fault-domains.ts";
 import { renamed, sayChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
@@ -234,6 +235,7 @@ function evictNode({ state, stamp }: Configuring, command: CommandOf<"node.evict
     state.tables.readiness.remove(String(node.id));
     const cause = context.event("NodeEvicted", { text: `The node ${node.name} was evicted from the cluster.` });
     networksFollow(context);
+    touchUnfencedRoles(context);
     const row = context.node(node.id);
     if (row.state === "Down") {
       context.setNode(node.id, { evictedName: node.name });

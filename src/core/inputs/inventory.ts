@@ -45,7 +45,8 @@ export function reactToInventory(context: StepContext, input: InventoryInput): v
   if (items.size === 0) cleanInventory(context, node, input.from.incarnation);
   const wasKnown = context.node(node).inventoryKnown;
   const wasOpen = context.view?.open === true;
-  context.setNode(node, { inventoryKnown: true, ...(input.release && { release: input.release }) });
+  const { release, hypervisor } = input;
+  context.setNode(node, { inventoryKnown: true, ...(release && { release }), ...(hypervisor && { hypervisor }) });
 
   for (const item of items.values()) {
     if (ending.includes(item.resource) || noteIncoming(context, node, item)) continue;

@@ -109,7 +109,7 @@ export function takeoverWaitDue(context: StepContext, key: string): void {
 export function reactToReleased(context: StepContext, { released }: ReleasedInput): void {
   isolationReleased(context, released);
   noteEndOfIncarnation(context, released.node, released.incarnation);
-  endClaims(context, released.node, released.incarnation);
+  endClaims(context, released.node, released);
   cancelTakeoverWaits(
     context,
     released.node,

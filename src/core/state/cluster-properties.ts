@@ -1,3 +1,4 @@
+import { UNKNOWN_HYPERVISOR } from "../../model/hypervisors.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import { clusterProperties, nodeProperties, numberPropertyOf, ownPropertyOf } from "../../model/properties.ts";
 import { ONLY } from "./state.ts";
@@ -25,6 +26,11 @@ export function nodeList(state: ClusterState, node: NodeId, name: NodePropertyNa
 /** A number among the properties of a node: its own, or the default. */
 export function nodeNumber(state: ClusterState, node: NodeId, name: NodePropertyName): number {
   return numberPropertyOf(nodeProperties, state.tables.nodes.get(String(node))?.properties ?? {}, name);
+}
+
+/** What the node has last reported to run on. */
+export function hypervisorOf(state: ClusterState, node: NodeId): string {
+  return state.tables.nodeRuntime.get(String(node))?.hypervisor ?? UNKNOWN_HYPERVISOR;
 }
 
 /** The nodes of the newest view that was stepped, with their incarnations. This is consistent with the node events. */

@@ -9,6 +9,7 @@ import type { OperationRecord } from "../../model/operations.ts";
 import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import { runningSpecOf, unfencedPathOf } from "./machines.ts";
 import type { MigrationRow } from "./records.ts";
+import { requiresFencing } from "./role-claims.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -61,6 +62,8 @@ export function whyNotMigrated(
   if (others.some(({ checkpoints }) => checkpoints !== undefined)) return "it has checkpointed files";
   const path = unfencedPathOf(state, machine);
   if (path !== null) return `${path} is on storage that Muster cannot fence`;
+  // The guest would run on the target before the claim of its role has moved there.
+  if (requiresFencing(state.tables.groups.get(machine.group))) return "its role has RequireFencing=1";
   const node = state.tables.nodes.get(String(target));
   if (node?.addresses === undefined) return "all nodes share one machine";
   return migrationAddressOf(state, target) === null

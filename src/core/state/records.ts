@@ -164,6 +164,8 @@ export interface NodeRow extends NodeRuntime {
   readonly evictedName: string | null;
   /** From its last inventory. Absent = it has not been up since the cluster started. */
   readonly release?: Release;
+  /** From its last inventory too. */
+  readonly hypervisor?: string;
 }
 
 export interface DrainOrder {

@@ -1,11 +1,15 @@
 import { diskOf, unfencedDiskId } from "../../model/disks.ts";
 import type { DiskHolder } from "../../model/disks.ts";
-import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import type { ReleasedMember } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
+import { hasRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
-import { unfencedPathOf } from "../state/machines.ts";
+import { machineOf, unfencedPathOf } from "../state/machines.ts";
+import { claimedRole, requiresFencing, roleClaimId } from "../state/role-claims.ts";
+import { nodesShuttingDown } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isToBeStarted, runsOn } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
@@ -16,13 +20,15 @@ import { forgetPromise, resetTimeOf } from "./watchdogs.ts";
  * Disks without a fence (docs/safety.md, "Cluster disks"). The expiry of a lease kills processes, but the kernel keeps
  * writing what they left in its cache. So a node's claim on such a disk is made durable before it mounts the disk, and
  * no other node gets a claim before that one is known to be over. A claim expires only through a watchdog.
+ *
+ * A role with RequireFencing has such a claim as a whole, which never expires (`state/role-claims.ts`).
  */
 
 /** A request can get lost with the orderer's queue. */
 const ASK_AGAIN_MS = 1_000;
 
-/** Why a role waits for a disk. */
-export interface DiskWait {
+/** Why a role waits for a claim. */
+export interface ClaimWait {
   /** Whole sentences. */
   readonly text: string;
   readonly command: string;
@@ -43,86 +49,143 @@ function subjectOf(state: ClusterState, resource: ResourceRecord): string {
 }
 
 /**
- * To be called when the resource is about to start. Asks for the claim if it can be had.
+ * To be called when the resource is about to start. Asks for the claims that it needs, if they can be had.
  *
  * @returns whether it may start now
  */
 export function hasClaim(context: StepContext, group: GroupRecord, resource: ResourceRecord): boolean {
   const id = claimIdOf(context.state, resource);
-  if (id === null) return true;
+  if (requiresFencing(group) && !acquire(context, group, resource, roleClaimId(group.id))) return false;
+  return id === null || acquire(context, group, resource, id);
+}
+
+function acquire(context: StepContext, group: GroupRecord, resource: ResourceRecord, id: string): boolean {
   const holder = openClaim(context.state, id);
-  const wanted = claimFor(context, resource);
+  const wanted = claimFor(context, group, claimedRole(id) ?? resource.id);
   if (holder !== null && isSame(holder, wanted)) {
     forgetPromise(context, id);
     return true;
   }
   // Its role is pending from now on, not offline.
   if (context.resource(resource.id).waitsFor !== "copy") context.setResource(resource.id, { waitsFor: "copy" });
-  // On the holder's own node, the exclusive open of the device proves that it is free.
   const resetAtMs = resetTimeOf(context.state, id) ?? Number.POSITIVE_INFINITY;
-  const isHeld = holder !== null && holder.node !== wanted.node && !hasStopped(context, holder);
-  if ((isHeld && context.now < resetAtMs) || awaitedNodes(context.state).length > 0) {
+  if ((isHeldElsewhere(context, id, wanted) && context.now < resetAtMs) || awaitedNodes(context.state).length > 0) {
     recordForcedStart(context);
     const { lookAtMs } = context.group(group.id);
     if (context.now < resetAtMs && resetAtMs < (lookAtMs ?? Number.POSITIVE_INFINITY))
       context.setGroup(group.id, { lookAtMs: resetAtMs });
     sayWaiting(context, group, resource);
-    return false;
-  }
-  const { claims } = diskRecord(context.state, id);
-  context.state.tables.endedClaims.put(id, { claims });
-  context.requests.push({ verb: "disk.record", id, claims, holder: wanted });
-  context.setGroup(group.id, { lookAtMs: context.now + ASK_AGAIN_MS });
+  } else askForClaim(context, group, id, wanted);
   return false;
 }
 
-function claimFor(context: StepContext, { id, group }: ResourceRecord): DiskHolder {
-  const { owner, generation } = context.group(group);
-  return { resource: id, node: owner ?? 0, incarnation: context.node(owner ?? 0).incarnation ?? 0, generation };
+/** On the holder's own node, the exclusive open of the device or the monitor proves that no old copy is left. */
+function isHeldElsewhere(context: StepContext, id: string, wanted: DiskHolder): boolean {
+  const holder = openClaim(context.state, id);
+  return holder !== null && holder.node !== wanted.node && !hasStopped(context, id, holder);
+}
+
+function askForClaim(context: StepContext, group: GroupRecord, id: string, wanted: DiskHolder): void {
+  const { claims } = diskRecord(context.state, id);
+  const holder = openClaim(context.state, id);
+  // The request can get lost, so the old claim stays open while a part of the role runs under it.
+  if (holder?.node !== wanted.node || hasStopped(context, id, holder))
+    context.state.tables.endedClaims.put(id, { claims });
+  context.requests.push({ verb: "disk.record", id, claims, holder: wanted });
+  context.setGroup(group.id, { lookAtMs: context.now + ASK_AGAIN_MS });
+}
+
+/** @param subject the id of the resource, or of the role for its own claim */
+function claimFor(context: StepContext, group: GroupRecord, subject: string): DiskHolder {
+  const { owner, generation } = context.group(group.id);
+  return { resource: subject, node: owner ?? 0, incarnation: context.node(owner ?? 0).incarnation ?? 0, generation };
 }
 
 function isSame(left: DiskHolder, right: DiskHolder): boolean {
   return (["resource", "node", "incarnation", "generation"] as const).every((key) => left[key] === right[key]);
 }
 
-/** Its node is up and does not run the resource. A disk counts as stopped only when nothing has it open. */
-function hasStopped(context: StepContext, { node, resource }: DiskHolder): boolean {
+/**
+ * Its node is up and does not run what it has claimed. A disk counts as stopped only when nothing has it open. For a
+ * role, the eviction of a lost node is believed as `declare-off` is.
+ */
+function hasStopped(context: StepContext, id: string, { node, resource }: DiskHolder): boolean {
   const { state, inventoryKnown } = context.node(node);
-  return state === "Up" && inventoryKnown && !runsOn(context.state, resource, node);
+  const role = claimedRole(id);
+  if (state !== "Up") return role !== null && !context.state.tables.nodes.has(String(node));
+  return inventoryKnown && !(role === null ? runsOn(context.state, resource, node) : roleRunsOn(context, role, node));
+}
+
+/** Also a resource that was deleted, and is still being stopped. */
+function roleRunsOn({ state }: StepContext, role: GroupId, node: NodeId): boolean {
+  const { leftovers } = state.tables;
+  const left = leftovers.keys().filter((id) => leftovers.get(id)!.group === role);
+  return [...state.resourceIdsOf(role), ...left].some((id) => runsOn(state, id, node));
 }
 
 /** Releases the claims of the role that are over, so that no later loss of their node holds the role up. */
 export function settleClaims(context: StepContext, group: GroupRecord): void {
+  if (requiresFencing(group)) {
+    settle(context, group, roleClaimId(group.id), group.id, context.resourcesOf(group.id));
+    claimWhatRuns(context, group);
+  }
   if (context.state.tables.disks.size === 0) return;
   for (const resource of context.resourcesOf(group.id)) {
     const id = claimIdOf(context.state, resource);
-    const holder = id === null ? null : openClaim(context.state, id);
-    if (id === null || holder === null || !hasStopped(context, holder)) continue;
-    const { state, waitsFor } = context.resource(resource.id);
-    const startsAgain =
-      isSame(holder, claimFor(context, resource)) &&
-      resourceWantedOnline(group, resource) &&
-      context.group(group.id).movingTo === null &&
-      (state === "Offline" || waitsFor === "restart");
-    if (!startsAgain) release(context, id);
+    if (id !== null) settle(context, group, id, resource.id, [resource]);
   }
+}
+
+function settle(
+  context: StepContext,
+  group: GroupRecord,
+  id: string,
+  subject: string,
+  covered: readonly ResourceRecord[],
+): void {
+  const holder = openClaim(context.state, id);
+  if (holder === null || !hasStopped(context, id, holder)) return;
+  const startsAgain =
+    isSame(holder, claimFor(context, group, subject)) &&
+    context.group(group.id).movingTo === null &&
+    !nodesShuttingDown(context.state).includes(holder.node) &&
+    covered.some((resource) => {
+      const { state, waitsFor } = context.resource(resource.id);
+      return resourceWantedOnline(group, resource) && (state === "Offline" || waitsFor === "restart");
+    });
+  if (!startsAgain) release(context, id);
+}
+
+/** RequireFencing may be set while the role runs, and after a hold it may run under a later incarnation. */
+function claimWhatRuns(context: StepContext, group: GroupRecord): void {
+  if (!hasRunning(context.state, group.id)) return;
+  const id = roleClaimId(group.id);
+  const holder = openClaim(context.state, id);
+  const wanted = claimFor(context, group, group.id);
+  if (context.node(wanted.node).state !== "Up" || isHeldElsewhere(context, id, wanted)) return;
+  if (holder === null || !isSame(holder, wanted)) askForClaim(context, group, id, wanted);
 }
 
 /** A node has reported what it runs: the claims that it held before it restarted may be over. */
 export function reviewClaims(context: StepContext, node: NodeId): void {
   noteReturn(context, node);
   for (const [id, holder] of claimsOf(context.state, node))
-    if (holder.incarnation !== context.node(node).incarnation && hasStopped(context, holder)) release(context, id);
+    if (holder.incarnation !== context.node(node).incarnation && hasStopped(context, id, holder)) release(context, id);
 }
 
 /**
  * The machine is off or was reset, or its monitor has unmounted everything.
  *
- * @param incarnation the newest for which that holds; default: all
+ * @param released the newest incarnation for which that holds; default: all
  * @returns whether it held a claim
  */
-export function endClaims(context: StepContext, node: NodeId, incarnation = Number.POSITIVE_INFINITY): boolean {
-  const ended = claimsOf(context.state, node).filter(([, holder]) => holder.incarnation <= incarnation);
+export function endClaims(context: StepContext, node: NodeId, released?: ReleasedMember): boolean {
+  const { incarnation = Number.POSITIVE_INFINITY, keepsMachines = false } = released ?? {};
+  const mayBeKept = (role: GroupId | null): boolean =>
+    keepsMachines && role !== null && machineOf(context.state, role) !== undefined;
+  const ended = claimsOf(context.state, node).filter(
+    ([id, holder]) => holder.incarnation <= incarnation && !mayBeKept(claimedRole(id)),
+  );
   for (const [id] of ended) release(context, id);
   return ended.length > 0;
 }
@@ -142,17 +205,20 @@ function release(context: StepContext, id: string): void {
   touchRolesOf(context, id);
 }
 
-/** Rechecks the role with this disk. */
+/** Rechecks the role that needs this claim. */
 export function touchRolesOf(context: StepContext, id: string): void {
+  const role = claimedRole(id);
+  if (role !== null) return void context.touched.add(role);
   const { resources } = context.state.tables;
   for (const key of resources.keys())
     if (diskOf(resources.get(key)!)?.id === id || id === machineClaimId(key))
       context.touched.add(resources.get(key)!.group);
 }
 
-/** Rechecks the roles that have a disk without a fence. */
+/** Rechecks the roles that need a claim. */
 export function touchUnfencedRoles(context: StepContext): void {
-  const { resources } = context.state.tables;
+  const { groups, resources } = context.state.tables;
+  for (const id of groups.keys()) if (requiresFencing(groups.get(id))) context.touched.add(id);
   for (const key of resources.keys())
     if (claimIdOf(context.state, resources.get(key)!) !== null) context.touched.add(resources.get(key)!.group);
 }
@@ -165,47 +231,76 @@ export function noteDiskOnline(context: StepContext, resource: ResourceRecord): 
   if (Object.keys(consent).length > 0) context.requests.push({ verb: "disk.record", id, claims, isOnline: true });
 }
 
-/** Why the role cannot start its disk: another node may still be writing. null = that is not so. */
-export function diskWaitOf(state: ClusterState, group: GroupRecord): DiskWait | null {
-  const { disks, groupRuntime, nodeRuntime, nodes, resources } = state.tables;
+/** Why the role cannot start: another node may still be running it, or writing to its disk. null = that is not so. */
+export function claimWaitOf(state: ClusterState, group: GroupRecord): ClaimWait | null {
   const awaited = awaitedNodes(state);
-  if (disks.size + awaited.length === 0) return null;
-  for (const resource of state.resourceIdsOf(group.id).map((key) => resources.get(key)!)) {
-    const id = claimIdOf(state, resource);
-    if (id === null || !isToBeStarted(state, group, resource)) continue;
-    if (awaited.length > 0) return waitForNodes(subjectOf(state, resource), awaited);
-    const holder = openClaim(state, id);
-    if (holder === null || holder.node === groupRuntime.get(group.id)?.owner) continue;
-    if (nodeRuntime.get(String(holder.node))?.state === "Up") continue;
-    const name = nodes.get(String(holder.node))?.name ?? `node ${holder.node}`;
-    if (resetTimeOf(state, id) !== null)
-      return {
-        text: `${subjectOf(state, resource)} has no fence. The role starts when the watchdog of ${name} has reset it.`,
-        command: `muster why ${name}`,
-      };
-    return {
-      text:
-        `${subjectOf(state, resource)} has no fence, and ${name} may still be writing to it. ` +
-        `The role starts when ${name} is back, or when a fence agent reports that it is off. Declare ${name} off ` +
-        "only after you have checked that the machine is powered off, or the file system may be destroyed.",
-      command: `muster node declare-off ${name}`,
-    };
+  if (state.tables.disks.size + awaited.length === 0) return null;
+  for (const resource of state.resourceIdsOf(group.id).map((key) => state.tables.resources.get(key)!)) {
+    if (!isToBeStarted(state, group, resource)) continue;
+    const wait = roleWait(state, group, awaited) ?? diskWait(state, group, resource, awaited);
+    if (wait !== null) return wait;
   }
   return null;
 }
 
-function waitForNodes(subject: string, nodes: readonly string[]): DiskWait {
+/** The name of the absent node that has the claim; null = there is none. */
+function lostHolder(state: ClusterState, group: GroupRecord, id: string): string | null {
+  const { groupRuntime, nodeRuntime, nodes } = state.tables;
+  const holder = openClaim(state, id);
+  if (holder === null || holder.node === groupRuntime.get(group.id)?.owner) return null;
+  if (nodeRuntime.get(String(holder.node))?.state === "Up") return null;
+  return nodes.get(String(holder.node))?.name ?? `node ${holder.node}`;
+}
+
+function roleWait(state: ClusterState, group: GroupRecord, awaited: readonly string[]): ClaimWait | null {
+  if (!requiresFencing(group)) return null;
+  const [why, harm] = ["It has RequireFencing=1", "two copies may run"];
+  if (awaited.length > 0) return waitForNodes(why, awaited, harm);
+  const name = lostHolder(state, group, roleClaimId(group.id));
+  return name === null ? null : waitForHolder(`${why}, and ${name} may still be running it.`, name, harm);
+}
+
+function diskWait(
+  state: ClusterState,
+  group: GroupRecord,
+  resource: ResourceRecord,
+  awaited: readonly string[],
+): ClaimWait | null {
+  const id = claimIdOf(state, resource);
+  if (id === null) return null;
+  const [why, harm] = [`${subjectOf(state, resource)} has no fence`, "the file system may be destroyed"];
+  if (awaited.length > 0) return waitForNodes(why, awaited, harm);
+  const name = lostHolder(state, group, id);
+  if (name === null) return null;
+  if (resetTimeOf(state, id) !== null)
+    return {
+      text: `${why}. The role starts when the watchdog of ${name} has reset it.`,
+      command: `muster why ${name}`,
+    };
+  return waitForHolder(`${why}, and ${name} may still be writing to it.`, name, harm);
+}
+
+function waitForHolder(why: string, name: string, harm: string): ClaimWait {
   return {
     text:
-      `${subject} has no fence, and after a forced start or a restore it is not known which node had it. ` +
+      `${why} The role starts when ${name} is back, or when a fence agent reports that it is off. Declare ${name} ` +
+      `off only after you have checked that the machine is powered off, or ${harm}.`,
+    command: `muster node declare-off ${name}`,
+  };
+}
+
+function waitForNodes(why: string, nodes: readonly string[], harm: string): ClaimWait {
+  return {
+    text:
+      `${why}, and after a forced start or a restore it is not known which node had it. ` +
       `The role starts when these nodes are up or declared off: ${nodes.join(", ")}. Declare a node off only after ` +
-      "you have checked that the machine is powered off, or the file system may be destroyed.",
+      `you have checked that the machine is powered off, or ${harm}.`,
     command: `muster node declare-off ${nodes.join(" ")}`,
   };
 }
 
 function sayWaiting(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
-  const wait = diskWaitOf(context.state, group);
+  const wait = claimWaitOf(context.state, group);
   if (wait === null || context.resource(resource.id).reason.text === wait.text) return;
   context.setResource(resource.id, { reason: context.reason("waits", wait.text, wait.command) });
   const { owner, cause } = context.group(group.id);

@@ -1,10 +1,12 @@
 import type { CommandOf } from "../../model/commands/index.ts";
+import { isVirtual } from "../../model/hypervisors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { lossTimes } from "../../model/time-limits.ts";
 import type { StepContext } from "../context/context.ts";
-import { nodeText } from "../state/cluster-properties.ts";
+import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
 import { mayRunOn } from "../state/on-hold.ts";
+import type { WatchdogPromiseRow } from "../state/records.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -20,10 +22,15 @@ export type UnguardedDisk = Pick<CommandOf<"disk.promise">, "id" | "start"> & { 
 /** Two timeouts, because the last feed may be delayed by one, and a quarter more for the two clocks. */
 const TIMEOUTS = 2.5;
 
+/** The watchdog of a virtual machine is paused with it, so it counts only if an administrator has accepted that. */
+export function isWatchdogTrusted(state: ClusterState, node: NodeId): boolean {
+  return !isVirtual(hypervisorOf(state, node)) || nodeNumber(state, node, "TrustVirtualWatchdog") === 1;
+}
+
 /** The disks that are online on this node, and for which it has made no promise. */
 export function unguardedDisks(state: ClusterState, node: NodeId): UnguardedDisk[] {
   const { disks, resourceRuntime, watchdogPromises } = state.tables;
-  if (disks.size === 0 || mayRunOn(state, node)) return [];
+  if (disks.size === 0 || mayRunOn(state, node) || !isWatchdogTrusted(state, node)) return [];
   return disks.keys().flatMap((id) => {
     const holder = watchdogPromises.has(id) ? null : openClaim(state, id);
     const row = holder?.node === node ? resourceRuntime.get(holder.resource) : undefined;
@@ -52,25 +59,38 @@ export function forgetPromisesOf(context: StepContext, node: NodeId): void {
 /** The node has left the view. It feeds its watchdog until its permit expires, or for as long as a hold lasts. */
 export function startResetTimes(context: StepContext, node: NodeId): void {
   const { state } = context;
-  const { holds, votes, watchdogPromises } = state.tables;
+  const { holds, watchdogPromises } = state.tables;
   const promised = promisedBy(state, node);
   if (promised.length === 0) return;
   if (mayRunOn(state, node)) return forgetPromisesOf(context, node);
   const waits = holds.keys().map((key) => holds.get(key)!);
   const fedUntilMs = Math.max(context.now, ...waits.filter((one) => one.node === node).map((one) => one.permitUntilMs));
-  const { tokenMs = 0, formerTokenMs = 0 } = votes.get(ONLY) ?? {};
   for (const id of promised) {
     const promise = watchdogPromises.get(id)!;
-    // The timeout is never longer than the permit, which may have been lengthened since the promise.
-    const timeoutMs = Math.max(promise.timeoutMs, lossTimes(Math.max(tokenMs, formerTokenMs)).permitMs);
-    watchdogPromises.put(id, { ...promise, resetAtMs: fedUntilMs + Math.ceil(TIMEOUTS * timeoutMs) });
+    watchdogPromises.put(id, { ...promise, resetAtMs: fedUntilMs + resetWithinMs(state, promise) });
   }
+}
+
+function resetWithinMs(state: ClusterState, promise: WatchdogPromiseRow): number {
+  const { tokenMs = 0, formerTokenMs = 0 } = state.tables.votes.get(ONLY) ?? {};
+  // The timeout is never longer than the permit, which may have been lengthened since the promise.
+  return Math.ceil(TIMEOUTS * Math.max(promise.timeoutMs, lossTimes(Math.max(tokenMs, formerTokenMs)).permitMs));
+}
+
+/** How long after the takeover wait a watchdog would release the claim; null = it would not. */
+export function resetDelayOf(state: ClusterState, id: string): number | null {
+  const promise = validPromise(state, id);
+  return promise === null ? null : resetWithinMs(state, promise);
 }
 
 /** The cluster time by which the lost holder of the disk has closed it or was reset; null = there is no such time. */
 export function resetTimeOf(state: ClusterState, id: string): number | null {
+  return validPromise(state, id)?.resetAtMs ?? null;
+}
+
+function validPromise(state: ClusterState, id: string): WatchdogPromiseRow | null {
   const promise = state.tables.watchdogPromises.get(id);
-  return promise?.claims === diskRecord(state, id).claims ? promise.resetAtMs : null;
+  return promise?.claims === diskRecord(state, id).claims && isWatchdogTrusted(state, promise.node) ? promise : null;
 }
 
 /** The promises of a node that has not been lost since. */

@@ -196,6 +196,16 @@ export const groupProperties = propertyTable([
     description: "Start and preemption priority: 3000 high, 2000 medium, 1000 low, 0 no automatic start.",
   },
   {
+    name: "RequireFencing",
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 1,
+    description:
+      "Muster's own: 1 = after the loss of its node, it starts elsewhere only when that node is known to be off, " +
+      "or is back.",
+  },
+  {
     name: "ResiliencyPeriod",
     type: "number",
     default: 0,

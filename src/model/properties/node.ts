@@ -72,6 +72,14 @@ export const nodeProperties = propertyTable([
     description: "Muster's own: parameters of FenceAgent, NAME=VALUE each. Passwords are encrypted, and never shown.",
   },
   {
+    name: "Hypervisor",
+    type: "string",
+    default: "unknown",
+    readOnly: true,
+    computed: true,
+    description: "Muster's own: what it runs on, as last reported, such as kvm; none = a physical machine.",
+  },
+  {
     name: "MemoryReserve",
     type: "number",
     default: 1_024,
@@ -157,6 +165,16 @@ export const nodeProperties = propertyTable([
     readOnly: true,
     computed: true,
     description: "Bits: 1 isolated, 2 quarantined, 4 draining, 8 drained, 16 drain failed, 32 avoided by placement.",
+  },
+  {
+    name: "TrustVirtualWatchdog",
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 1,
+    description:
+      "Muster's own: 1 = its Watchdog releases disks without a fence although the node is a virtual machine. " +
+      "A long pause can then destroy their file systems.",
   },
   {
     name: "Watchdog",

@@ -1,6 +1,8 @@
 import type { HealthLine } from "../../model/health.ts";
+import { PROFILES } from "../../model/heartbeat.ts";
+import { commandForProfile, isVirtual, UNKNOWN_HYPERVISOR, VIRTUAL_PROFILE } from "../../model/hypervisors.ts";
 import { quoteWord } from "../../model/quote.ts";
-import { failed, notApplicable, notChecked, note, warning } from "./check.ts";
+import { failed, listed, notApplicable, notChecked, note, warning } from "./check.ts";
 import type { Check, Problem, Remarks } from "./check.ts";
 import type { ClusterFacts } from "./facts.ts";
 
@@ -73,6 +75,26 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
         if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=1: ${text}`);
         else yield warning({ subject: role, text, command: canFilter ? filter : "muster cluster upgrade" });
       }
+    },
+  },
+  "virtual-nodes": {
+    title: "The detection time allows for pauses of virtual nodes",
+    why: "A hypervisor pauses a machine for snapshots and migrations. Its roles then fail over, and can run twice.",
+    needs: "cluster",
+    *judge({ cluster }) {
+      const { hypervisors, tokenMs } = cluster!;
+      if (tokenMs === null) return yield notApplicable("All nodes are on one machine.");
+      if (tokenMs >= PROFILES[VIRTUAL_PROFILE]) return;
+      for (const { node, hypervisor } of hypervisors)
+        if (hypervisor === UNKNOWN_HYPERVISOR) yield note(`It is not known whether ${node} is a virtual machine.`);
+      const virtual = hypervisors.filter(({ hypervisor }) => isVirtual(hypervisor));
+      if (virtual.length === 0) return yield notApplicable("No node is known to be a virtual machine.");
+      const nodes = listed(virtual.map(({ node, hypervisor }) => `${node} (${hypervisor})`));
+      yield warning({
+        subject: "DetectionTime",
+        text: `Roles survive a pause of only ${seconds(tokenMs)}, and these nodes are virtual machines: ${nodes}.`,
+        command: commandForProfile(VIRTUAL_PROFILE),
+      });
     },
   },
   failover: {

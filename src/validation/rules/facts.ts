@@ -127,6 +127,10 @@ export interface ClusterFacts {
   /** Cluster disks that are fenced by reservations. Only spare ones have a `test`. */
   readonly reservedDisks: readonly { readonly name: string; readonly test: Fact<FenceTest> | null }[];
   readonly volumeNetworks: readonly VolumeNetwork[];
+  /** What each node has last reported to run on. */
+  readonly hypervisors: readonly { readonly node: string; readonly hypervisor: string }[];
+  /** The longest token in force; null = its engine has none. */
+  readonly tokenMs: number | null;
 }
 
 export interface Observed {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { tokenFromHeartbeat } from "../../../src/model/heartbeat.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { Driver } from "./driver.ts";
 
@@ -66,13 +65,22 @@ test("a promised program starts elsewhere when it is frozen", () => {
 
 test("the heartbeat that is advised is accepted and has a shorter token", () => {
   const driver = running();
-  const [, delay, threshold] = /SameSubnetDelay=(\d+)ms SameSubnetThreshold=(\d+)/.exec(timeOf(driver).advice)!;
-  const properties = { SameSubnetDelay: Number(delay), SameSubnetThreshold: Number(threshold) };
-  driver.do({ verb: "cluster.set", properties });
-  const { tokenMs } = tokenFromHeartbeat(properties, [], 500);
+  const DetectionTime = 1_000 * Number(/DetectionTime=([\d.]+)s/.exec(timeOf(driver).advice)![1]);
+  driver.do({ verb: "cluster.set", properties: { DetectionTime } });
+  const { tokenMs } = core.describeHeartbeat(driver.state, 500, () => ({ survivedMs: 0, endedMs: 0 }))!;
   assert.ok(tokenMs < 500);
   driver.state.failoverWaits = { ...driver.state.failoverWaits!, tokenMs };
   assert.doesNotMatch(timeOf(driver).advice, /cluster set/);
+});
+
+test("the role names the pause from which two copies can run, and with a virtual node no shorter heartbeat", () => {
+  const driver = running();
+  assert.match(timeOf(driver).text, /paused for about 2\.2 s or more, two copies can run/);
+  driver.step({ kind: "inventory", from: driver.member(1), resources: [], hypervisor: "kvm" });
+  assert.equal(core.describeNode(driver.state, "node1").properties["Hypervisor"], "kvm");
+  assert.equal(core.describeNode(driver.state, "node2").properties["Hypervisor"], "unknown");
+  assert.doesNotMatch(timeOf(driver).advice, /cluster set/);
+  assert.match(timeOf(driver).advice, /muster role set batch RequireFencing=1/);
 });
 
 const LONG: readonly (readonly [string, () => Driver, RegExp])[] = [

@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changesBackTo, checkLoss, describeBackup, describeResource, unguardedDisks } from "../../../src/core/index.ts";
+import {
+  changesBackTo,
+  checkLoss,
+  describeBackup,
+  describeResource,
+  describeRole,
+  unguardedDisks,
+} from "../../../src/core/index.ts";
 import type { Command, ViewInput } from "../../../src/model/inputs.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { Driver } from "./driver.ts";
@@ -42,8 +49,7 @@ const staysOffline = (driver: Driver): void =>
   checkSafety("two owners", () => assert.equal(driver.resourceState("data"), "Offline"));
 
 /** The disk is online on node2, which has a watchdog. @returns also the promise that it would make */
-function guarded(): { readonly driver: Driver; readonly promise: Command } {
-  const driver = withDisk();
+function guarded(driver = withDisk()): { readonly driver: Driver; readonly promise: Command } {
   driver.do(setWatchdog(WATCHDOG));
   start(driver);
   const { id, start: order } = unguardedDisks(driver.state, 2)[0]!;
@@ -63,6 +69,47 @@ test("a promised watchdog ends the claim after the permit and two timeouts, and 
   staysOffline(driver);
   assert.match(describeResource(driver.state, "data").reason.text, /watchdog/);
   pass(driver, 20_000);
+  assert.equal(driver.resourceState("data"), "Online");
+});
+
+const trust = (TrustVirtualWatchdog: number): Command => ({
+  verb: "node.set",
+  node: "node2",
+  properties: { TrustVirtualWatchdog },
+});
+
+/** The same on a virtual node whose watchdog an administrator has accepted. */
+function guardedVirtual(): ReturnType<typeof guarded> {
+  const driver = withDisk();
+  driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_000 };
+  driver.step({ kind: "inventory", from: driver.member(2), resources: [], hypervisor: "kvm" });
+  driver.do(trust(1));
+  return guarded(driver);
+}
+
+for (const when of ["before", "after"])
+  test(`a virtual watchdog ends no claim if its acceptance is withdrawn ${when} the promise`, () => {
+    const { driver, promise } = guardedVirtual();
+    for (const command of when === "before" ? [trust(0), promise] : [promise, trust(0)]) driver.do(command);
+    const [risk] = checkLoss(driver.state, 2).stranded;
+    const time = describeRole(driver.state, "db").failoverTime!;
+    loseOwner(driver);
+    pass(driver, HOUR_MS);
+    staysOffline(driver);
+    assert.match(risk!.why, /use a fence agent, as a virtual watchdog pauses/);
+    assert.equal(time.waitMs, null);
+    assert.match(time.text, /TrustVirtualWatchdog=1/);
+  });
+
+test("an accepted virtual watchdog ends the claim, and the role names the pause that is harmful", () => {
+  const { driver, promise } = guardedVirtual();
+  driver.do(promise);
+  const { waitMs, text } = describeRole(driver.state, "db").failoverTime!;
+  assert.match(text, /paused for about 57\.0 s or more, two nodes can write/);
+  loseOwner(driver);
+  pass(driver, waitMs! - 1);
+  staysOffline(driver);
+  pass(driver, 1);
   assert.equal(driver.resourceState("data"), "Online");
 });
 

@@ -82,6 +82,12 @@ describe("the judge", () => {
       withCluster({ unfilteredMachines: [{ role: "vm", resource: "vm machine", adapters: ["net0"] }] }),
       "guest-filters warning",
     ],
+    ["a virtual node", withCluster({ hypervisors: [{ node: "n3", hypervisor: "kvm" }] }), "virtual-nodes warning"],
+    [
+      "the same with the profile slow",
+      withCluster({ hypervisors: [{ node: "n3", hypervisor: "kvm" }], tokenMs: 2_500 }),
+    ],
+    ["a node that may be virtual", withCluster({ hypervisors: [{ node: "n3", hypervisor: "unknown" }] })],
     ["a failover", failover(1_000, "n1", 2_000)],
     ["a role that does not come back", failover(1_000, null, null), "failover failed"],
     ["a role that comes back only with its node", failover(1_000, "n2", 8_000), "failover failed"],

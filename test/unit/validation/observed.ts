@@ -60,6 +60,8 @@ export const CLUSTER: ClusterFacts = {
   canFilter: true,
   reservedDisks: [],
   volumeNetworks: [],
+  hypervisors: [{ node: "n1", hypervisor: "none" }],
+  tokenMs: 500,
 };
 
 /** A healthy cluster of three, except for the values of n3 and the paths to it. */

@@ -1,5 +1,6 @@
 import type { NodeAnswer } from "../../../client/queries.ts";
 import type { OutputLine } from "../../../model/history.ts";
+import { machineKindText, UNKNOWN_HYPERVISOR } from "../../../model/hypervisors.ts";
 import type { OverviewNode } from "../../../model/overview.ts";
 import { roundedSize } from "../../../model/sizes.ts";
 import type { PageProps } from "../../app/page.ts";
@@ -121,6 +122,7 @@ function Details({ node }: { readonly node: NodeAnswer }) {
           ["Vote", properties["DynamicWeight"] === 1 ? "yes" : "none at present"],
           ["Version", own?.version],
           ["Service", own === null ? "not responding" : `process ${own.processId}, ${roundedSize(own.memoryBytes)}`],
+          ["Machine", machineKindText(String(properties["Hypervisor"] ?? UNKNOWN_HYPERVISOR))],
           ["Fence agent", String(properties["FenceAgent"] || "none")],
           ["Watchdog", own && (own.watchdog?.problem ?? own.watchdog?.device ?? "none")],
         ]}
