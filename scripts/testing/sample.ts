@@ -31,7 +31,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "simulation of machines": { seeds: 60 },
   "simulation of load balancing": { seeds: 1_000 },
   // A model's result depends only on its own file. CI checks those that keep two owners apart.
-  models: { command: ["node", "test/models/check.ts", "lease", "hold", "migration"] },
+  models: { command: ["node", "test/models/check.ts", "lease", "hold", "claim", "migration"] },
   // Ceph takes longer to install and start than any other program.
   "object store": null,
   corosync: {
@@ -88,6 +88,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "updating",
       "upgrade",
       "validation",
+      "virtual-nodes",
     ],
     needs: [
       ...MACHINES,

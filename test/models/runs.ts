@@ -1,7 +1,7 @@
 /** One search: a model, its bounds, and what is to come of it. */
 export interface Run {
   readonly name: string;
-  readonly model: "freeze" | "hold" | "lease" | "log" | "migration" | "nlb";
+  readonly model: "claim" | "freeze" | "hold" | "lease" | "log" | "migration" | "nlb";
   readonly defines: Readonly<Record<string, number>>;
   /** The sentence that is left out; the checker must then find a violation. */
   readonly bug?: string;
@@ -202,6 +202,14 @@ const HOLD_BUGS: Readonly<Record<string, Run["defines"]>> = {
   SAYS_SO_TOO_EARLY: { HOLDS: 1 },
 };
 
+const CLAIM_BUGS: Readonly<Record<string, Run["defines"]>> = {
+  START_BEFORE_THE_CLAIM: {},
+  A_RETURN_IS_ENOUGH: {},
+  AN_OLD_PROOF_COUNTS: {},
+  A_LATE_RELEASE_COUNTS: {},
+  A_CLAIM_IS_USED_AGAIN: {},
+};
+
 const MIGRATION_BUGS: Readonly<Record<string, Run["defines"]>> = {
   A_CANCEL_RESUMES_WHAT_WAS_SENT: {},
   A_PAUSED_COPY_DOES_NOT_COUNT: {},
@@ -225,6 +233,8 @@ export const RUNS: readonly Run[] = [
   { name: "freeze: one program and its successor", model: "freeze", defines: {} },
   { name: "freeze: a machine that is paused with its clock", model: "freeze", defines: { PAUSES: 1 } },
   ...bugs("freeze", FREEZE_BUGS),
+  { name: "claim: three claims and a restart", model: "claim", defines: { CLAIMS: 3 } },
+  ...bugs("claim", CLAIM_BUGS),
   ...HOLD,
   ...bugs("hold", HOLD_BUGS),
   ...LEASE,

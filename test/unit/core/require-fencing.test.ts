@@ -52,7 +52,8 @@ function startsElsewhere(driver: Driver): void {
 function restart(driver: Driver): void {
   driver.state = core.loadState(core.durableRows(driver.state));
   driver.view();
-  driver.wait(60_000);
+  // Longer than the role waits for its preferred node.
+  driver.wait(DAY_MS);
 }
 
 function comeBack(driver: Driver, items: readonly InventoryItem[]): void {
