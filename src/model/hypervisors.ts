@@ -1,4 +1,4 @@
-import { DETECTION_PER_TOKEN, PROFILES } from "./heartbeat.ts";
+import { detectionTimeOf, PROFILES } from "./heartbeat.ts";
 
 /**
  * What a node runs on. A hypervisor can pause a machine together with its clock and its watchdog, which no lease covers
@@ -23,5 +23,5 @@ export function machineKindText(hypervisor: string): string {
 
 /** The command that gives a running cluster the heartbeat of a profile. */
 export function commandForProfile(profile: keyof typeof PROFILES): string {
-  return `muster cluster set DetectionTime=${Math.round(PROFILES[profile] * DETECTION_PER_TOKEN) / 1_000}s`;
+  return `muster cluster set DetectionTime=${detectionTimeOf(PROFILES[profile]) / 1_000}s`;
 }
