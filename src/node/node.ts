@@ -70,14 +70,7 @@ export class ClusterNode {
     this.#machine = new LeveledMachine(durable.rows, options.profileTokenMs ?? null, environment.carriedCore);
     const nowMs = (): number => environment.clock().nowMs;
     const inventory = (): readonly InventoryItem[] => environment.inventory();
-    this.#levels = new Levels(options.self, {
-      nowMs,
-      inventory,
-      hypervisor: environment.hypervisor,
-      holdOver: () => this.#hold.over,
-      isWithdrawingMount: () => environment.isWithdrawingMount?.() === true,
-      submit: (input) => this.#submitVolatile(input),
-    });
+    this.#levels = this.#reportLevels(nowMs, inventory);
     this.#orders = new MonitorOrders(options.self.node, {
       nowMs,
       inventory,
@@ -133,6 +126,18 @@ export class ClusterNode {
       state: () => this.#machine.state,
       found: () => this.#environment.found?.() ?? [],
       say: (input) => this.#submitVolatile(input),
+    });
+  }
+
+  #reportLevels(nowMs: () => number, inventory: () => readonly InventoryItem[]): Levels {
+    const environment = this.#environment;
+    return new Levels(this.#self, {
+      nowMs,
+      inventory,
+      hypervisor: environment.hypervisor,
+      holdOver: () => this.#hold.over,
+      isWithdrawingMount: () => environment.isWithdrawingMount?.() === true,
+      submit: (input) => this.#submitVolatile(input),
     });
   }
 
