@@ -16,6 +16,7 @@ import { withLab } from "./support/with-lab.ts";
 /** Nodes that are virtual machines, and roles that require fencing (docs/how-to/virtual-nodes.md). */
 
 const LOGS = ["/var/lib/muster/nodes/*/service.log"];
+const NODE = `${process.execPath} --disable-warning=ExperimentalWarning`;
 const PROGRAM = fileURLToPath(new URL("./support/programs/process-role.ts", import.meta.url));
 const NOT_SAMPLED = IS_SAMPLE ? "not in the sample" : false;
 const WITHOUT_AGENT = NOT_SAMPLED || (existsSync("/usr/sbin/fence_dummy") ? false : "needs Debian's fence-agents");
@@ -40,7 +41,7 @@ class Roles {
     await api.send("PATCH", "/v1/cluster", { body: { properties: { ClusterGroupWaitDelay: 0 } } });
     for (const name of ["guarded", "control"]) {
       const properties = { FailoverThreshold: 100, RequireFencing: name === "guarded" ? 1 : 0 };
-      const CommandLine = `${process.execPath} --disable-warning=ExperimentalWarning ${PROGRAM} ${join(this.#shared, name)}`;
+      const CommandLine = `${NODE} ${PROGRAM} ${join(this.#shared, name)}`;
       await api.send("POST", "/v1/groups", { body: { name, properties, preferredOwners: ["n3"] } });
       await api.send("POST", "/v1/resources", {
         body: { name: `${name} program`, group: name, type: "Generic Application", privateProperties: { CommandLine } },

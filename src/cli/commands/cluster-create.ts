@@ -10,7 +10,7 @@ import type { Profile } from "../../model/heartbeat.ts";
 import { isVirtual, VIRTUAL_PROFILE } from "../../model/hypervisors.ts";
 import { validateProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import { ownHypervisor } from "../../platform/hypervisor.ts";
+import { ownHypervisor } from "../../service/hypervisor.ts";
 import { connect } from "../connect.ts";
 import { addressesOf, becomingMember, leftOutNotes } from "../machine-options.ts";
 import type { MemberOptions } from "../machine-options.ts";
@@ -113,7 +113,7 @@ function chooseProfile(given: Profile | undefined, hypervisor: string): { profil
   if (given !== undefined || !isVirtual(hypervisor)) return { profile: given ?? "standard", why: [] };
   const why =
     `This is a virtual machine (${hypervisor}), which its host can pause, so the profile is ${VIRTUAL_PROFILE}: roles ` +
-    `survive a pause of ${PROFILES[VIRTUAL_PROFILE] / 1_000} s, and a failover takes longer. To choose, use --profile.`;
+    `survive a pause of ${PROFILES[VIRTUAL_PROFILE] / 1_000} s, and a failover takes longer. See --profile.`;
   return { profile: VIRTUAL_PROFILE, why: [why] };
 }
 

@@ -63,9 +63,7 @@ export async function addDisk(
   if (options.json === true || options.output === "name") print(options, view, () => view.name);
   for (const warning of warnings) talk(`Warning: ${warning}.`);
   if (command.verb === "disk.add" && !diskDrivers[command.driver].fences)
-    talk(
-      "This disk has no fence. It leaves a lost node only if that has a fence agent, or is physical and has a watchdog.",
-    );
+    talk("This disk has no fence. It leaves a lost node only with a fence agent, or a watchdog on a physical node.");
   if (command.verb === "disk.add" && command.driver === "nvme")
     talk(`The driver nvme has not been tested with real devices. Run: muster disk fence-test ${quoteWord(name)}`);
   talk(

@@ -51,7 +51,7 @@ async function addAndFormat(request: Filled, command: CommandOf<"disk.add" | "di
   const what = isAdded ? command.id : command.copies.join(" and ");
   const isKept = isAdded && command.uuid !== undefined;
   const unfenced =
-    "This disk has no fence. It leaves a lost node only if that has a fence agent, or is physical and has a watchdog.";
+    "This disk has no fence. It leaves a lost node only with a fence agent, or a watchdog on a physical node.";
   const warnings = isAdded && !diskDrivers[command.driver].fences ? [unfenced] : [];
   if (isDryRun) return { text: `${what} would be ${isKept ? "added with its file system" : "formatted"}.`, warnings };
   await api.command(command);

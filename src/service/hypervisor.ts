@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { NO_HYPERVISOR, UNKNOWN_HYPERVISOR } from "../model/hypervisors.ts";
-import { isLabHost, LAB_HYPERVISOR_FILE } from "./lab-host.ts";
+import { isLabHost, LAB_HYPERVISOR_FILE } from "../platform/lab-host.ts";
 
 const DETECT_LIMIT_MS = 2_000;
 const NAME = /^[a-z0-9-]{1,32}$/;
