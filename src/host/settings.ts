@@ -1,12 +1,14 @@
 import { hostname, networkInterfaces } from "node:os";
 import { MusterError, invalid } from "../model/errors.ts";
-import { PROFILES } from "../model/heartbeat.ts";
+import { detectionText, PROFILES } from "../model/heartbeat.ts";
 import type { Profile } from "../model/heartbeat.ts";
+import { isVirtual, VIRTUAL_PROFILE } from "../model/hypervisors.ts";
 import { isInside, parseSubnet, refuseReservedAddress } from "../model/subnets.ts";
 import { machineAdapters } from "../network/adapters.ts";
 import type { Adapter } from "../network/adapters.ts";
 import { describedAdapters, inwardAdapters } from "../network/outward-adapters.ts";
 import type { AdapterDescription } from "../network/outward-adapters.ts";
+import { ownHypervisor } from "../service/hypervisor.ts";
 
 /** The local settings of a machine that becomes a node. */
 
@@ -14,6 +16,16 @@ export { DIRECTORY_DEFAULT } from "../service/directory/cluster-files.ts";
 
 /** Where Windows' cluster service listens (Windows: ports), and the one beside it. */
 export const defaultPorts = { apiPort: 3343, transferPort: 3344 } as const;
+
+/** The profile of a cluster that is created on this machine, and the reason if it is not the usual one. */
+export function chooseProfile(given: Profile | undefined): { readonly profile: Profile; readonly why: string[] } {
+  const hypervisor = ownHypervisor();
+  if (given !== undefined || !isVirtual(hypervisor)) return { profile: given ?? "standard", why: [] };
+  const why =
+    `This is a virtual machine (${hypervisor}), which can be paused, so the profile is ${VIRTUAL_PROFILE}. ` +
+    `${detectionText(PROFILES[VIRTUAL_PROFILE])} A failover takes longer than with --profile standard.`;
+  return { profile: VIRTUAL_PROFILE, why: [why] };
+}
 
 /** Milliseconds. @throws MusterError for a profile that does not exist */
 export function tokenOf(profile: string): number {

@@ -7,7 +7,7 @@
  *
  * Bounds: one node, one role, CLAIMS claims, one restart of the node.
  *
- * Abstracted: the log is what is committed (log.pml). A fence agent and an administrator tell the truth, but late.
+ * Abstracted: the log is what is committed (log.pml). A fence agent and an administrator are right, but late.
  *
  * Each BUG_ leaves one sentence out; the checker must find each.
  */

@@ -193,7 +193,7 @@ test("cluster: a role that kept running during a hold does not wait for its star
 });
 
 for (const areOthersRestarted of [false, true])
-  test(`cluster: a role with RequireFencing waits for a paused node${areOthersRestarted ? " across restarts" : ""}`, () => {
+  test(`cluster: RequireFencing waits for a paused node${areOthersRestarted ? " across restarts" : ""}`, () => {
     const pausedOwner = (settings: object): FixedScenario => ({
       mode: THREE_NODES,
       commands: [

@@ -3,14 +3,12 @@ import type { Command as Program } from "commander";
 import { createHostCluster } from "../../host/create.ts";
 import type { NewCluster } from "../../host/create.ts";
 import { startService } from "../../host/service-control.ts";
-import { checkClusterAddress, ownName } from "../../host/settings.ts";
+import { checkClusterAddress, chooseProfile, ownName } from "../../host/settings.ts";
 import { MusterError } from "../../model/errors.ts";
 import { PROFILES } from "../../model/heartbeat.ts";
 import type { Profile } from "../../model/heartbeat.ts";
-import { isVirtual, VIRTUAL_PROFILE } from "../../model/hypervisors.ts";
 import { validateProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
-import { ownHypervisor } from "../../service/hypervisor.ts";
 import { connect } from "../connect.ts";
 import { addressesOf, becomingMember, leftOutNotes } from "../machine-options.ts";
 import type { MemberOptions } from "../machine-options.ts";
@@ -75,7 +73,7 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
     });
   if (core !== null) checkClusterAddress(String(core.address.properties["Address"]));
   const links = addressesOf(options);
-  const { profile, why } = chooseProfile(options.profile, ownHypervisor());
+  const { profile, why } = chooseProfile(options.profile);
   const notes = [...leftOutNotes(links), ...why];
   const created: NewCluster = {
     directory,
@@ -107,14 +105,6 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
       "With an even number of nodes, configure a witness: muster witness set --help. Without one, if two nodes " +
         "lose each other, only the node with the vote continues ('muster quorum show' names it).",
     );
-}
-
-function chooseProfile(given: Profile | undefined, hypervisor: string): { profile: Profile; why: string[] } {
-  if (given !== undefined || !isVirtual(hypervisor)) return { profile: given ?? "standard", why: [] };
-  const why =
-    `This is a virtual machine (${hypervisor}), which its host can pause, so the profile is ${VIRTUAL_PROFILE}: roles ` +
-    `survive a pause of ${PROFILES[VIRTUAL_PROFILE] / 1_000} s, and a failover takes longer. See --profile.`;
-  return { profile: VIRTUAL_PROFILE, why: [why] };
 }
 
 /** @throws MusterError naming what is wrong with it */
