@@ -88,6 +88,9 @@ async function raise({ cluster, names }: Scene): Promise<void> {
     const view = (await cluster.view(name))!;
     assert.deepEqual([view.properties["ClusterFunctionalLevel"], view.epoch, view.upgrade], [level + 1, epoch, null]);
   }
+  await cluster.until("the new core knows what the nodes run on", async () =>
+    (await cluster.nodes("n1")).every(({ properties }) => properties["Hypervisor"] === "none"),
+  );
 }
 
 async function underLoad(context: TestContext, scene: Scene, installed: Installed): Promise<void> {

@@ -250,3 +250,13 @@ test("a node uses a longer period only when the log has it, and a shorter one be
   driver.command({ verb: "group.move", group: "vm", node: "node1" });
   assert.deepEqual(permit(), ["use ", "announce "], "a machine that migrates has none");
 });
+
+test("a machine whose role requires fencing is waited for beyond its period, if its monitor has kept it", () => {
+  const driver = announced();
+  driver.do({ verb: "group.set", group: "vm", properties: { RequireFencing: 1 } });
+  cut(driver);
+  driver.step({ kind: "released", from: driver.member(1), released: { ...driver.member(2), keepsMachines: true } });
+  staysFor(driver, 10 * WAIT_MS);
+  driver.do({ verb: "node.declareOff", node: "node2" });
+  assert.equal(driver.groupState("vm"), "Online node1");
+});

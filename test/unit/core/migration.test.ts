@@ -317,3 +317,14 @@ test("the balancer migrates a busy guest off a busy node, once, unless it is exc
     );
   }
 });
+
+test("a machine whose role requires fencing is stopped before it starts on the target", () => {
+  const cluster = new Cluster();
+  cluster.machine("web");
+  cluster.do({ verb: "group.set", group: "web", properties: { RequireFencing: 1 } });
+  assert.deepEqual(ordersOf(cluster.command({ verb: "group.move", group: "web", node: "node2" })), [
+    "1 offline web-vm",
+  ]);
+  cluster.settle();
+  assert.equal(cluster.groupState("web"), "Online node2");
+});
