@@ -148,8 +148,8 @@ test("a lost request for a new claim leaves the old one open", () => {
   const resource = core.describeResource(driver.state, "db-program").id;
   driver.do({ verb: "cluster.hold" });
   driver.incarnations.set(2, 2);
-  driver.view({ inventories: false });
   driver.sends = false;
+  driver.view({ inventories: false });
   driver.inventory(2, [{ resource, generation, state: "online", effect: null, processId: 7 }]);
   driver.do({ verb: "cluster.release" });
   driver.step({
