@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TestContext } from "node:test";
-import type { ClusterAnswer } from "../../src/client/index.ts";
-import { PROFILES } from "../../src/model/heartbeat.ts";
+import type { Profile } from "../../src/model/heartbeat.ts";
 import { lossTimes } from "../../src/model/time-limits.ts";
 import { sampleOf } from "../support/sample.ts";
 import type { Sampled } from "../support/sample.ts";
@@ -20,7 +19,7 @@ interface Loss extends Sampled {
   readonly name: string;
   readonly fault: Fault;
   readonly witness: Kind;
-  readonly profile: keyof typeof PROFILES;
+  readonly profile: Profile;
 }
 
 /** As systemd does. The new service is there before the owner has detected the loss of the old one. */
@@ -47,23 +46,6 @@ const LOSSES: readonly Loss[] = [
   { name: "its service restarts", fault: serviceRestarted, witness: "daemon", profile: "slow" },
 ];
 
-async function useToken(scene: Scene, tokenMs: number): Promise<void> {
-  const [name = ""] = scene.names;
-  const shown = (): Promise<ClusterAnswer> => scene.cluster.api(name).get<ClusterAnswer>("/v1/cluster");
-  if ((await shown()).heartbeat!.inForce.tokenMs === tokenMs) return;
-  await scene.cluster.muster(
-    name,
-    "cluster",
-    "set",
-    "SameSubnetDelay=500ms",
-    `SameSubnetThreshold=${(2.2 * tokenMs) / 500}`,
-  );
-  await scene.cluster.until(
-    "the token is in force",
-    async () => (await shown()).heartbeat!.inForce.tokenMs >= tokenMs - 1,
-  );
-}
-
 /** Puts both roles on the owner. */
 async function gather(scene: Scene, owner: string): Promise<void> {
   await scene.untilWhole();
@@ -73,13 +55,13 @@ async function gather(scene: Scene, owner: string): Promise<void> {
   await scene.cluster.until(`batch runs on ${owner}`, async () => scene.lastBeat.node === owner);
 }
 
-async function play(context: TestContext, scene: Scene, { fault, profile }: Loss, owner: string): Promise<void> {
+async function play(context: TestContext, scene: Scene, { fault }: Loss, owner: string): Promise<void> {
   await gather(scene, owner);
   const { life } = scene.lastBeat;
   const { generation } = scene.client.lastReply!;
   const fromMs = nowMs();
   const undo = await fault(scene, scene.others(owner)[0]!);
-  await sleep(lossTimes(PROFILES[profile]).detectionMs);
+  await sleep(lossTimes(scene.tokenMs).detectionMs);
   await scene.untilServed({ sinceMs: nowMs() });
   await undo?.();
   await scene.untilWhole();
@@ -90,18 +72,17 @@ async function play(context: TestContext, scene: Scene, { fault, profile }: Loss
   assert.equal(scene.client.lastReply!.generation, generation, "the owner lost its address");
 }
 
-test("the loss of the standby never stops the roles of the owner", async (context) => {
-  await Scene.with({ hosts: 2 }, (scene) =>
-    Witnesses.with(scene, async (witnesses) => {
-      let witness: Kind = "none";
-      for (const [at, loss] of sampleOf(LOSSES).entries()) {
-        await scene.untilWhole();
-        if (loss.witness !== witness) await witnesses.use((witness = loss.witness));
-        await useToken(scene, PROFILES[loss.profile]);
-        // The node with the lower number proposes views, so both take turns.
-        const owner = scene.names[at % 2]!;
-        await context.test(`${loss.name} (${witness}, ${loss.profile})`, (inner) => play(inner, scene, loss, owner));
-      }
-    }),
-  );
-});
+for (const [profile, losses] of Map.groupBy(sampleOf(LOSSES), (loss) => loss.profile))
+  test(`the loss of the standby never stops the roles of the owner: profile ${profile}`, (context) =>
+    Scene.with({ hosts: 2, profile }, (scene) =>
+      Witnesses.with(scene, async (witnesses) => {
+        let witness: Kind = "none";
+        for (const [at, loss] of losses.entries()) {
+          await scene.untilWhole();
+          if (loss.witness !== witness) await witnesses.use((witness = loss.witness));
+          // The node with the lower number proposes views, so both take turns.
+          const owner = scene.names[at % 2]!;
+          await context.test(`${loss.name}, witness ${witness}`, (inner) => play(inner, scene, loss, owner));
+        }
+      }),
+    ));
