@@ -77,6 +77,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "interrupted-join",
       "keys",
       "known-copies",
+      "machine-pause",
       "network-faults",
       "next-morning",
       "node-faults",

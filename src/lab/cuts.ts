@@ -50,17 +50,16 @@ export function isHealed(drop: Drop, name: string | null, options: CutOptions): 
 }
 
 /** The rule that carries out a drop, without its chain. @throws MusterError for a host that does not exist */
-export function dropRule(hosts: readonly HostPlan[], drop: Drop, lossPercent: number | null): string {
+export function dropRule(hosts: readonly HostPlan[], drop: Drop, kind: Rule["kind"], lossPercent = 100): string {
   const port = (name: string): string => findAddresses(findHost(hosts, name), drop.network)[0]!.port;
   const parts = [
     ...(drop.sender === null ? [] : [`iifname "${port(drop.sender)}"`]),
     ...(drop.receiver === null ? [] : [`oifname "${port(drop.receiver)}"`]),
     // The kernel refuses a comparison that is always true.
-    ...(lossPercent === null || lossPercent >= 100
+    ...(lossPercent >= 100
       ? []
       : [`numgen random mod ${LOSS_PARTS} < ${Math.round((lossPercent / 100) * LOSS_PARTS)}`]),
   ];
-  const kind = lossPercent === null ? "cut" : "loss";
   const comment = `${kind} ${drop.network} ${drop.sender ?? "*"} ${drop.receiver ?? "*"}`;
   return `${parts.join(" ")} drop comment "${comment}"`;
 }
@@ -68,7 +67,8 @@ export function dropRule(hosts: readonly HostPlan[], drop: Drop, lossPercent: nu
 const LOSS_PARTS = 1_000_000;
 
 export interface Rule {
-  readonly kind: "cut" | "loss";
+  /** A `pause` silences a paused machine. Healing does not remove it. */
+  readonly kind: "cut" | "loss" | "pause";
   readonly drop: Drop;
   readonly handle: number;
 }
@@ -82,7 +82,7 @@ export function readRules(text: string): readonly Rule[] {
     const [kind, network, sender, receiver] = rule?.comment?.split(" ") ?? [];
     if (
       rule === undefined ||
-      (kind !== "cut" && kind !== "loss") ||
+      (kind !== "cut" && kind !== "loss" && kind !== "pause") ||
       network === undefined ||
       sender === undefined ||
       receiver === undefined

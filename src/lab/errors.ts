@@ -1,4 +1,4 @@
-import { MusterError } from "../model/errors.ts";
+import { MusterError, invalid } from "../model/errors.ts";
 import type { ErrorCode, ErrorDetails } from "../model/errors.ts";
 
 /**
@@ -69,6 +69,24 @@ export function hostIsOn(lab: string, host: string): LabError {
     "MUSTER_NODE_NOT_AVAILABLE",
     `The host '${host}' is already on.`,
     `To restart it, switch it off first: muster lab power-off ${host} --name ${lab}`,
+    { node: host },
+  );
+}
+
+export function clockCannotStop(lab: string, host: string): MusterError {
+  return invalid(
+    "--machine",
+    `the clock of '${host}' cannot be stopped in this lab. ` +
+      `Let it run: muster lab pause ${host} --machine --clock-runs --name ${lab}. ` +
+      "Or create another lab: muster lab up --own-clocks",
+  );
+}
+
+export function hostIsPaused(lab: string, host: string): LabError {
+  return new LabError(
+    "MUSTER_NODE_NOT_AVAILABLE",
+    `The host '${host}' is already paused.`,
+    `Resume it first: muster lab resume ${host} --name ${lab}`,
     { node: host },
   );
 }

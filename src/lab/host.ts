@@ -3,17 +3,29 @@ import type { ChildProcess, StdioOptions } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { invalid } from "../model/errors.ts";
+import { monotonicMs } from "../platform/clock.ts";
 import { LAB_VARIABLE } from "../platform/lab-host.ts";
 import { packageUrl } from "../platform/programs.ts";
+import { setClockBack } from "./clock.ts";
 import { checkResult, collect, until } from "./commands.ts";
 import type { CommandResult } from "./commands.ts";
-import { LabError, hostIsOff, hostIsOn, switchIsGone } from "./errors.ts";
+import { LabError, clockCannotStop, hostIsOff, hostIsOn, hostIsPaused, switchIsGone } from "./errors.ts";
+import { restoreSlots, saveSlots } from "./gate-slots.ts";
 import { withProcessNamespaceOf } from "./namespaces.ts";
 import type { HostAddress, HostPlan } from "./plan.ts";
-import { commandLine, isAlive, processState, processesBeside, sendSignal } from "./processes.ts";
+import { commandLine, isAlive, isStopped, processState, processesBeside, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
-import { hasOwnRoot, labPaths, readCables, readProcess, writeJson, processorEnvironment } from "./record.ts";
-import type { LabRecord } from "./record.ts";
+import {
+  hasOwnRoot,
+  labPaths,
+  readCables,
+  readMachinePause,
+  readProcess,
+  writeJson,
+  processorEnvironment,
+} from "./record.ts";
+import type { LabRecord, MachinePause } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
 import { startHost } from "./start.ts";
 import { Switch } from "./switch.ts";
@@ -34,6 +46,13 @@ export interface SpawnOptions {
   readonly workingDirectory?: string;
   /** In a session of its own, as in Node; it is killed with the host all the same. */
   readonly detached?: boolean;
+}
+
+export interface PauseOptions {
+  /** As a hypervisor pauses a guest: its network is silent too, and its monotonic clock stops. */
+  readonly machine?: boolean;
+  /** With `machine`: the clock keeps running, as under some hypervisors. */
+  readonly clockRuns?: boolean;
 }
 
 export interface HostProcess {
@@ -227,29 +246,54 @@ export class LabHost {
   /**
    * Stops every process of the host in one step of the kernel, so that none can start another meanwhile; those that are
    * started later from outside stop as well. The host's kernel continues: it answers pings and accepts connections.
+   * With `machine`, the switch drops these too.
    *
-   * @throws LabError when the host is off; MusterError MUSTER_TIMEOUT
+   * @throws LabError when the host is off, or its clock cannot be stopped; MusterError MUSTER_TIMEOUT
    */
-  async pause(): Promise<void> {
-    this.#needInit();
-    writeFileSync(labPaths.paused(this.record.name, this.name), "");
+  async pause({ machine = false, clockRuns = false }: PauseOptions = {}): Promise<void> {
+    const { processId } = this.#needInit();
+    const lab = this.record.name;
+    if (clockRuns && !machine) throw invalid("--clock-runs", "it needs --machine");
+    if (machine && !clockRuns && this.record.hasOwnClocks !== true) throw clockCannotStop(lab, this.name);
+    if (machine && this.isPaused) throw hostIsPaused(lab, this.name);
+    writeFileSync(labPaths.paused(lab, this.name), "");
+    if (!machine) return this.freeze();
+    const remember = (pause: MachinePause): void => writeJson(labPaths.machinePause(lab, this.name), pause);
+    // First, so that `resume` also undoes a pause that was interrupted.
+    remember({ clock: null });
+    // The first process may be systemd, which has timers. Only a signal from outside stops it.
+    sendSignal(processId, "SIGSTOP");
     await this.freeze();
+    const stoppedAtMs = monotonicMs();
+    const [slots] = await Promise.all([clockRuns ? null : saveSlots(processId), this.#switch().silence(this.name)]);
+    if (slots !== null) remember({ clock: { stoppedAtMs, slots } });
   }
 
   protected async freeze(): Promise<void> {
     await this.#signalAll("STOP");
-    // A process that is blocked on a disk receives its signal only when the I/O completes.
-    await until(
-      () => this.processes().every((processId) => "TtZXD".includes(processState(processId) ?? "X")),
-      SIGNAL_LIMIT_MS,
-    );
+    await until(() => this.processes().every(isStopped), SIGNAL_LIMIT_MS);
   }
 
-  /** @throws LabError when the host is off; MusterError MUSTER_TIMEOUT */
+  /** Undoes either kind of pause. @throws LabError when the host is off; MusterError MUSTER_TIMEOUT */
   async resume(): Promise<void> {
-    this.#needInit();
+    const { processId } = this.#needInit();
+    const pause = await this.#endMachinePause();
+    if (pause !== null && pause.clock !== null) {
+      await restoreSlots(processId, pause.clock.slots);
+      setClockBack(processId, monotonicMs() - pause.clock.stoppedAtMs);
+    }
     rmSync(labPaths.paused(this.record.name, this.name), { force: true });
     await this.thaw();
+    if (pause !== null) sendSignal(processId, "SIGCONT");
+  }
+
+  /** Reconnects a host that was paused as a whole machine. @returns that pause; null = there was none */
+  async #endMachinePause(): Promise<MachinePause | null> {
+    const pause = readMachinePause(this.record.name, this.name);
+    if (pause === null) return null;
+    await this.#switch().unsilence(this.name);
+    rmSync(labPaths.machinePause(this.record.name, this.name));
+    return pause;
   }
 
   protected thaw(): Promise<void> {
@@ -272,6 +316,7 @@ export class LabHost {
     rmSync(labPaths.paused(this.record.name, this.name), { force: true });
     const switchProcess = readProcess(labPaths.switchProcess(this.record.name));
     if (switchProcess === null) throw switchIsGone(this.record.name);
+    await this.#endMachinePause();
     const init = await startHost(this.record, this.plan, switchProcess.processId);
     writeJson(labPaths.init(this.record.name, this.name), init);
     await this.boot().catch(async (error: unknown) => {
@@ -283,8 +328,7 @@ export class LabHost {
     );
     for (const [network, state] of cables) {
       const address = this.addresses.find((candidate) => candidate.network === network);
-      if (address !== undefined)
-        await new Switch(switchProcess.processId, this.record.hosts).setQueue(address, init.processId, state);
+      if (address !== undefined) await this.#switch().setQueue(address, init.processId, state);
     }
   }
 
@@ -321,6 +365,12 @@ export class LabHost {
     if (switchProcess === null) throw switchIsGone(this.record.name);
     // A limited state is mounted where the switch lives, and only there.
     return `/proc/${switchProcess.processId}/root${root}`;
+  }
+
+  #switch(): Switch {
+    const switchProcess = readProcess(labPaths.switchProcess(this.record.name));
+    if (switchProcess === null) throw switchIsGone(this.record.name);
+    return new Switch(switchProcess.processId, this.record.hosts);
   }
 
   #init(): ProcessIdentity | null {

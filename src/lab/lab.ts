@@ -3,11 +3,13 @@ import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync } from "node:f
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { invalid } from "../model/errors.ts";
+import { buildClockLibrary } from "./clock.ts";
 import { until } from "./commands.ts";
 import type { CutOptions, Drop } from "./cuts.ts";
 import { ControllerHost, checkDomainPackages } from "./domain.ts";
 import { labExists, switchIsGone } from "./errors.ts";
 import { LabHost } from "./host.ts";
+import type { PauseOptions } from "./host.ts";
 import { CephClientHost, CephHost } from "./kernel/ceph.ts";
 import { KernelHost } from "./kernel/host.ts";
 import { checkKernelOptions, createDisks, prepareKernel } from "./kernel/options.ts";
@@ -68,6 +70,8 @@ export interface LabOptions {
   readonly ownRoot?: OwnRootOptions;
   /** Each host but the client boots its own kernel. Not together with `hasSystemd`. */
   readonly kernel?: KernelOptions;
+  /** A pause can stop the monotonic clock of a host. Needs a C compiler. Not together with `kernel`. */
+  readonly hasOwnClocks?: boolean;
   /** Adds the host `dc`, the controller of an Active Directory domain and the name server of all hosts. */
   readonly hasDomain?: boolean;
 }
@@ -132,12 +136,15 @@ export class Lab {
       visible = [],
       hasSystemd = false,
       hasDomain = false,
+      hasOwnClocks = false,
       ownRoot,
     } = options;
     checkLabName(name);
     checkNetworks(networks);
     const plans = [...planHosts(hosts, networks)];
     if (options.kernel !== undefined) checkKernelOptions(options.kernel, hasSystemd, stateBytesMax);
+    if (hasOwnClocks && options.kernel !== undefined)
+      throw invalid("--own-clocks", "it cannot be combined with --kernel");
     if (ownRoot !== undefined) checkOwnRoot(ownRoot, hasSystemd);
     const storage = options.kernel?.storage;
     if (storage === "iscsi" || storage === "ceph") plans.splice(-1, 0, planStorage(plans, networks));
@@ -162,6 +169,7 @@ export class Lab {
       visible: [...new Set(shown)],
       hasSystemd,
       hasOwnRoots: ownRoot !== undefined,
+      hasOwnClocks,
       hasDomain,
       kernel,
     };
@@ -170,6 +178,7 @@ export class Lab {
     try {
       for (const host of plans) mkdirSync(join(stateRoot, host.name), { recursive: true, mode: 0o700 });
       createDisks(record);
+      if (hasOwnClocks) await buildClockLibrary(labPaths.clockLibrary(name));
       writeJson(labPaths.switchProcess(name), await startSwitch(record));
       options.kernel?.progress?.("Booting the hosts ...");
       await lab.powerOnAll();
@@ -317,8 +326,9 @@ export class Lab {
     await this.storage.setFault(disk, fault);
   }
 
-  async pause(name: string): Promise<void> {
-    await this.host(name).pause();
+  /** See {@link LabHost.pause}. */
+  async pause(name: string, options: PauseOptions = {}): Promise<void> {
+    await this.host(name).pause(options);
   }
 
   async resume(name: string): Promise<void> {
@@ -443,6 +453,6 @@ function checkStateRoot(stateRoot: string, directory: string | null): void {
 }
 
 export type { HostAddress, NetworkOptions } from "./plan.ts";
-export type { LabHost } from "./host.ts";
+export type { LabHost, PauseOptions } from "./host.ts";
 export type { CutOptions, Drop } from "./cuts.ts";
 export type { CableState } from "./record.ts";

@@ -1,4 +1,5 @@
 import { readFileSync, readdirSync, readlinkSync } from "node:fs";
+import { constants } from "node:os";
 import { LAB_VARIABLE } from "../platform/lab-host.ts";
 
 /** Processes of this machine as /proc shows them. */
@@ -41,6 +42,20 @@ function bootId(): string {
 /** The letter of proc(5), T for a stopped one. @returns null when there is no such process */
 export function processState(processId: number): string | null {
   return statField(processId, STATE_FIELD);
+}
+
+/** Whether a process executes nothing until it gets SIGCONT. Also true when it is gone. */
+export function isStopped(processId: number): boolean {
+  // A process that is blocked on a disk receives its signal only when the I/O completes.
+  const state = processState(processId) ?? "X";
+  if ("TtZXD".includes(state)) return true;
+  // One in a frozen control group sleeps, and receives it when it is thawed.
+  try {
+    const pending = /^ShdPnd:\s*(\w+)/m.exec(readFileSync(`/proc/${processId}/status`, "latin1"))![1]!;
+    return state === "S" && ((BigInt(`0x${pending}`) >> BigInt(constants.signals.SIGSTOP - 1)) & 1n) === 1n;
+  } catch {
+    return true;
+  }
 }
 
 function statField(processId: number, field: number): string | null {

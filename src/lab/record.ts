@@ -38,6 +38,8 @@ export interface LabRecord {
   readonly hasSystemd?: boolean;
   /** Each host but the client and the domain controller has its own root file system. */
   readonly hasOwnRoots?: boolean;
+  /** A pause can stop the monotonic clock of a host. */
+  readonly hasOwnClocks?: boolean;
   /** The host `dc` is a domain controller. */
   readonly hasDomain?: boolean;
   /** Each host but the client has its own kernel. */
@@ -88,6 +90,12 @@ export interface CableState {
 
 export const WHOLE_CABLE: CableState = { unplugged: false, delayMs: null, rateBitsPerSecond: null, lossPercent: null };
 
+/** What `resume` must undo for a host that was paused as a whole machine. */
+export interface MachinePause {
+  /** Since when its clock is stopped (CLOCK_MONOTONIC), and its gate's slots at that time; null = the clock runs. */
+  readonly clock: { readonly stoppedAtMs: number; readonly slots: string } | null;
+}
+
 const ROOT = "/run/muster-lab";
 
 export const labPaths = {
@@ -97,6 +105,7 @@ export const labPaths = {
   scratch: (name: string): string => join(ROOT, name, "scratch"),
   state: (name: string): string => join(ROOT, name, "state"),
   switchProcess: (name: string): string => join(ROOT, name, "switch.json"),
+  clockLibrary: (name: string): string => join(ROOT, name, "clock.so"),
   diskFaults: (name: string): string => join(ROOT, name, "disk-faults.json"),
   host: (name: string, host: string): string => join(ROOT, name, "hosts", host),
   init: (name: string, host: string): string => join(ROOT, name, "hosts", host, "init.json"),
@@ -104,6 +113,7 @@ export const labPaths = {
   rebooter: (name: string, host: string): string => join(ROOT, name, "hosts", host, "rebooter.json"),
   rebootLog: (name: string, host: string): string => join(ROOT, name, "hosts", host, "reboot.log"),
   paused: (name: string, host: string): string => join(ROOT, name, "hosts", host, "paused"),
+  machinePause: (name: string, host: string): string => join(ROOT, name, "hosts", host, "machine-pause.json"),
 };
 
 /** Takes the name: of two who want it at once, one gets it. @throws LabError when it is taken */
@@ -158,6 +168,11 @@ export function readProcess(path: string): ProcessIdentity | null {
 
 export function readCables(name: string, host: string): Readonly<Record<string, CableState>> {
   return readJson<Record<string, CableState>>(labPaths.cables(name, host)) ?? {};
+}
+
+/** @returns null unless the host is paused as a whole machine */
+export function readMachinePause(name: string, host: string): MachinePause | null {
+  return readJson<MachinePause>(labPaths.machinePause(name, host));
 }
 
 /** By the name of the disk. */

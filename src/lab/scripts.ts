@@ -1,4 +1,5 @@
 import { OWN_ROOT_MARK } from "../platform/lab-host.ts";
+import { INSTALL_CLOCK_SCRIPT } from "./clock.ts";
 
 /**
  * The shell scripts that become the processes of a lab. Each sets up its namespaces, writes "ready" and its number on
@@ -91,12 +92,13 @@ exec "$NODE" --disable-warning=ExperimentalWarning "$REBOOT" "$LAB" "$HOST" >"$R
  * HOST: its name; SWITCH: the switch's process; SCRATCH; STATE: its state directory; HOSTS_FILE, RESOLVER: texts;
  * VISIBLE: directories, one a line, that stay visible below the private ones; LAB: the lab's name; INIT: the next
  * script; PORTS, DEVICES: commands of ip, @HOST@ stands for this process; OWN_ROOT: not empty for a host with its own
- * root file system.
+ * root file system; CLOCK: the library of clock.ts, or empty.
  */
 export const HOST_SCRIPT = `
 set -eu
 stage="$SCRATCH/$HOST"
 mkdir -p "$stage"
+[ -z "$CLOCK" ] || cp "$CLOCK" "$stage/clock.so"
 printf '%s\\n' "$PORTS" | sed "s/@HOST@/$$/" | nsenter --net="/proc/$SWITCH/ns/net" ip -batch -
 [ -e /proc/sys/net/ipv6 ] || DEVICES=$(printf '%s\\n' "$DEVICES" | grep -v ' nodad$')
 printf '%s\\n' "$DEVICES" | ip -batch -
@@ -122,6 +124,7 @@ echo "$HOST" > /etc/hostname
 # Without a domain there is no name server: an unknown name is unknown at once, not after a time-out.
 rm -f /etc/resolv.conf
 printf '%s' "$RESOLVER" > /etc/resolv.conf
+${INSTALL_CLOCK_SCRIPT}
 
 # /sys shows the interfaces of the process that mounts it.
 mkdir -p "$stage/sys"

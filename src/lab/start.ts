@@ -110,6 +110,7 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
       SYSTEMD: SYSTEMD_BOOT_SCRIPT,
       GROUP: groupOf(record.name, host.name),
       OWN_ROOT: isOwnRoot ? "yes" : "",
+      CLOCK: record.hasOwnClocks === true ? labPaths.clockLibrary(record.name) : "",
       NODE: process.execPath,
       REBOOT: programPath("labReboot"),
       REBOOT_LOG: labPaths.rebootLog(record.name, host.name),

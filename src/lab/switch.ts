@@ -1,8 +1,7 @@
-import { invalid } from "../model/errors.ts";
+import { MusterError, invalid } from "../model/errors.ts";
 import { command } from "./commands.ts";
 import { dropRule, dropsOf, isHealed, readRules } from "./cuts.ts";
 import type { CutOptions, Drop, Rule } from "./cuts.ts";
-import { LabError } from "./errors.ts";
 import type { HostAddress, HostPlan } from "./plan.ts";
 import type { CableState } from "./record.ts";
 
@@ -30,13 +29,25 @@ export class Switch {
     const wanted = dropsOf(this.#hosts, name, options);
     const present = (await this.rules()).filter((rule) => rule.kind === "cut").map((rule) => key(rule.drop));
     await this.#addRules(
-      wanted.filter((drop) => !present.includes(key(drop))).map((drop) => dropRule(this.#hosts, drop, null)),
+      wanted.filter((drop) => !present.includes(key(drop))).map((drop) => dropRule(this.#hosts, drop, "cut")),
     );
   }
 
   async heal(name: string | null, options: CutOptions): Promise<void> {
     await this.#deleteRules(
       (await this.rules()).filter((rule) => rule.kind === "cut" && isHealed(rule.drop, name, options)),
+    );
+  }
+
+  /** Drops all frames from and to a paused machine, whatever is cut or healed meanwhile. */
+  async silence(name: string): Promise<void> {
+    await this.#addRules(dropsOf(this.#hosts, name, {}).map((drop) => dropRule(this.#hosts, drop, "pause")));
+  }
+
+  /** Undoes {@link silence}. */
+  async unsilence(name: string): Promise<void> {
+    await this.#deleteRules(
+      (await this.rules()).filter((rule) => rule.kind === "pause" && isHealed(rule.drop, name, {})),
     );
   }
 
@@ -47,7 +58,8 @@ export class Switch {
       { network, sender: name, receiver: null },
       { network, sender: null, receiver: name },
     ];
-    if (lossPercent !== null) await this.#addRules(drops.map((drop) => dropRule(this.#hosts, drop, lossPercent)));
+    if (lossPercent !== null)
+      await this.#addRules(drops.map((drop) => dropRule(this.#hosts, drop, "loss", lossPercent)));
     await this.#deleteRules(old);
   }
 
@@ -122,15 +134,14 @@ export class Switch {
   }
 }
 
-/** @throws LabError */
+/** @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function checkCanDelay(can: boolean): void {
   if (can) return;
-  throw new LabError(
-    "MUSTER_INVALID_ARGUMENT",
-    "--delay: this kernel cannot delay packets, because it has no netem.",
-    "Load it: modprobe sch_netem. Without it, --rate and --loss still work.",
-    { field: "--delay" },
-  );
+  throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+    field: "--delay",
+    problem: "this kernel cannot delay packets, because it has no netem",
+    next: "Load it: modprobe sch_netem. Without it, --rate and --loss still work.",
+  });
 }
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */

@@ -1,6 +1,6 @@
 import { constants } from "node:os";
 import type { Command as Program } from "commander";
-import type { Lab } from "../../../lab/lab.ts";
+import type { Lab, PauseOptions } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { timeIn } from "../../../model/option-values.ts";
 import { json, list, talk } from "../../output.ts";
@@ -95,9 +95,15 @@ export function powerCommands(lab: Program): void {
     lab,
     "pause",
     "freeze all processes of hosts",
-    (found, hosts) => inTurn(hosts, (host) => found.pause(host)),
+    (found, hosts, { machine, clockRuns }) => inTurn(hosts, (host) => found.pause(host, { machine, clockRuns })),
     "paused",
-  );
+  )
+    .option(
+      "--machine",
+      "as a hypervisor does: also silence the network, and stop CLOCK_MONOTONIC and the gate's timeouts. " +
+        "The time of day and other timers of the kernel continue. Needs lab up --own-clocks",
+    )
+    .option("--clock-runs", "with --machine: stop no clock; works in every lab");
   each(lab, "resume", "resume paused hosts", (found, hosts) => inTurn(hosts, (host) => found.resume(host)), "resumed");
   each(
     lab,
@@ -134,12 +140,12 @@ function each(
   lab: Program,
   verb: string,
   description: string,
-  action: (lab: Lab, hosts: readonly string[]) => Promise<void>,
+  action: (lab: Lab, hosts: readonly string[], options: PauseOptions) => Promise<void>,
   state: string,
-): void {
-  common(lab.command(verb).argument("[hosts...]").description(description))
+): Program {
+  return common(lab.command(verb).argument("[hosts...]").description(description))
     .option("--all", "every host, the client too")
-    .action(async (hosts: string[], options: LabCommandOptions & { readonly all?: boolean }) => {
+    .action(async (hosts: string[], options: LabCommandOptions & PauseOptions & { readonly all?: boolean }) => {
       if ((hosts.length === 0) === (options.all !== true))
         throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "hosts", problem: "name hosts, or use --all" });
       const found = await open(options);
@@ -149,7 +155,7 @@ function each(
       for (const host of wanted) found.host(host);
       await change(
         options,
-        () => action(found, wanted),
+        () => action(found, wanted, options),
         wanted.length === 0 ? "Nothing to do." : `${wanted.map((host) => `'${host}'`).join(", ")}: ${state}.`,
       );
     });

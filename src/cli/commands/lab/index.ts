@@ -26,6 +26,7 @@ interface UpOptions extends LabCommandOptions {
   readonly disks?: string;
   readonly domain?: boolean;
   readonly ownRoot?: boolean;
+  readonly ownClocks?: boolean;
   readonly package?: string;
   readonly cluster: boolean;
   readonly systemd: boolean;
@@ -110,6 +111,7 @@ function upCommand(lab: Program): void {
         ownRoot: true,
       }),
     )
+    .option("--own-clocks", "each host has a monotonic clock that pause --machine can stop; needs a C compiler")
     .option("--no-cluster", "start the hosts without forming a cluster")
     .option("--no-systemd", "start the hosts without systemd, even where this machine allows it")
     .action((options: UpOptions) => up(options));
@@ -163,6 +165,7 @@ async function up(options: UpOptions): Promise<void> {
     directory: options.directory ?? null,
     hasSystemd: wantsSystemd && obstacle === null,
     ownRoot: options.ownRoot === true ? { packageFile: options.package } : undefined,
+    hasOwnClocks: options.ownClocks === true,
     hasDomain: options.domain === true,
     kernel,
   });
