@@ -86,6 +86,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "shutdown",
       "standby",
       "support-bundle",
+      "unasked",
       "updating",
       "upgrade",
       "validation",

@@ -10,6 +10,7 @@ import { checkSafety } from "../support/safety.ts";
 import { sampleOf } from "../support/sample.ts";
 import type { Sampled } from "../support/sample.ts";
 import { nowMs } from "./support/clock.ts";
+import { expectExit } from "./support/exits.ts";
 import { MONITOR } from "./support/faults.ts";
 import { checkHeartbeats, parseHeartbeats } from "./support/heartbeats.ts";
 import type { Heartbeat } from "./support/heartbeats.ts";
@@ -280,6 +281,7 @@ const SCENARIOS: readonly Scenario[] = [
       // A restarted service would kill it too, but too late on a busy machine.
       const dropIn = "/run/systemd/system/muster.service.d";
       await sh(host, `mkdir -p ${dropIn}; printf '[Service]\\nRestart=no\\n' > ${dropIn}/test.conf`);
+      expectExit(host);
       await sh(host, "systemctl daemon-reload; systemctl kill -s STOP muster; systemctl kill -s KILL muster || :");
       await roles.pausesAfterLossOf("n2");
       await sh(host, `rm ${dropIn}/test.conf; systemctl daemon-reload; systemctl start muster`);

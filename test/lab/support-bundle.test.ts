@@ -8,6 +8,7 @@ import { ntHash } from "../../src/security/nt-hash.ts";
 import type { IndexedNode } from "../../src/support/bundle.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { LabCluster } from "./support/cluster.ts";
+import { expectExit } from "./support/exits.ts";
 import { withLab } from "./support/with-lab.ts";
 
 const root = mkdtempSync(join(tmpdir(), "muster-bundles-"));
@@ -94,6 +95,7 @@ function formsOf(directory: string, secrets: readonly string[]): string[] {
 async function killService(cluster: LabCluster, node: string): Promise<void> {
   const endpoint = readFileSync(join(cluster.host(node).stateDirectory, "nodes", node, "endpoint.json"), "utf8");
   const { processId } = JSON.parse(endpoint) as { readonly processId: number };
+  expectExit(cluster.host(node));
   await cluster.host(node).run(["sh", "-c", `kill -KILL ${processId}`]);
 }
 

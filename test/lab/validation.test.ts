@@ -8,6 +8,7 @@ import { reportText } from "../../src/validation/rules/render.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
 import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import { LabCluster } from "./support/cluster.ts";
+import { expectExit } from "./support/exits.ts";
 import { ALL_UPDATERS, ON_MACHINES, ON_NODES, PREPARE } from "./support/mistakes.ts";
 import type { Mistake } from "./support/mistakes.ts";
 import { letIn } from "./support/ssh.ts";
@@ -196,6 +197,7 @@ test("validation of three machines, and of their cluster", async (context) => {
         assert.deepEqual([refused.code, checkOf(refused, "failover").outcome], [1, "notChecked"]);
         assert.equal((await cluster.group("n1", "web")).ownerNode, "n2");
         await cluster.muster("n1", "node", "resume", "n3");
+        expectExit(cluster.host("n2"));
         const report = await command("n2", "--destructive", "n2", "--yes");
         const { outcome, notes } = checkOf(report, "failover");
         inner.diagnostic(notes.join(" "));

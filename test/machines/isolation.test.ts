@@ -4,6 +4,7 @@ import { duration } from "../../src/core/context/words.ts";
 import type { ClusterEvent } from "../../src/model/events.ts";
 import { EventCatalogue } from "../../src/model/events.ts";
 import { monotonicMs, sleepMs } from "../../src/platform/clock.ts";
+import { expectExit } from "../lab/support/exits.ts";
 import { sh } from "../lab/support/units.ts";
 import { checkSafety } from "../support/safety.ts";
 import { LineWriter } from "./support/guest-client.ts";
@@ -118,7 +119,10 @@ test("a guest outlasts the isolation of its node and the loss of its service, fo
     await site.muster("role", "create", "web", "--", "sleep", "infinity");
     const trial = new Trial(site, machine, await site.start(machine));
     const onOwner = (command: string): Promise<string> => sh(site.lab.host(trial.owner), command);
-    const killService = (): Promise<string> => onOwner("systemctl kill --kill-whom=main --signal=KILL muster");
+    const killService = (): Promise<string> => {
+      expectExit(site.lab.host(trial.owner));
+      return onOwner("systemctl kill --kill-whom=main --signal=KILL muster");
+    };
     const watch = setInterval(() => trial.countCopies(), WATCH_MS);
     const step = async (name: string, body: () => Promise<unknown>): Promise<void> => {
       await body().finally(() => checkSafety("two owners", () => assert.equal(trial.copies, 1, name)));

@@ -10,7 +10,14 @@ export const VIOLATION_MARKER = "SAFETY VIOLATION";
 export const RETRY_MARKER = "SECOND ATTEMPT";
 
 /** Simulations and models check many invariants, so the detail names the one that is broken. */
-export type ViolationKind = "two owners" | "lost write" | "non-linearizable history" | "simulation" | "model";
+export type ViolationKind =
+  | "two owners"
+  | "lost write"
+  | "non-linearizable history"
+  | "unasked exit"
+  | "untouched role restarted"
+  | "simulation"
+  | "model";
 
 const DETAIL_LENGTH_MAX = 2_000;
 

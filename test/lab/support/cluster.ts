@@ -5,6 +5,7 @@ import { LAST_KNOWN_EXIT_CODE } from "../../../src/cli/connect.ts";
 import { ApiClient } from "../../../src/client/api-client.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { ErrorCatalogue } from "../../../src/model/errors.ts";
+import type { Profile } from "../../../src/model/heartbeat.ts";
 import type { ClusterView, GroupView, NodeView } from "../../../src/model/views.ts";
 import { noteAdvice } from "../../support/advice.ts";
 import { OutOfPatience, PATIENCE_MS } from "../../support/patience.ts";
@@ -15,7 +16,7 @@ const LOOK_MS = 150;
 const LOOK_LIMIT_MS = 1_500;
 
 export interface LabClusterOptions {
-  readonly profile?: "standard" | "fast";
+  readonly profile?: Profile;
   /** Hosts that become nodes; default all. */
   readonly nodes?: readonly string[];
   /** Modules that every host gets before it becomes a node. */

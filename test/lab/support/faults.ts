@@ -114,6 +114,7 @@ export const lossy: Fault = async (scene, name) => {
 
 /** Simulates a manual firewall reset. */
 export const gateFlushed: Fault = async (scene, name) => {
+  scene.bystanders.touch(name);
   await scene.lab.host(name).run(["nft", "flush", "ruleset"]);
   return null;
 };
@@ -122,6 +123,7 @@ const portBlocked =
   (port: number): Fault =>
   async (scene, name) => {
     const host = scene.lab.host(name);
+    scene.bystanders.touch(name);
     await host.run([
       "nft",
       "add table inet firewall; add chain inet firewall input { type filter hook input priority 0; }; add rule " +
@@ -146,6 +148,7 @@ const local =
   ): Fault =>
   async (scene, name) => {
     const host = scene.lab.host(name);
+    scene.bystanders.touch(name);
     const { ipv4: address } = host.addresses[0]!;
     const subnet = `${address.replace(/\d+$/, "0")}/24`;
     for (const words of breaks(address, subnet)) {
@@ -201,10 +204,17 @@ export const paused: Fault = async (scene, name) => {
 };
 
 /** Needs a scene with disks. */
-export const diskHangs: Fault = async (scene, name) => freezeDisk(scene.lab, name);
-export const diskIsSlow: Fault = async (scene, name) => slowDisk(scene.lab, name);
-export const diskIsFull: Fault = async (scene, name) => fillDisk(scene.lab, name);
-export const diskHasErrors: Fault = async (scene, name) => breakDisk(scene.lab, name);
+const ofDisk =
+  (fault: typeof freezeDisk): Fault =>
+  (scene, name) => {
+    scene.bystanders.touch(name);
+    return fault(scene.lab, name);
+  };
+
+export const diskHangs = ofDisk(freezeDisk);
+export const diskIsSlow = ofDisk(slowDisk);
+export const diskIsFull = ofDisk(fillDisk);
+export const diskHasErrors = ofDisk(breakDisk);
 
 export const poweredOff: Fault = async (scene, name) => {
   await scene.lab.powerOff(name);
@@ -215,12 +225,14 @@ export const poweredOff: Fault = async (scene, name) => {
 };
 
 export const stoppedInGoodOrder: Fault = async (scene, name) => {
+  scene.bystanders.touch(name);
   await scene.cluster.muster(name, "node", "stop");
   return null;
 };
 
 export const movedAway: Fault = async (scene, name) => {
   const target = scene.others(name)[0]!;
+  scene.bystanders.touch(scene.client.lastReply?.node ?? name);
   // An adapter that a former fault took down is known to work a moment after it does.
   await scene.cluster.until(`web may be moved to ${target}`, () =>
     scene.cluster

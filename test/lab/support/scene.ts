@@ -8,15 +8,19 @@ import { fileURLToPath } from "node:url";
 import type { ApiClient } from "../../../src/client/api-client.ts";
 import type { Lab } from "../../../src/lab/lab.ts";
 import { MusterError } from "../../../src/model/errors.ts";
+import { PROFILES } from "../../../src/model/heartbeat.ts";
+import type { Profile } from "../../../src/model/heartbeat.ts";
 import { OutOfPatience, PATIENCE_MS } from "../../support/patience.ts";
 import { RETRY_MARKER, checkSafety } from "../../support/safety.ts";
 import type { Sampled } from "../../support/sample.ts";
 import { checkAnswers, lastGenerations, longestOutageMs } from "./answers.ts";
+import { Bystanders } from "./bystanders.ts";
 import { Client } from "./client.ts";
 import { nowMs } from "./clock.ts";
 import { LabCluster } from "./cluster.ts";
 import { addContainers } from "./containers.ts";
 import { giveDisks } from "./disks.ts";
+import { SERVICE_PATTERN, checkExits } from "./exits.ts";
 import { checkHeartbeats, parseHeartbeats } from "./heartbeats.ts";
 import type { Heartbeat } from "./heartbeats.ts";
 import { watchStability } from "./stability.ts";
@@ -25,7 +29,7 @@ import { Workload } from "./workload.ts";
 
 export interface SceneOptions {
   readonly hosts: number;
-  readonly profile?: "standard" | "fast";
+  readonly profile?: Profile;
   /** Hosts that are nodes from the start; default all. */
   readonly nodes?: readonly string[];
   readonly stateBytesMax?: number;
@@ -49,7 +53,7 @@ const LOOK_MS = 150;
 const STALL_MS = 200;
 /** Tests must not exhaust the failover limits of a role. */
 const FAILOVERS = 10_000;
-export const SERVICE_PATTERN = "service run";
+export { SERVICE_PATTERN };
 const ANSWERS_KEPT = 20_000;
 const HERE = (file: string): string => fileURLToPath(new URL(`./programs/${file}`, import.meta.url));
 
@@ -68,13 +72,18 @@ export class Scene {
   readonly client: Client;
   /** All hosts see it. */
   readonly shared: string;
+  readonly bystanders: Bystanders;
+  /** Of the profile. */
+  readonly tokenMs: number;
   readonly #names: string[];
   readonly #hasContainers: boolean;
   readonly #starting = new Set<string>();
   readonly #workloads: Workload[] = [];
 
-  private constructor(lab: Lab, cluster: LabCluster, shared: string, names: readonly string[], hasContainers: boolean) {
-    this.#hasContainers = hasContainers;
+  private constructor(lab: Lab, cluster: LabCluster, shared: string, names: readonly string[], options: SceneOptions) {
+    this.#hasContainers = options.hasContainers === true;
+    this.tokenMs = PROFILES[options.profile ?? "standard"];
+    this.bystanders = new Bystanders(lab);
     this.lab = lab;
     this.cluster = cluster;
     this.shared = shared;
@@ -105,7 +114,7 @@ export class Scene {
             resourceTypes: [HERE("gated-server.mjs")],
             releaseOf: options.releases?.of,
           });
-          const scene = new Scene(lab, cluster, shared, names, options.hasContainers === true);
+          const scene = new Scene(lab, cluster, shared, names, options);
           await scene.#makeRoles();
           scene.client.start();
           try {
@@ -310,23 +319,29 @@ export class Scene {
     const before = this.client.lastReply!.generation!;
     const epoch = (await this.cluster.view(owner))?.epoch;
     const fromMs = nowMs();
-    const undo = await scenario.fault(this, scenario.on === "other" ? this.others(owner)[0]! : owner);
-    let stability = "";
-    const faultAtMs = nowMs();
-    try {
-      stability = await this.#observe(scenario, fromMs, faultAtMs, before);
-      if (scenario.isUnnoticed === true)
-        assert.equal((await this.cluster.view(owner))?.epoch, epoch, `${scenario.name}: the view changed`);
-    } catch (error) {
-      // The scenarios that follow are not to fail for this one.
-      await undo?.();
-      throw error;
-    }
-    const outageMs = longestOutageMs(this.client.answers, fromMs, nowMs());
-    const healedMs = nowMs();
-    await undo?.();
-    await this.untilWhole();
-    await this.untilServed({ sinceMs: nowMs() });
+    const target = scenario.on === "other" ? this.others(owner)[0]! : owner;
+    const watched = {
+      nodes: this.names,
+      tokenMs: this.tokenMs,
+      diagnostic: (text: string) => context.diagnostic(text),
+    };
+    const { stability, outageMs, healedMs } = await this.bystanders.during(watched, async () => {
+      this.bystanders.touch(target);
+      const undo = await scenario.fault(this, target);
+      let seen;
+      try {
+        const views = await this.#observe(scenario, fromMs, nowMs(), before);
+        if (scenario.isUnnoticed === true)
+          assert.equal((await this.cluster.view(owner))?.epoch, epoch, `${scenario.name}: the view changed`);
+        seen = { stability: views, outageMs: longestOutageMs(this.client.answers, fromMs, nowMs()), healedMs: nowMs() };
+      } finally {
+        // Also after a failure: the scenarios that follow are not to fail for this one.
+        await undo?.();
+      }
+      await this.untilWhole();
+      await this.untilServed({ sinceMs: nowMs() });
+      return seen;
+    });
     const wholeMs = nowMs() - healedMs;
     const healedOutageMs = longestOutageMs(this.client.answers, healedMs, nowMs());
     this.check();
@@ -392,6 +407,7 @@ export class Scene {
       ...checkHeartbeats(existsSync(this.beatsFile) ? parseHeartbeats(readFileSync(this.beatsFile, "utf8")) : []),
     ];
     checkSafety("two owners", () => assert.deepEqual(problems, []));
+    checkExits(this.lab);
   }
 
   /** Lets go of answers that were checked, but for the newest: a long run must not fill the memory. */

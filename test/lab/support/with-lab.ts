@@ -5,6 +5,7 @@ import { Lab } from "../../../src/lab/lab.ts";
 import type { LabHost, LabOptions } from "../../../src/lab/lab.ts";
 import { processState } from "../../../src/lab/processes.ts";
 import { whenInterrupted } from "../../support/interrupted.ts";
+import { checkExits, watchExits } from "./exits.ts";
 
 export interface WithLabOptions extends Omit<LabOptions, "name"> {
   /**
@@ -24,14 +25,22 @@ let made = 0;
 /**
  * Runs the body with a lab of its own, and takes that down whatever happens. When the body throws, prints on stderr how
  * the hosts were.
+ *
+ * @throws SafetyViolation if a Cluster Service has exited unasked (exits.ts), also in place of an error of the body
  */
 export async function withLab<Value>(options: WithLabOptions, body: (lab: Lab) => Promise<Value>): Promise<Value> {
   await removeOrphans();
   const { logs = [], logLines = LOG_LINES, logsTo, ...labOptions } = options;
   const lab = await Lab.up({ ...labOptions, name: uniqueLabName() });
   const forget = whenInterrupted(() => lab.down());
+  const stopWatching = watchExits(lab);
   try {
-    return await body(lab);
+    try {
+      return await body(lab);
+    } finally {
+      stopWatching();
+      checkExits(lab);
+    }
   } catch (error) {
     process.stderr.write(`${await describe(lab, logs, logLines)}\n`);
     if (logsTo !== undefined) keepLogs(lab, logs, logsTo);
