@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { DETECTION_PER_TOKEN, PROFILES } from "../../src/model/heartbeat.ts";
+import type { Profile } from "../../src/model/heartbeat.ts";
 import { longestOutageMs } from "../lab/support/answers.ts";
 import { nowMs } from "../lab/support/clock.ts";
 import * as faults from "../lab/support/faults.ts";
@@ -9,7 +11,9 @@ import type { Heartbeat } from "../lab/support/heartbeats.ts";
 import { Scene, sleep } from "../lab/support/scene.ts";
 import type { Fault } from "../lab/support/scene.ts";
 import { EXCHANGED_MS, Waiting } from "../lab/support/waiting.ts";
+import { Witnesses } from "../lab/support/witnesses.ts";
 import { Random } from "../simulation/random.ts";
+import { Pauses } from "./pauses.ts";
 
 /**
  * Random faults on a running lab, while a client asks its role, a role without an address records when it runs, and
@@ -24,21 +28,36 @@ const { values } = parseArgs({
     seed: { type: "string" },
     nodes: { type: "string", default: "3" },
     profile: { type: "string", default: "standard" },
+    faults: { type: "string", default: "all" },
+    "pause-seconds": { type: "string", default: "0.2-30" },
+    "require-fencing": { type: "boolean", default: false },
   },
 });
+/** By the value of --faults: the part of the rounds that pause whole machines. */
+const PAUSE_PARTS: Readonly<Record<string, number>> = { all: 0.15, pauses: 1, "no-pauses": 0 };
 const minutes = Number(values.minutes);
 const seed = values.seed === undefined ? Date.now() % 1_000_000 : Number(values.seed);
 const nodes = Number(values.nodes);
-const { profile } = values;
+const profile = values.profile as Profile;
+const pausePart = PAUSE_PARTS[values.faults] ?? Number.NaN;
+const [shortestMs = 0, longestMs = 0] = values["pause-seconds"].split("-").map((seconds) => Number(seconds) * 1_000);
+const requiresFencing = values["require-fencing"];
 if (
   !(minutes > 0) ||
   !Number.isInteger(seed) ||
   !(Number.isInteger(nodes) && nodes >= 2) ||
-  (profile !== "standard" && profile !== "fast")
+  !Object.hasOwn(PROFILES, profile) ||
+  Number.isNaN(pausePart) ||
+  !(shortestMs > 0 && longestMs >= shortestMs)
 ) {
-  process.stderr.write("chaos: --minutes M --seed S --nodes N (2 or more) --profile standard|fast\n");
+  process.stderr.write(
+    `chaos: --minutes M --seed S --nodes N (2 or more) --profile ${Object.keys(PROFILES).join("|")} ` +
+      `--faults ${Object.keys(PAUSE_PARTS).join("|")} --pause-seconds FROM-TO --require-fencing\n`,
+  );
   process.exit(2);
 }
+/** Two nodes get a witness daemon, on the client's host. */
+const hasWitness = nodes === 2;
 
 const TWO_AT_ONCE = 0.25;
 /** How often the next fault does not wait until all is healthy. */
@@ -48,6 +67,7 @@ const HOLD_MAX_MS = 7_000;
 /**
  * A host that stands still and is unreachable too is a suspended machine, which no takeover wait covers
  * (docs/safety.md, "Frozen programs"). So beside a second fault it continues before the shortest wait has elapsed.
+ * Longer pauses have rounds of their own, which know the bounds.
  */
 const SUSPENDED_MAX_MS = 500;
 /** A cut that is shorter must kill no program whose node stays its owner. */
@@ -99,7 +119,8 @@ async function allCutOff({ lab, names }: Scene): Promise<() => Promise<void>> {
 
 async function siteOff(scene: Scene): Promise<() => Promise<void>> {
   await scene.client.stop();
-  await scene.lab.powerOffAll();
+  // Nothing would start the witness again.
+  await (hasWitness ? scene.lab.powerOff(...scene.names) : scene.lab.powerOffAll());
   return async () => {
     await scene.lab.powerOnAll();
     scene.client.start();
@@ -112,6 +133,7 @@ const randomOfClients = new Random(seed + 1);
 const startedMs = nowMs();
 const EVIDENCE = join(tmpdir(), `muster-chaos-${seed}-${Date.now()}`);
 const told: string[] = [];
+const pauses = new Pauses({ shortestMs, longestMs, requiresFencing });
 const outages = new Map<string, number[]>();
 
 function tell(text: string): void {
@@ -125,11 +147,19 @@ let isWhole = true;
 
 /** One or two faults, held for a while, and repaired; sometimes while clients wait for an answer. */
 async function round(scene: Scene): Promise<void> {
+  if (isWhole && random.chance(pausePart)) {
+    await watched(scene, hasWitness, () => pauseAndResume(scene));
+    await scene.cluster.until("batch runs", async () => nowMs() - scene.tokenMs < scene.lastBeat.atMs);
+    pauses.measure(scene, tell);
+    return scene.check();
+  }
   const waiting = isWhole && random.chance(WITH_WAITING) ? await Waiting.begin(scene, WAITING) : null;
   try {
     if (waiting !== null) await sleep(EXCHANGED_MS);
     const before = scene.client.lastReply?.generation ?? 0;
-    const names = await breakAndMend(scene);
+    const names = await (isWhole ? watched(scene, false, () => breakAndMend(scene)) : breakAndMend(scene));
+    // Not while the roles are watched: it takes so long that it would count as a stall of the machine.
+    if (isWhole) scene.check();
     if (waiting === null || !isWhole || names.some((name) => name.startsWith(SITE_OFF))) return;
     if (scene.client.lastReply!.generation === before) return;
     await scene.cluster.until(
@@ -144,6 +174,28 @@ async function round(scene: Scene): Promise<void> {
   } finally {
     waiting?.end();
   }
+}
+
+/**
+ * Checks that the body restarts no role that it did not touch.
+ *
+ * @param isWitnessSafe the faulty node cannot take the witness from the other one
+ */
+function watched<Value>(scene: Scene, isWitnessSafe: boolean, body: () => Promise<Value>): Promise<Value> {
+  const options = { nodes: scene.names, tokenMs: scene.tokenMs, hasWitness: isWitnessSafe, diagnostic: tell };
+  return scene.bystanders.during(options, body);
+}
+
+async function pauseAndResume(scene: Scene): Promise<void> {
+  const fromMs = nowMs();
+  const name = await pauses.inject(scene, random, tell);
+  const resumedMs = nowMs();
+  // The nodes may report the old view until they have noticed a short pause.
+  await sleep(DETECTION_PER_TOKEN * scene.tokenMs);
+  await scene.untilWhole();
+  await scene.untilServed({ sinceMs: resumedMs });
+  outages.set(name, [...(outages.get(name) ?? []), longestOutageMs(scene.client.answers, fromMs, nowMs())]);
+  tell(`  whole ${((nowMs() - resumedMs) / 1_000).toFixed(1)} s after the resume`);
 }
 
 /** @returns what was broken */
@@ -191,7 +243,6 @@ async function breakAndMend(scene: Scene): Promise<readonly string[]> {
     `  whole ${((nowMs() - mendedMs) / 1_000).toFixed(1)} s after mending; no answer for ` +
       `${outageMs.toFixed(0)} ms at most`,
   );
-  scene.check();
   if (isShortCut) checkSurvived(worker, scene.lastBeat);
   isWhole = true;
   return names;
@@ -207,24 +258,32 @@ function checkSurvived(before: Heartbeat, after: Heartbeat): void {
 }
 
 async function play(): Promise<void> {
-  const options = { hosts: nodes, diskBytes: DISK_BYTES, hasContainers: true, evidenceTo: EVIDENCE };
-  await Scene.with({ ...options, profile: profile as "standard" | "fast" }, async (scene) => {
-    await scene.cluster.muster("n1", "cluster", "set", `DiskTimeout=${DISK_TIMEOUT_MS}ms`);
-    tell(`ready: seed ${seed}, ${nodes} nodes, profile ${profile}`);
-    const workload = scene.workload(() => randomOfClients.next());
-    workload.start();
-    const endMs = nowMs() + minutes * 60_000;
-    let rounds = 0;
-    for (; nowMs() < endMs; rounds++) {
-      await round(scene);
-      if (isWhole) scene.forget();
-    }
-    await scene.lab.heal();
-    await scene.untilWhole();
-    await scene.judge({ diagnostic: tell }, workload);
-    await scene.untilKeptFollowed();
-    tell(`${rounds} rounds; the program survived all ${survivedCuts} short cuts that its owner did`);
-  });
+  const options = { hosts: nodes, profile, diskBytes: DISK_BYTES, hasContainers: true, evidenceTo: EVIDENCE };
+  await Scene.with({ ...options, hasOwnClocks: pausePart > 0 }, (scene) =>
+    hasWitness
+      ? Witnesses.with(scene, (witnesses) => witnesses.use("daemon").then(() => runRounds(scene)))
+      : runRounds(scene),
+  );
+}
+
+async function runRounds(scene: Scene): Promise<void> {
+  await scene.cluster.muster("n1", "cluster", "set", `DiskTimeout=${DISK_TIMEOUT_MS}ms`);
+  if (requiresFencing) await scene.cluster.muster("n1", "role", "set", "batch", "RequireFencing=1");
+  await scene.cluster.until("batch runs", async () => scene.heartbeats().length > 0);
+  tell(`ready: seed ${seed}, ${nodes} nodes, profile ${profile}`);
+  const workload = scene.workload(() => randomOfClients.next());
+  workload.start();
+  const endMs = nowMs() + minutes * 60_000;
+  let rounds = 0;
+  for (; nowMs() < endMs; rounds++) {
+    await round(scene);
+    if (isWhole) scene.forget();
+  }
+  await scene.lab.heal();
+  await scene.untilWhole();
+  await scene.judge({ diagnostic: tell }, workload);
+  await scene.untilKeptFollowed();
+  tell(`${rounds} rounds; the program survived all ${survivedCuts} short cuts that its owner did`);
 }
 
 function summary(): string {
@@ -238,7 +297,7 @@ function summary(): string {
         `${sorted.at(-1)!.toFixed(0).padStart(8)}`
       );
     });
-  return [`${"FAULT, ALONE".padEnd(36)} RUN  MEDIAN MS    WORST`, ...rows].join("\n");
+  return [`${"FAULT, ALONE".padEnd(36)} RUN  MEDIAN MS    WORST`, ...rows, pauses.summary].join("\n");
 }
 
 try {
@@ -247,7 +306,8 @@ try {
 } catch (error) {
   process.stdout.write(
     `${summary()}\n\nchaos: FAILED. Again: npm run chaos -- --minutes ${minutes} --seed ${seed} --nodes ` +
-      `${nodes} --profile ${profile}\nLogs and records: ` +
+      `${nodes} --profile ${profile} --faults ${values.faults} --pause-seconds ${values["pause-seconds"]}` +
+      `${requiresFencing ? " --require-fencing" : ""}\nLogs and records: ` +
       `${EVIDENCE}\n${told.join("\n")}\n${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
   );
   process.exitCode = 1;

@@ -6,6 +6,8 @@ import { checkHeartbeats, parseHeartbeats } from "./support/heartbeats.ts";
 import type { Heartbeat } from "./support/heartbeats.ts";
 import { checkLinearizable, list, register } from "./support/linearizability.ts";
 import type { ListInput, Operation, RegisterInput, RegisterOutput } from "./support/linearizability.ts";
+import { overlapMs, unexcusedAnswers, unexcusedHeartbeats } from "./support/pauses.ts";
+import type { MachinePause } from "./support/pauses.ts";
 
 /** A check that cannot fail is worth nothing: histories made by hand, good and bad ones. */
 
@@ -217,5 +219,39 @@ describe("linearizability", () => {
       "not linearizable",
     );
     assert.equal(checkLinearizable(register, [...burst, read(200, 201, 3)], 100), "undecided");
+  });
+});
+
+describe("the bounds of a machine's pause", () => {
+  const bound = { waitMs: 2_000, continuesMs: 1_500 };
+  const pause: MachinePause = { node: "n1", fromMs: 1_000, toMs: 5_000, program: bound, address: bound };
+  /** The old copy continues after the pause, until this time. */
+  const beatsUntil = (lastMs: number): Heartbeat[] => [
+    { life: "old", node: "n1", generation: 1, atMs: 990 },
+    { life: "new", node: "n2", generation: 2, atMs: 3_200 },
+    { life: "old", node: "n1", generation: 1, atMs: 5_000 },
+    { life: "old", node: "n1", generation: 1, atMs: lastMs },
+    { life: "new", node: "n2", generation: 2, atMs: 9_000 },
+  ];
+  const problems = (lastMs: number, change: Partial<MachinePause> = {}): number =>
+    checkHeartbeats(unexcusedHeartbeats(beatsUntil(lastMs), [{ ...pause, ...change }])).length;
+
+  it("excuse an overlap within them, which is measured", () => {
+    assert.equal(problems(6_500), 0);
+    assert.equal(overlapMs(beatsUntil(6_500), pause), 1_520);
+    assert.equal(overlapMs(beatsUntil(6_500).slice(0, 2), pause), null);
+  });
+
+  it("excuse no longer overlap, no shorter pause, no other node, and nothing with required fencing", () => {
+    assert.equal(problems(6_501), 1);
+    assert.equal(problems(6_000, { program: { ...bound, waitMs: 4_001 } }), 1);
+    assert.equal(problems(6_000, { node: "n3" }), 1);
+    assert.equal(problems(6_000, { program: { ...bound, waitMs: null } }), 1);
+  });
+
+  it("excuse stale answers only until the gate has closed", () => {
+    const stale = (atMs: number): number =>
+      checkAnswers(unexcusedAnswers([answer(3_000, 3_001, "n2", 2), answer(atMs - 1, atMs, "n1", 1)], [pause])).length;
+    assert.deepEqual([stale(6_500), stale(6_501)], [0, 1]);
   });
 });

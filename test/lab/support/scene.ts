@@ -6,6 +6,7 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { ApiClient } from "../../../src/client/api-client.ts";
+import { MACHINE_CLOCK_VARIABLE } from "../../../src/lab/clock.ts";
 import type { Lab } from "../../../src/lab/lab.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { PROFILES } from "../../../src/model/heartbeat.ts";
@@ -23,6 +24,8 @@ import { giveDisks } from "./disks.ts";
 import { SERVICE_PATTERN, checkExits } from "./exits.ts";
 import { checkHeartbeats, parseHeartbeats } from "./heartbeats.ts";
 import type { Heartbeat } from "./heartbeats.ts";
+import { unexcusedAnswers, unexcusedHeartbeats } from "./pauses.ts";
+import type { MachinePause } from "./pauses.ts";
 import { watchStability } from "./stability.ts";
 import { withLab } from "./with-lab.ts";
 import { Workload } from "./workload.ts";
@@ -37,6 +40,8 @@ export interface SceneOptions {
   readonly diskBytes?: number;
   /** Every host has the bridge of a container engine, also when it was off. */
   readonly hasContainers?: boolean;
+  /** A pause can stop the clock of a host. */
+  readonly hasOwnClocks?: boolean;
   /** A directory that gets all logs and records, whole, when something is wrong. */
   readonly evidenceTo?: string;
   /** A directory with built releases, and the one in it that each host has installed now. */
@@ -54,6 +59,7 @@ const STALL_MS = 200;
 /** Tests must not exhaust the failover limits of a role. */
 const FAILOVERS = 10_000;
 export { SERVICE_PATTERN };
+const BEATS_TAIL_BYTES = 1_024;
 const ANSWERS_KEPT = 20_000;
 const HERE = (file: string): string => fileURLToPath(new URL(`./programs/${file}`, import.meta.url));
 
@@ -73,6 +79,8 @@ export class Scene {
   /** All hosts see it. */
   readonly shared: string;
   readonly bystanders: Bystanders;
+  /** Pauses of whole machines so far. Within their bounds, two copies are not a violation. */
+  readonly pauses: MachinePause[] = [];
   /** Of the profile. */
   readonly tokenMs: number;
   readonly #names: string[];
@@ -101,6 +109,7 @@ export class Scene {
           hosts: options.hosts,
           visible: options.releases === undefined ? [shared] : [shared, options.releases.directory],
           logs: LOGS,
+          hasOwnClocks: options.hasOwnClocks === true,
           ...(evidenceTo === undefined ? {} : { logsTo: evidenceTo }),
           stateBytesMax: options.stateBytesMax ?? options.diskBytes ?? null,
         },
@@ -115,7 +124,7 @@ export class Scene {
             releaseOf: options.releases?.of,
           });
           const scene = new Scene(lab, cluster, shared, names, options);
-          await scene.#makeRoles();
+          await scene.#makeRoles(options);
           scene.client.start();
           try {
             try {
@@ -143,6 +152,7 @@ export class Scene {
       join(directory, "answers.jsonl"),
       this.client.answers.map((answer) => `${JSON.stringify(answer)}\n`).join(""),
     );
+    writeFileSync(join(directory, "pauses.json"), JSON.stringify(this.pauses));
     if (existsSync(this.beatsFile)) cpSync(this.beatsFile, join(directory, "beats.jsonl"));
   }
 
@@ -152,12 +162,21 @@ export class Scene {
 
   /** The newest sign of life of `batch`. */
   get lastBeat(): Heartbeat {
-    return parseHeartbeats(readFileSync(this.beatsFile, "utf8")).at(-1)!;
+    // Parsing the records of a long run would stall this process.
+    const tail = readFileSync(this.beatsFile).subarray(-BEATS_TAIL_BYTES).toString();
+    return JSON.parse(tail.split("\n").at(-2)!) as Heartbeat;
   }
 
-  async #makeRoles(): Promise<void> {
+  /** All of them so far. */
+  heartbeats(): readonly Heartbeat[] {
+    return existsSync(this.beatsFile) ? parseHeartbeats(readFileSync(this.beatsFile, "utf8")) : [];
+  }
+
+  async #makeRoles({ hasOwnClocks = false }: SceneOptions): Promise<void> {
     const api = this.cluster.api(this.names[0]!);
     const node = `${process.execPath} --disable-warning=ExperimentalWarning`;
+    // Its records are compared between hosts, so no pause may stop its clock.
+    const recorder = hasOwnClocks ? `env ${MACHINE_CLOCK_VARIABLE}=1 ${node}` : node;
     for (const name of ["web", "batch"]) {
       await api.send("POST", "/v1/groups", { body: { name } });
       await api.send("PATCH", `/v1/groups/${name}`, { body: { properties: { FailoverThreshold: FAILOVERS } } });
@@ -190,7 +209,7 @@ export class Scene {
       body: {
         name: "worker",
         group: "batch",
-        ...program("Generic Application", `${node} ${HERE("process-role.ts")} ${this.beatsFile}`),
+        ...program("Generic Application", `${recorder} ${HERE("process-role.ts")} ${this.beatsFile}`),
       },
     });
     for (const name of ["web", "batch"]) await api.send("POST", `/v1/groups/${name}/online`, { body: {} });
@@ -403,8 +422,8 @@ export class Scene {
   /** Everything that was seen so far. @throws SafetyViolation */
   check(): void {
     const problems = [
-      ...checkAnswers(this.client.answers),
-      ...checkHeartbeats(existsSync(this.beatsFile) ? parseHeartbeats(readFileSync(this.beatsFile, "utf8")) : []),
+      ...checkAnswers(unexcusedAnswers(this.client.answers, this.pauses)),
+      ...checkHeartbeats(unexcusedHeartbeats(this.heartbeats(), this.pauses)),
     ];
     checkSafety("two owners", () => assert.deepEqual(problems, []));
     checkExits(this.lab);
