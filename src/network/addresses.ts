@@ -134,6 +134,27 @@ export class AddressTable {
     return link.isUp || link.lacksCarrier === true ? null : `the adapter ${adapter} has no link`;
   }
 
+  /**
+   * Whether this IPv4 address has become the primary one of its subnet in place of the node's own, which was removed
+   * and added again. The subnet then has no route, because the kernel makes one only for the primary address.
+   */
+  displacesOwn(address: string): boolean {
+    const found = this.find(address);
+    const isSecondary = ({ flags }: LinkAddress): boolean => (flags & AddressFlag.secondary) !== 0;
+    if (found === null || found.address.includes(":") || isSecondary(found)) return false;
+    return this.#ownInSubnet(found).some(isSecondary);
+  }
+
+  #ownInSubnet({ link, address, prefixLength }: Pick<LinkAddress, "link" | "address" | "prefixLength">): LinkAddress[] {
+    return this.addresses().filter(
+      (one) =>
+        one.link === link &&
+        !isBrought(one) &&
+        one.prefixLength === prefixLength &&
+        isInSubnet(address, one.address, prefixLength),
+    );
+  }
+
   /** @returns a function that unsubscribes */
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);
@@ -174,13 +195,7 @@ export class AddressTable {
     const link = this.link(adapter);
     if (link === null)
       throw new MusterError("MUSTER_ADDRESS_LOST", { address, problem: `the adapter ${adapter} is gone` });
-    const noPrefixRoute = this.addresses().some(
-      (one) =>
-        one.link === link.index &&
-        !isBrought(one) &&
-        one.prefixLength === prefixLength &&
-        isInSubnet(address, one.address, prefixLength),
-    );
+    const noPrefixRoute = this.#ownInSubnet({ link: link.index, address, prefixLength }).length > 0;
     const wanted = {
       link: link.index,
       address,

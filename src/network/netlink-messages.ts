@@ -19,7 +19,13 @@ const Type = {
 } as const;
 export const Flag = { request: 1, acknowledge: 4, exclusive: 0x200, create: 0x400, dump: 0x300 } as const;
 const LinkFlag = { up: 1, loopback: 8, lowerUp: 0x10000 } as const;
-export const AddressFlag = { noDuplicateTest: 0x02, duplicate: 0x08, tentative: 0x40, noPrefixRoute: 0x200 } as const;
+export const AddressFlag = {
+  secondary: 0x01,
+  noDuplicateTest: 0x02,
+  duplicate: 0x08,
+  tentative: 0x40,
+  noPrefixRoute: 0x200,
+} as const;
 const LinkAttribute = { address: 1, name: 3 } as const;
 const AddressAttribute = { address: 1, local: 2, cacheInfo: 6, flags: 8, protocol: 11 } as const;
 const FAMILY_IPV4 = 2;

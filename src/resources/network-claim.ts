@@ -178,7 +178,11 @@ export class NetworkClaim {
     const { address } = this.#wanted;
     this.#followCarrier();
     const problem = this.#problem();
-    if (problem === null) return;
+    if (problem === null) {
+      if (!this.#context.isOnHold && this.#table.displacesOwn(address) && keepOtherAddresses(this.#wanted.adapter))
+        this.#repairing = this.#giveWay();
+      return;
+    }
     const found = this.#table.find(address);
     const isFinal = ((found?.flags ?? 0) & AddressFlag.duplicate) !== 0;
     if (this.#context.isOnHold && !isFinal) return;
@@ -205,6 +209,20 @@ export class NetworkClaim {
         reason: `${problem}, and could not be added again: ${reasonOf(error)}`,
         isFinal: true,
       });
+    }
+  }
+
+  /** The kernel promotes the next address when this one is removed. Sockets that are bound to it survive that. */
+  async #giveWay(): Promise<void> {
+    const { address, adapter } = this.#wanted;
+    try {
+      await this.#table.remove(this.#table.find(address)!);
+      await this.#add();
+      this.#context.log(`${address} was added to ${adapter} again, after the node's own address`);
+      this.#repairing = null;
+      this.#look();
+    } catch (error) {
+      this.#context.signalFailure({ reason: `${address} could not be added again: ${reasonOf(error)}`, isFinal: true });
     }
   }
 
@@ -329,12 +347,16 @@ function forget(address: string): void {
 /**
  * Of several IPv4 addresses in one subnet the first is the primary one, and the others go with it unless this setting
  * promotes the next one. Best effort: without it the watch notices what happened.
+ *
+ * @returns whether it is set
  */
-function keepOtherAddresses(adapter: string): void {
+function keepOtherAddresses(adapter: string): boolean {
   const path = `/proc/sys/net/ipv4/conf/${adapter}/promote_secondaries`;
   try {
     if (readFileSync(path, "utf8").trim() !== "1") writeFileSync(path, "1");
+    return true;
   } catch {
     // A container without the right to it.
+    return false;
   }
 }

@@ -237,6 +237,16 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     assert.match((await node.ask<{ reason: string }>("reaches", "again", "failed")).reason, /eth0.* 3 times/);
   });
 
+  test("roles stay reachable when the node's own address is removed and added again", async () => {
+    const addresses = [ADDRESS, "10.77.0.51"];
+    for (const Address of addresses) await online(record({ Address }));
+    const own = lab.machine(1).address;
+    for (const verb of ["del", "add"]) lab.on(1, ["ip", "addr", verb, `${own}/24`, "dev", "eth0"]);
+    await until("the route from the node's own address", () => lab.on(1, ["ip", "route"]).includes(`src ${own}`));
+    await until("the addresses of the roles", () => addresses.every((address) => onAdapter().includes(address)));
+    for (const address of addresses) assert.ok(lab.pings(2, address));
+  });
+
   test("when the monitor is killed nothing is owned at once, and the next one removes what was left", async () => {
     await online(record({ Address: ADDRESS }));
     process.kill(await node.ask<number>("monitor"), "SIGKILL");
