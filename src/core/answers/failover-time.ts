@@ -53,7 +53,9 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const leased = (waitMs: number, when: string, advice: string): FailoverTime => {
     const time = timed(waitMs, when, advice);
     if (unprotected.length === 0) return time;
-    const text = `${time.text} If the machine is paused for about ${tenths(waitMs)} s or more, two copies can run.`;
+    const text =
+      `${time.text} If the machine is paused for about ${tenths(waitMs)} s or more, two copies can run. ` +
+      "A shorter pause is enough if its network returns late.";
     const prevent = `To rule out two copies: muster role set ${quote(roleName(state, group))} RequireFencing=1`;
     // Advice to start sooner would also shorten the pause that is safe.
     return { ...time, text, advice: hasVirtualNodes ? `${KEEP_HEARTBEAT} ${prevent}` : advice };

@@ -77,6 +77,8 @@ export class TickPace {
   }
 }
 
+/** In ticks: the next tick is due 1.75 after the last message at the latest, and is sent within one more beat. */
+export const SILENCE_MAX = 1.75 + 1.125;
 /** In ticks: a node that is never first has its evidence with the tick after its own, about four and a half. */
 export const EVIDENCE_OLD = 5;
 /** For each change of the terms. Every answer goes to all members, so large clusters need a limit. */

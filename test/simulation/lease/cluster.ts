@@ -1,4 +1,5 @@
 import { LeaseLengths } from "../../../src/lease/rules/lengths.ts";
+import { SILENCE_MAX } from "../../../src/lease/rules/pace.ts";
 import { forToken, leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { LeaseProgram, LeaseTick, LeftOut } from "../../../src/lease/rules/steps.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
@@ -311,8 +312,8 @@ export class LeaseCluster {
     if (life === null) return;
     this.count(stopsClock ? "paused with its clock" : "paused");
     const untilMs = this.scheduler.nowMs + lengthMs;
-    // A beat by the slowest clock, there and back, and the slack of timers.
-    const answerMs = (2.25 * life.worker.tickMs) / (1 - DRIFT) + 2 * this.delayMaxMs + 5;
+    // The next tick by the slowest clock, there and back, and the slack of timers.
+    const answerMs = (SILENCE_MAX * life.worker.tickMs) / (1 - DRIFT) + 2 * this.delayMaxMs + 5;
     // The worker has real-time priority, and wakes first.
     life.workerThread.pausedUntilMs = untilMs;
     life.mainThread.pausedUntilMs = untilMs + 20;
