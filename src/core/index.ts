@@ -112,6 +112,7 @@ export { copiesOnNode, isCheckedForCopies, newestCopyCheck, runsOn } from "./sta
 export { describeReadiness, isCheckedOn, pathsOfRole, pathsThatFollow } from "./answers/readiness.ts";
 export { readinessDigestOf } from "./state/readiness-digest.ts";
 export { nodesStillChecking } from "./state/readiness.ts";
+export { requiresFencing } from "./state/role-claims.ts";
 export { runsRoles } from "./state/shutdown.ts";
 export { versionsOf } from "./state/checkpoint-versions.ts";
 export { originalId } from "./state/instances.ts";

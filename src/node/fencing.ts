@@ -14,12 +14,14 @@ export interface FenceSight {
   readonly isHeard: boolean;
   /** Other nodes wait for the hold of the lost incarnation. */
   readonly isHeld: boolean;
-  /** Virtual machines wait because they may still be running there. */
-  readonly isIsolated?: boolean;
+  /** Roles wait for longer than that: its isolated virtual machines, and those for which it has a claim. */
+  readonly isAwaited?: boolean;
   /** One node decides for all: the orderer of the view. */
   readonly isOrderer: boolean;
   /** When the agent answered last, or failed to. */
   readonly askedMs: number;
+  /** When the last attempt to reset the node was over. */
+  readonly resetMs: number;
   /** FenceDelay; null = the node is never reset. */
   readonly delayMs: number | null;
 }
@@ -33,22 +35,20 @@ export type FenceStep = "check" | "ask" | "reset" | "nothing";
 const CHECK_FIRST_MS = 60_000;
 const CHECK_AGAIN_MS = 3_600_000;
 const ASK_AGAIN_MS = 500;
-const ASK_ISOLATED_MS = 2_000;
+const ASK_AWAITED_MS = 2_000;
 const RESET_AGAIN_MS = 30_000;
 
 /**
- * A fence agent is a second proof beside the elapsed takeover wait, never a condition: without its answer everything is
- * as it is without an agent. A node that is heard, or left gracefully, is left alone.
+ * A fence agent is a second proof beside the elapsed takeover wait: without its answer everything is as it is without
+ * an agent. A node that is heard, or left gracefully, is left alone.
  */
 export function fenceStep(sight: FenceSight, nowMs: number): FenceStep {
-  const { isMember, isTrusted, lost, isHeard, isHeld, isOrderer, askedMs, delayMs } = sight;
+  const { isMember, isTrusted, lost, isHeard, isHeld, isOrderer, askedMs, resetMs, delayMs } = sight;
   const sinceMs = nowMs - askedMs;
   if (isMember) return sinceMs >= (isTrusted ? CHECK_AGAIN_MS : CHECK_FIRST_MS) ? "check" : "nothing";
   if (lost === null || !isTrusted || !isOrderer) return "nothing";
-  if (isHeld) return sinceMs >= ASK_AGAIN_MS ? "ask" : "nothing";
   const isResetDue = !isHeard && delayMs !== null && nowMs - lost.sinceMs >= delayMs;
-  if (isResetDue) return sinceMs >= RESET_AGAIN_MS ? "reset" : "nothing";
-  // A question must not put off the reset, for which other roles may be waiting.
-  const isResetNear = delayMs !== null && delayMs - (nowMs - lost.sinceMs) <= RESET_AGAIN_MS + ASK_ISOLATED_MS;
-  return sight.isIsolated === true && !isResetNear && sinceMs >= ASK_ISOLATED_MS ? "ask" : "nothing";
+  if (isResetDue && nowMs - resetMs >= RESET_AGAIN_MS) return "reset";
+  if (isHeld) return sinceMs >= ASK_AGAIN_MS ? "ask" : "nothing";
+  return sight.isAwaited === true && sinceMs >= ASK_AWAITED_MS ? "ask" : "nothing";
 }

@@ -1,4 +1,4 @@
-import { clusterNumber, levelOfRows } from "../core/index.ts";
+import { clusterNumber, levelOfRows, requiresFencing } from "../core/index.ts";
 import type { Database } from "../database/contract.ts";
 import type { Engine } from "../engine/contract.ts";
 import type { AcceptedInstall } from "../lease/rules/ledger.ts";
@@ -237,7 +237,9 @@ function createLease(
 
 /** This incarnation has learned that it was left out (docs/safety.md, "A node that was left out"). */
 function revokePermit({ stalls }: IncarnationOptions, incarnation: Beginning): void {
-  const roles = incarnation.node.permitUntilMs > monotonicMs() ? rolesEnding(incarnation) : [];
+  const { state } = incarnation.node.machine;
+  const mayRunTwice = (name: string): boolean => !requiresFencing(state.tables.groups.get(state.groupIdNamed(name)!));
+  const roles = incarnation.node.permitUntilMs > monotonicMs() ? rolesEnding(incarnation).filter(mayRunTwice) : [];
   incarnation.node.revokePermit();
   if (roles.length > 0) stalls.leftOutWith(roles);
 }

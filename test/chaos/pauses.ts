@@ -68,11 +68,13 @@ export class Pauses {
     const waitOf = async (role: string): Promise<number | null> =>
       (await scene.cluster.group(scene.names[0]!, role)).failoverTime?.waitMs ?? null;
     const { tokenMs, cut } = (await scene.through((api) => api.get<ClusterView>("/v1/cluster"))).heartbeat!.inForce;
-    const { leaseMs, granularityMs, freezeMs, freezeWaitMs, detectionMs } = leaseParameters({ tokenMs });
+    const { leaseMs, granularityMs, freezeMs, freezeWaitMs, permitWaitMs, detectionMs } = leaseParameters({ tokenMs });
     const waitMs = this.#options.requiresFencing ? null : await waitOf("batch");
-    const isFrozen = waitMs !== null && waitMs <= Math.max(freezeWaitMs, detectionMs);
+    const isFrozen = waitMs !== null && waitMs < permitWaitMs;
     return {
-      program: { waitMs, continuesMs: isFrozen ? freezeMs : cut.endedMs },
+      program: isFrozen
+        ? { waitMs: Math.max(freezeWaitMs, detectionMs), continuesMs: freezeMs }
+        : { waitMs, continuesMs: cut.endedMs },
       // If the clock runs, the kernel has closed the gate.
       address: { waitMs: clockRuns ? null : await waitOf("web"), continuesMs: leaseMs + granularityMs },
     };

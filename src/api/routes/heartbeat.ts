@@ -1,4 +1,4 @@
-import { describeHeartbeat } from "../../core/index.ts";
+import { describeHeartbeat, knownWeights } from "../../core/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import {
   detectionTimeOf,
@@ -12,6 +12,7 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import type { Done } from "./answers.ts";
 
+const DELAY_NOTE = " That stays in force until the previous change has settled: see 'muster cluster show'.";
 const PROFILE_NOTE =
   " These are the times of the cluster's profile. It applies while a delay and its threshold both have their " +
   "default values. Other values give about delay × threshold.";
@@ -27,7 +28,9 @@ export function withHeartbeat(facade: ServiceFacade, command: Command, done: Don
   const heartbeat = HEARTBEAT_PROPERTIES.some((name) => name in changes) ? heartbeatOf(facade, changes) : null;
   if (heartbeat === null) return done;
   const isProfile = heartbeat.tokenMs === facade.configuration.host?.tokenMs && !changes["DetectionTime"];
-  const text = changeText(heartbeat) + (isProfile ? PROFILE_NOTE : "");
+  const isDelayed =
+    heartbeat.tokenMs !== heartbeat.inForce.tokenMs && knownWeights(facade.state()).formerTokenMs !== undefined;
+  const text = changeText(heartbeat) + (isDelayed ? DELAY_NOTE : "") + (isProfile ? PROFILE_NOTE : "");
   const { plan } = done;
   return {
     ...done,

@@ -50,11 +50,11 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const unprotected = protectedResources(state, group.id);
   const hasVirtualNodes = state.nodeIds().some((node) => isVirtual(hypervisorOf(state, node)));
   const heartbeat = hasVirtualNodes ? KEEP_HEARTBEAT : shorterHeartbeat(waits);
-  const leased = (waitMs: number, when: string, advice: string): FailoverTime => {
+  const leased = (waitMs: number, when: string, advice: string, pauseMs = waitMs): FailoverTime => {
     const time = timed(waitMs, when, advice);
     if (unprotected.length === 0) return time;
     const text =
-      `${time.text} If the machine is paused for about ${tenths(waitMs)} s or more, two copies can run. ` +
+      `${time.text} If the machine is paused for about ${tenths(pauseMs)} s or more, two copies can run. ` +
       "A shorter pause is enough if its network returns late.";
     const prevent = `To rule out two copies: muster role set ${quote(roleName(state, group))} RequireFencing=1`;
     // Advice to start sooner would also shorten the pause that is safe.
@@ -70,7 +70,9 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
   const [first] = programs;
   if (first === undefined) return leased(Math.max(waits.detectionMs, waits.leaseMs), "the loss is detected", heartbeat);
   const advice = declaration(state, first.resource, resources).trim() || heartbeat;
-  return leased(Math.max(waits.detectionMs, waits.freezeMs), "its programs are frozen there", advice);
+  // After the detection, the lost machine gets one token to show that its kernel still answers.
+  const waitMs = Math.max(waits.detectionMs + waits.tokenMs, waits.freezeMs);
+  return leased(waitMs, "its programs are frozen there", advice, Math.max(waits.detectionMs, waits.freezeMs));
 }
 
 function roleName(state: ClusterState, group: GroupRecord): string {

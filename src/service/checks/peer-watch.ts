@@ -1,4 +1,5 @@
 import type { Engine } from "../../engine/contract.ts";
+import type { LeaseHost } from "../../lease/thread/host.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { ClusterNode } from "../../node/node.ts";
@@ -15,12 +16,18 @@ export interface PeerWatchOptions {
   /** To all other members, as updates of the database go; may be lost. */
   readonly send: (datagram: Uint8Array) => void;
   readonly ports: { readonly heartbeats: number; readonly datagrams: number };
+  /** For so long a member may be paused and stay in the view; absent = not for long. */
+  readonly detectionMs?: () => number;
 }
 
 /** Watches the peers of this incarnation's node. */
 export function watchPeers(
   { node: self, engines }: { readonly node: { readonly id: NodeId }; readonly engines: Pick<EngineSource, "hears"> },
-  incarnation: { readonly node: ClusterNode; readonly engine: Pick<Engine, "datagram"> },
+  incarnation: {
+    readonly node: ClusterNode;
+    readonly engine: Pick<Engine, "datagram">;
+    readonly lease: Pick<LeaseHost, "failoverWaits"> | null;
+  },
   ports: PeerWatchOptions["ports"],
 ): PeerWatch {
   return new PeerWatch({
@@ -33,6 +40,7 @@ export function watchPeers(
     hears: (id) => engines.hears?.(id) ?? true,
     send: (datagram) => incarnation.engine.datagram?.(datagram),
     ports,
+    detectionMs: () => incarnation.lease?.failoverWaits.detectionMs ?? 0,
   });
 }
 
@@ -99,9 +107,10 @@ export class PeerWatch {
         `Open UDP port ${ports[code]} between them. Until then, ${harm}.`;
       return [{ code, text, command: "muster interface list" }];
     };
+    const judgedMs = nowMs - Math.max(0, (this.#options.detectionMs?.() ?? 0) + GREET_MS - SILENT_MS);
     return [
-      ...closed("heartbeats", this.#heartbeats.missing(nowMs), "partial failures of the network go unnoticed"),
-      ...closed("datagrams", this.#datagrams.missing(nowMs), "changes take longer"),
+      ...closed("heartbeats", this.#heartbeats.missing(judgedMs), "partial failures of the network go unnoticed"),
+      ...closed("datagrams", this.#datagrams.missing(judgedMs), "changes take longer"),
       ...this.#clockFinding(name),
     ];
   }

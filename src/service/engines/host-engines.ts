@@ -293,6 +293,10 @@ export class HostEngines implements EngineSource {
   /** Through the links of corosync. */
   heardThrough(addresses: readonly string[]): readonly NodeId[] | null {
     const nowMs = monotonicMs();
+    // A member that no link reaches is paused or about to be removed, which says nothing about any network.
+    for (const [id, since] of this.#memberSince)
+      if (id !== this.#host.id && !this.links().some((link) => link.node === id && link.isConnected))
+        this.#memberSince.set(id, { ...since, sinceMs: nowMs });
     const fresh = [...this.#memberSince]
       .filter(([, { sinceMs }]) => nowMs - sinceMs < LINKS_SETTLE_MS)
       .map(([id]) => id);

@@ -3,10 +3,10 @@ import type { OwnEventName } from "../../model/events.ts";
 import { GAP_MAX_MS } from "../../model/running-time.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 
-/** The stalls within this time after an event are reported together. */
+/** The stalls within this time after an event are reported together, unless one is twice as long. */
 const QUIET_MS = 60_000;
 const NEXT = "muster cluster show";
-const ADVICE = "If such pauses are normal here, raise the cluster's DetectionTime.";
+const ADVICE = "If normal pauses here are longer than roles survive, raise DetectionTime.";
 
 type Report = (name: OwnEventName, text: string, next: string) => void;
 
@@ -25,6 +25,7 @@ export class StallEvents {
   readonly #report: Report;
   readonly #clocks: Clocks;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
+  #reportedLengthMs = 0;
   #unreported = { count: 0, longestMs: 0 };
   /** How far these clocks were ahead of the monotonic one. */
   #wallAheadMs: number;
@@ -67,7 +68,9 @@ export class StallEvents {
 
   #reportIfDue(): void {
     const { count, longestMs } = this.#unreported;
-    if (count === 0 || this.#clocks.monotonic() - this.#reportedAtMs < QUIET_MS) return;
+    const isQuiet = this.#clocks.monotonic() - this.#reportedAtMs < QUIET_MS;
+    if (count === 0 || (isQuiet && longestMs < 2 * this.#reportedLengthMs)) return;
+    this.#reportedLengthMs = longestMs;
     this.#reportedAtMs = this.#clocks.monotonic();
     this.#unreported = { count: 0, longestMs: 0 };
     const length = `${(longestMs / 1_000).toFixed(1)} s`;

@@ -34,6 +34,7 @@ interface Watched {
   /** The agent's running call; null = none. */
   asking: Promise<void> | null;
   askedMs: number;
+  resetMs: number;
   problem: string | null;
   member: Member | null;
   lost: { readonly member: Member; readonly sinceMs: number } | null;
@@ -111,6 +112,7 @@ export class Fencing {
       isTrusted: false,
       asking: null,
       askedMs: nowMs - CHECK_FIRST_MS + this.#options.self * APART_MS,
+      resetMs: Number.NEGATIVE_INFINITY,
       problem: null,
       member: null,
       lost: null,
@@ -128,7 +130,7 @@ export class Fencing {
       if (this.#hasFailed(known.name)) known.lost = { member: known.member, sinceMs: nowMs };
       known.member = null;
       // Now every moment counts.
-      known.askedMs = Number.NEGATIVE_INFINITY;
+      known.askedMs = known.resetMs = Number.NEGATIVE_INFINITY;
     }
   }
 
@@ -141,10 +143,11 @@ export class Fencing {
   }
 
   #step(known: Watched, state: ClusterState, nowMs: number): FenceStep {
-    const { id, lost, isTrusted, askedMs } = known;
-    const { holds } = state.tables;
+    const { id, lost, isTrusted, askedMs, resetMs } = known;
+    const { disks, holds } = state.tables;
     const delay = nodeNumber(state, id, "FenceDelay");
     const ordererSinceMs = this.#ordererSinceMs;
+    const hasClaim = (): boolean => disks.keys().some((key) => disks.get(key)!.holder?.node === id);
     return fenceStep(
       {
         isMember: known.member !== null,
@@ -153,9 +156,10 @@ export class Fencing {
         lost: lost === null ? null : { ...lost, sinceMs: Math.max(lost.sinceMs, ordererSinceMs ?? 0) },
         isHeard: this.#options.hears(id),
         isHeld: lost !== null && holds.has(`${id}.${lost.member.incarnation}`),
-        isIsolated: isIsolated(state, id),
+        isAwaited: lost !== null && (isIsolated(state, id) || hasClaim()),
         isOrderer: ordererSinceMs !== null,
         askedMs,
+        resetMs,
         delayMs: delay === UNSET ? null : delay * 1_000,
       },
       nowMs,
@@ -173,6 +177,7 @@ export class Fencing {
     } finally {
       known.asking = null;
       known.askedMs = this.#options.nowMs();
+      if (step === "reset") known.resetMs = known.askedMs;
     }
     if (known.problem !== null && known.problem !== before)
       this.#options.log(`fence agent of ${known.name}: ${known.problem}`);

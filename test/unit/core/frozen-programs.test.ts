@@ -73,6 +73,18 @@ test("the heartbeat that is advised is accepted and has a shorter token", () => 
   assert.doesNotMatch(timeOf(driver).advice, /cluster set/);
 });
 
+test("with a long token, the estimate includes the time for probing the lost machine", () => {
+  const driver = running();
+  driver.state.failoverWaits = {
+    tokenMs: 2_500,
+    detectionMs: 5_500,
+    leaseMs: 4_600,
+    freezeMs: 6_500,
+    permitMs: 17_400,
+  };
+  assert.match(timeOf(driver).text, /starts elsewhere in about 8\.0 s.* paused for about 6\.5 s/);
+});
+
 test("the role names the pause from which two copies can run, and with a virtual node no shorter heartbeat", () => {
   const driver = running();
   assert.match(timeOf(driver).text, /paused for about 2\.2 s or more, two copies can run/);

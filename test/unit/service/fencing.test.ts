@@ -26,6 +26,7 @@ const here: FenceSight = {
   isHeld: false,
   isOrderer: true,
   askedMs: 0,
+  resetMs: Number.NEGATIVE_INFINITY,
   delayMs: MINUTE_MS,
 };
 const gone: FenceSight = { ...here, isMember: false, isHeard: false, lost };
@@ -38,7 +39,7 @@ test("while a node is here, its agent is seen to speak of it", () => {
 });
 
 test("an isolated node's agent is asked throughout the period, which does not put off a reset", () => {
-  const isolated = { ...gone, isIsolated: true };
+  const isolated = { ...gone, isAwaited: true };
   assert.equal(fenceStep({ ...isolated, delayMs: null }, 10 * MINUTE_MS), "ask");
   assert.equal(fenceStep({ ...gone, delayMs: null }, 10 * MINUTE_MS), "nothing");
   let askedMs = 0;
@@ -60,7 +61,12 @@ test("only a node that failed and is not heard is reset, after its delay", () =>
   assert.equal(fenceStep({ ...gone, lost: null }, MINUTE_MS), "nothing", "it left in good order");
   assert.equal(fenceStep({ ...gone, isHeard: true }, MINUTE_MS), "nothing");
   assert.equal(fenceStep({ ...gone, delayMs: null }, MINUTE_MS), "nothing");
-  assert.equal(fenceStep({ ...gone, askedMs: MINUTE_MS }, MINUTE_MS + 29_999), "nothing");
+  assert.equal(fenceStep({ ...gone, resetMs: MINUTE_MS }, MINUTE_MS + 29_999), "nothing");
+});
+
+test("questions during the takeover wait do not delay the reset", () => {
+  const soon = { ...gone, delayMs: 10_000, askedMs: 9_900 };
+  for (const isHeld of [true, false]) assert.equal(fenceStep({ ...soon, isHeld }, 10_000), "reset");
 });
 
 test("an agent is a program of fence-agents", () => {

@@ -28,6 +28,12 @@ test("the first stall is reported at once, and those of the next minute together
   assert.deepEqual(texts.slice(1), ["n1 was stalled 2 times, for up to 2.0 s"]);
 });
 
+test("a much longer stall is reported at once", () => {
+  const { events, texts } = bench();
+  for (const lengthMs of [1_100, 16_600]) events.stalled(lengthMs);
+  assert.deepEqual(texts, ["n1 was stalled for 1.1 s", "n1 was stalled for 16.6 s"]);
+});
+
 test("a suspended machine is a stall, and a clock that is set is not", () => {
   const { texts, pass } = bench();
   pass(30_000, ["wall"]);
