@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { talk } from "./options.ts";
@@ -31,10 +31,9 @@ export function earlierBuild(commit: string): Build {
   if (!existsSync(finished)) {
     talk(`building ${hash}`);
     rmSync(root, { recursive: true, force: true });
-    mkdirSync(root, { recursive: true });
-    const archive = join(root, "sources.tar");
-    run(ROOT, "git", "archive", "--output", archive, hash);
-    run(root, "tar", "--extract", "--file", archive);
+    // A clone, because the build takes the core of its previous release from the history.
+    run(ROOT, "git", "clone", "--quiet", "--shared", "--no-checkout", ".", root);
+    run(root, "git", "checkout", "--quiet", "--detach", hash);
     run(root, "npm", "ci");
     run(root, "npm", "run", "build");
     writeFileSync(finished, "");
