@@ -17,6 +17,8 @@ test("with a disk witness, the loss of the standby does not stop the owner's rol
     const cluster = new LabCluster(lab);
     const owner = lab.host("n2");
     await formCluster(lab, PROFILE);
+    // These hosts start programs so slowly that a claim takes 5 s when idle, and the profile allows 4.5 s.
+    await cluster.muster("n1", "cluster", "set", "DetectionTime=22s");
     await cluster.muster("n1", "witness", "set", "disk", `Device=${lab.storage!.disks[0]!.device}`, "--timeout", "2m");
     await cluster.muster("n1", ..."role create app --preferred-owners n2 --timeout 2m -- sleep infinity".split(" "));
     const hasVote = async (): Promise<boolean> => (await ask<QuorumView>(owner, "/v1/quorum"))?.witness?.vote === 1;

@@ -26,6 +26,8 @@ export interface WitnessWatchOptions {
 const LOOK_MS = 60_000;
 /** A claim reads the records, creates one and reads them again. */
 const READS_PER_CLAIM = 3;
+/** On a disk, it also takes the lock and writes two slots. Each of these steps runs a program, as a read does. */
+const READS_PER_DISK_CLAIM = 15;
 
 /** Watches the witness from this incarnation's node. */
 export function watchWitness(
@@ -110,7 +112,8 @@ export class WitnessWatch {
       look.isAnswered = true;
       if (this.#look !== look) return;
       const readMs = this.#options.nowMs() - askedAtMs;
-      this.#claimMs = READS_PER_CLAIM * Math.min(readMs, this.#readMs);
+      const reads = record.kind === "disk" ? READS_PER_DISK_CLAIM : READS_PER_CLAIM;
+      this.#claimMs = reads * Math.min(readMs, this.#readMs);
       this.#readMs = readMs;
       this.#learn(problemOf(this.#options.node, record, answer));
     });

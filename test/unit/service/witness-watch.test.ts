@@ -106,4 +106,7 @@ test("a witness that is repeatedly too slow for a claim is reported, with a dete
   assert.equal(slow!.command, "muster cluster set DetectionTime=6.6s --dry-run");
   made.tokenMs = 3_000;
   assert.deepEqual(made.sight.findings(), []);
+  made.watched = { id: "2.1", kind: "disk", properties: {} };
+  for (const minute of [3, 4]) read(minute, 400);
+  assert.match(made.sight.findings()[0]!.text, /about 6 s/, "a claim on a disk has more steps");
 });
