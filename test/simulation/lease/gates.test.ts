@@ -42,7 +42,7 @@ for (const [lagMs, lost, closedMax] of [
   [30, 1, 0],
   [45, 0, 0],
 ] as const)
-  test(`at most ${closedMax} of 1,200 changes close a gate if terms are ${lagMs} ms late and ${lost} ticks lost`, () => {
+  test(`at most ${closedMax} of 1,200 changes close a gate: terms ${lagMs} ms late, ${lost} ticks lost`, () => {
     const closed: string[] = [];
     for (let seed = 1; seed <= 40; seed++) {
       const script = twoNodes(seed);
