@@ -293,7 +293,7 @@ export class HostEngines implements EngineSource {
   /** Through the links of corosync. */
   heardThrough(addresses: readonly string[]): readonly NodeId[] | null {
     const nowMs = monotonicMs();
-    // A member that no link reaches is paused or about to be removed, which says nothing about any network.
+    // A member that no link reaches is paused or about to be removed, which is not the fault of one network.
     for (const [id, since] of this.#memberSince)
       if (id !== this.#host.id && !this.links().some((link) => link.node === id && link.isConnected))
         this.#memberSince.set(id, { ...since, sinceMs: nowMs });
