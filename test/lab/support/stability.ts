@@ -21,13 +21,15 @@ export async function watchStability(
 ): Promise<{ readonly changedMs: number; readonly members: readonly string[] }> {
   const views: { readonly afterMs: number; readonly epoch: number; readonly members: readonly string[] }[] = [];
   const lastMs = (): number => faultAtMs + (views.at(-1)?.afterMs ?? PATIENCE_MS);
-  while (nowMs() - lastMs() < LASTS_MS) {
+  // The view from before the fault does not last if there is none for a while.
+  for (let isActive = false; !isActive || nowMs() - lastMs() < LASTS_MS;) {
     if (nowMs() - faultAtMs > PATIENCE_MS) throw new OutOfPatience(`no view lasts: ${JSON.stringify(views)}`);
     const seen = await Promise.all(names.map((name) => cluster.view(name)));
     const newest = seen.reduce<ClusterView | null>(
       (best, view) => (view?.state === "Active" && view.epoch > (best?.epoch ?? -1) ? view : best),
       null,
     );
+    isActive = newest !== null;
     if (newest !== null && newest.epoch > (views.at(-1)?.epoch ?? -1))
       views.push({ afterMs: nowMs() - faultAtMs, epoch: newest.epoch, members: newest.members });
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
