@@ -298,7 +298,8 @@ export class ClusterService implements ServiceFacade {
   }
 
   #tellEngines(incarnation: Incarnation): void {
-    const { status } = incarnation.node.replica;
+    const { status, weights } = incarnation.node.replica;
+    this.#engines.onWeights?.(weights);
     if (status.phase === "active") this.#engines.onState?.(incarnation.node.machine.state, status.members);
   }
 
@@ -306,9 +307,9 @@ export class ClusterService implements ServiceFacade {
     const nameOf = (id: number): string => this.#nameOf(incarnation, id);
     this.#engines.onStatus?.(status);
     this.history.own.missed(incarnation, status, nameOf);
+    this.#tellEngines(incarnation);
     if (status.phase === "active") {
       this.#watch.onView(status.epoch, incarnation.node.replica.committed);
-      this.#tellEngines(incarnation);
       this.#engines.followAddresses?.(incarnation.node.machine.state);
       this.#registerTypesOnce(incarnation);
       this.#setStatus({

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../model/identifiers.ts";
+import type { WeightsInForce } from "../../model/votes.ts";
 
 /**
  * Partial connectivity (docs/safety.md, "The log"): A and B do not reach each other, and both reach C. corosync does
@@ -17,6 +18,18 @@ export interface Row {
 export interface KnownVotes {
   readonly version: number;
   readonly votes: readonly (readonly [NodeId, number])[];
+}
+
+/**
+ * The newest votes of a log. Votes that are not known to be committed count too, because the next view needs a majority
+ * of them. They rank between two versions: they may still be cut, and other votes committed under their number.
+ */
+export function newestVotes([newest, ...older]: WeightsInForce): KnownVotes {
+  if (newest === undefined) return { version: 0, votes: [] };
+  return {
+    version: older.length === 0 ? newest.version : newest.version - 0.5,
+    votes: newest.votes.map(({ node, votes }) => [node, votes]),
+  };
 }
 
 /**

@@ -9,6 +9,7 @@ import type { WitnessRecord } from "../../model/objects.ts";
 import { PERMIT_MIN_MS } from "../../model/time-limits.ts";
 import type { TimeLimits } from "../../model/time-limits.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
+import type { WeightsInForce } from "../../model/votes.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
 import type { Witness } from "../../quorum/witness.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
@@ -55,6 +56,8 @@ export interface EngineSource {
   refused?(): readonly { readonly node: NodeId; readonly problem: string }[];
   /** After each change of what this incarnation takes part in, before {@link EngineSource.onState}. */
   onStatus?(status: LogStatus): void;
+  /** The weights in force in the log: after each change of the status, also without a view, and before `onState`. */
+  onWeights?(weights: WeightsInForce): void;
   /** After each step that may have changed who belongs to the cluster or who is in the view. */
   onState?(state: ClusterState, members: readonly Member[]): void;
   /** After each step that may have changed the addresses of roles: the gate is for these. */

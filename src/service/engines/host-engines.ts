@@ -6,6 +6,7 @@ import type { ClusterState } from "../../core/index.ts";
 import type { Engine } from "../../engine/contract.ts";
 import type { LinkState } from "../../engine/corosync/cmap.ts";
 import { corosyncConfiguration } from "../../engine/corosync/configuration.ts";
+import { newestVotes } from "../../engine/corosync/connectivity.ts";
 import type { KnownVotes } from "../../engine/corosync/connectivity.ts";
 import { CorosyncDaemon } from "../../engine/corosync/daemon.ts";
 import { createCorosyncEngine } from "../../engine/corosync/engine.ts";
@@ -366,11 +367,14 @@ export class HostEngines implements EngineSource {
     if (status.phase === "waiting") this.#memberSince.clear();
   }
 
+  onWeights(weights: WeightsInForce): void {
+    this.#votes = newestVotes(weights);
+  }
+
   /** Follows the configuration. A removed node stays known as long as it is a member: its roles have to leave first. */
   onState(state: ClusterState, members: readonly Member[]): void {
     this.#noteMembers(members);
-    const { version, votes, tokenMs = this.#host.tokenMs } = knownWeights(state);
-    this.#votes = { version, votes: votes.map((vote) => [vote.node, vote.votes]) };
+    const { tokenMs = this.#host.tokenMs } = knownWeights(state);
     const configured = membersOf(state);
     const leaving = withSameLinks(
       this.#members.nodes.filter(

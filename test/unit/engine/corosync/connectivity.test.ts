@@ -4,6 +4,7 @@ import {
   ASIDE_AFTER_MS,
   BACK_AFTER_MS,
   BLIP_MS,
+  newestVotes,
   StandingAside,
   whoStandsAside,
 } from "../../../../src/engine/corosync/connectivity.ts";
@@ -153,4 +154,21 @@ test("with a long token, a node withdraws only after three tokens", () => {
     [0, 1_500, 7_499, 7_500].map((nowMs) => standing.next(nowMs, true)),
     [false, false, false, true],
   );
+});
+
+test("votes that are not yet committed decide who withdraws, until others are committed in their place", () => {
+  const weights = (version: number, ...voters: number[]) => ({
+    version,
+    witness: null,
+    votes: [1, 2, 3, 4, 5].map((node) => ({ node, store: "s", votes: Number(voters.includes(node)) })),
+  });
+  const rows = rowsOf(5, [
+    [2, 3],
+    [4, 5],
+  ]);
+  const all = newestVotes([weights(7, 1, 2, 3, 4, 5)]);
+  const appended = newestVotes([weights(8, 1, 3, 5), weights(7, 1, 2, 3, 4, 5)]);
+  assert.deepEqual(whoStandsAside(1, rows, all.votes), [3, 5]);
+  assert.deepEqual(whoStandsAside(1, rows, appended.votes), [2, 4]);
+  assert.ok(all.version < appended.version && appended.version < newestVotes([weights(8, 1, 2, 4)]).version);
 });
