@@ -47,6 +47,23 @@ test("corosync is restarted soon if it hangs on all nodes", async (context) => {
   });
 });
 
+test("corosync is restarted if it stays alone while a majority exchanges heartbeats", async () => {
+  await Scene.with({ hosts: 3 }, async (scene) => {
+    const { lab, names } = scene;
+    const first = names.map((name) => lab.host(name).processId("corosync -f"));
+    const everywhere = (rules: string) => Promise.all(names.map((name) => lab.host(name).run(["nft", rules])));
+    await everywhere(
+      "add table inet apart; add chain inet apart input { type filter hook input priority 0; }; " +
+        "add rule inet apart input udp dport 5405-5412 drop",
+    );
+    await scene.cluster.until("every corosync is restarted", async () =>
+      names.every((name, at) => lab.host(name).processId("corosync -f") !== first[at]),
+    );
+    await everywhere("delete table inet apart");
+    await scene.untilWhole();
+  });
+});
+
 test("a node that stalls while another one leaves keeps its roles", async () => {
   await Scene.with({ hosts: 5, profile: "slow" }, async (scene) => {
     await scene.untilWhole();

@@ -43,6 +43,8 @@ export interface CorosyncEngineOptions {
 export interface CorosyncEngine extends Engine {
   /** Whether this node is in corosync's process group; null = the engine has not started, or has stopped. */
   isAdmitted(): boolean | null;
+  /** Whether the group has a process of another node. */
+  hasPeers(): boolean;
   /** Milliseconds since the engine was made, or since this node last entered or left the group. */
   unchangedMs(): number;
   /** The links to the other nodes as corosync last reported them; empty without corosync. */
@@ -105,6 +107,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
   /** Set when the listener knows a membership; alone when it is this process only, for want of corosync. */
   #isMember = false;
   #isAlone = false;
+  #hasPeers = false;
   #changedAtMs = performance.now();
   /** Sent while alone and not yet delivered. */
   #own: Uint8Array[] = [];
@@ -191,6 +194,10 @@ class CorosyncGroupEngine implements CorosyncEngine {
     return this.#isMember ? !this.#isAlone : null;
   }
 
+  hasPeers(): boolean {
+    return this.#hasPeers && this.isAdmitted() === true;
+  }
+
   unchangedMs(): number {
     return performance.now() - this.#changedAtMs;
   }
@@ -255,6 +262,7 @@ class CorosyncGroupEngine implements CorosyncEngine {
     if (this.#isAlone) this.#changedAtMs = performance.now();
     this.#isAlone = false;
     this.#isMember = true;
+    this.#hasPeers = members.some(({ node }) => node !== this.self.node);
     for (const { node } of members) this.#refused.delete(node);
     this.#datagrams?.follow(members);
     this.#listener?.onMembers(members);

@@ -122,6 +122,8 @@ export class Heartbeat {
   readonly #newest = new Map<NodeId, { readonly incarnation: number; readonly sequence: number }>();
   /** Challenges that wait for their answer. */
   readonly #nonces = new Map<NodeId, { readonly nonce: string; readonly atMs: number }>();
+  /** The nodes whose newest heartbeat reported that they have no view. */
+  readonly #withoutView = new Set<NodeId>();
   readonly #pace = new HeartbeatPace();
   /** The newest address of each node: it may have got another one while this node was down. */
   readonly #heardFrom = new Map<NodeId, string>();
@@ -180,6 +182,12 @@ export class Heartbeat {
   /** Whether the node itself sends heartbeats, in a view or not. */
   hears(node: NodeId): boolean {
     return this.#options.nowMs() - this.#pace.heartbeatAtMs(node) < HEARD_MS;
+  }
+
+  /** Whether this node and others that it hears are a majority of the nodes, and none of them has a view. */
+  get lacksViewWithMajority(): boolean {
+    const others = [...this.#withoutView].filter((node) => this.hears(node)).length;
+    return !this.#options.hasView() && others > 0 && 2 * (others + 1) > this.#options.nodes().length;
   }
 
   /** An authentic datagram came straight from the node: it is heard. */
@@ -330,7 +338,7 @@ export class Heartbeat {
     if (!this.#keys().some((key) => timingSafeEqual(signature, this.#sign(body, key)))) return;
     const said = JSON.parse(body.toString()) as Beat | News | Stranger | Challenge;
     if (!Array.isArray(said)) return this.#onAnswer(said, address);
-    const [from, version, votes, rows, , , machine, isCalm = false] = said;
+    const [from, version, votes, rows, , hasView, machine, isCalm = false] = said;
     const sender = this.#options.nodes().find((node) => node.id === from);
     const isOther = machine !== undefined && sender?.machine !== undefined && sender.machine !== machine;
     if (sender === undefined || isOther) return this.#answerStranger(said, sender?.name ?? null, address);
@@ -349,6 +357,8 @@ export class Heartbeat {
         continue;
       this.#rows.set(node, { row: { node, heard }, incarnation, sequence, atMs: now });
     }
+    if (hasView === false) this.#withoutView.add(from);
+    else this.#withoutView.delete(from);
     this.#pace.onHeartbeat(from, isCalm, now);
     this.#heardFrom.set(from, address);
   }

@@ -6,7 +6,7 @@ export const STUCK_CHECK_MS = 250;
 const HANG_TIMEOUTS_MAX = 10;
 
 /**
- * Decides when a corosync that runs, but keeps this node out of its group, is restarted. The node is out of every
+ * Decides when a corosync that runs, but keeps this node from the others, is restarted. The node is out of every
  * membership by then, so the restart takes nothing from it. If the ring has stopped on all nodes, it is the only
  * remedy.
  */
@@ -16,13 +16,14 @@ export class StuckWatch {
   #hangTimeouts = 2;
 
   /**
-   * @param seen "absent" = corosync is starting, has failed, or was stopped on purpose
+   * @param seen "alone" = it does not answer; "apart" = it answers but admits no other node, although a majority
+   *   reaches each other and has no view; "absent" = it is starting, has failed, or was stopped on purpose
    * @returns true once for each restart that is due
    */
-  isStuck(nowMs: number, seen: "admitted" | "alone" | "absent", hangMs: number): boolean {
-    if (seen !== "alone") this.#alone = new RunningTime(nowMs);
+  isStuck(nowMs: number, seen: "admitted" | "alone" | "apart" | "absent", hangMs: number): boolean {
+    if (seen === "admitted" || seen === "absent") this.#alone = new RunningTime(nowMs);
     if (seen === "admitted") this.#hangTimeouts = 1;
-    if (seen === "absent") this.#hangTimeouts = Math.max(2, this.#hangTimeouts);
+    if (seen === "absent" || seen === "apart") this.#hangTimeouts = Math.max(2, this.#hangTimeouts);
     if (this.#alone.read(nowMs) < this.#hangTimeouts * hangMs) return false;
     this.#alone = new RunningTime(nowMs);
     this.#hangTimeouts = Math.min(HANG_TIMEOUTS_MAX, 2 * this.#hangTimeouts);

@@ -237,9 +237,10 @@ export class HostEngines implements EngineSource {
   #restartIfStuck(): void {
     const isAdmitted = this.#engine?.isAdmitted() ?? null;
     const isAbsent = this.#aside !== null || this.#daemon.state.state !== "running" || isAdmitted === null;
-    const seen = isAbsent ? "absent" : isAdmitted ? "admitted" : "alone";
+    const isApart = this.#engine?.hasPeers() === false && this.#heartbeat.lacksViewWithMajority;
+    const seen = isAbsent ? "absent" : !isAdmitted ? "alone" : isApart ? "apart" : "admitted";
     if (!this.#stuck.isStuck(monotonicMs(), seen, this.limits().hangMs)) return;
-    this.#log("corosync runs but does not admit this node, and is restarted");
+    this.#log("corosync runs but does not connect this node to the others, and is restarted");
     this.#restartDaemon(true);
   }
 

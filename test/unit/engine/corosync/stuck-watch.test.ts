@@ -33,6 +33,14 @@ test("a corosync that has just started gets two hang timeouts", () => {
   assert.equal(msUntilRestart(), 2 * HANG_MS);
 });
 
+test("a corosync that answers but stays apart from a majority is restarted after two hang timeouts", () => {
+  const { check } = watched();
+  check("admitted");
+  let checks = 1;
+  while (!check("apart")) checks++;
+  assert.equal(checks * STUCK_CHECK_MS, 2 * HANG_MS);
+});
+
 test("a stall of the service is not blamed on corosync", () => {
   const { check } = watched();
   check("admitted");
