@@ -1,12 +1,16 @@
+import { isVersion6 } from "../../model/addresses.ts";
 import { copyOn, nodeOfCopy } from "../../model/disk-ledger.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { NetworkInterfaceRecord, NetworkRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
+import { NetworkRole } from "../../model/states.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
+import { levelOf } from "../state/level.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { sharedVolumes } from "../state/volumes.ts";
 import { machinesOf } from "./links.ts";
-import { allInterfaces, allNetworks } from "./networks.ts";
+import { allInterfaces, allNetworks, roleOf } from "./networks.ts";
 
 /** The addresses and adapters that carry the traffic of storage between the nodes. */
 
@@ -15,17 +19,46 @@ export interface NodeAddress {
   readonly address: string;
 }
 
+/** A node's address in a network, and the interface that has it. */
+export interface Attachment extends NodeAddress {
+  readonly interface: NetworkInterfaceRecord;
+}
+
+/** The networks that one kind of traffic may use. */
+export interface DataPath {
+  /** The addresses that it has on whichever network it travels: those of its first network. */
+  readonly addresses: readonly NodeAddress[];
+  /** The same, without those on a loopback or dummy adapter. */
+  readonly first: readonly Attachment[];
+  /** In order of preference. Each is one subnet, because a router would send those addresses to the first network. */
+  readonly fallbacks: readonly { readonly network: NetworkRecord; readonly nodes: readonly Attachment[] }[];
+}
+
+/** Nodes of release 0.4.0 reroute nothing. */
+const FALLBACK_LEVEL = 6;
+
 function addressesOf({ addresses }: NetworkInterfaceRecord): string[] {
   return addresses.map((address) => address.replace(/\/\d+$/, ""));
 }
 
+function networkCalled(state: ClusterState, text: string): NetworkRecord | undefined {
+  return allNetworks(state).find(({ id, name }) => id === text || foldName(name) === foldName(text));
+}
+
+/** The ids or names in a list of networks. `+` separates them too, because commas separate the DiskSettings. */
+export function splitNetworks(state: ClusterState, list: string): string[] {
+  if (list === "") return [];
+  return networkCalled(state, list) === undefined ? list.split(/[,+]/).map((one) => one.trim()) : [list];
+}
+
 /**
- * The address of each node that has one in the network.
+ * The address of each node that has one in the first network of a list.
  *
- * @param network its id or name; "" = the first link
+ * @param list ids or names; "" = the links
  */
-export function addressesInNetwork(state: ClusterState, network: string): NodeAddress[] {
-  const found = allNetworks(state).find(({ id, name }) => id === network || foldName(name) === foldName(network));
+export function addressesInNetwork(state: ClusterState, list: string): NodeAddress[] {
+  const [network = ""] = splitNetworks(state, list);
+  const found = networkCalled(state, network);
   const interfaces = allInterfaces(state).filter((one) => one.network === found?.id);
   return machinesOf(state).flatMap(({ id, addresses: links = [] }) => {
     const own = network === "" ? links.slice(0, 1) : interfaces.filter(({ node }) => node === id).flatMap(addressesOf);
@@ -69,4 +102,95 @@ export function networkAt(
   const network = state.tables.networks.get(own.find((one) => addressesOf(one).includes(address))?.network ?? "");
   if (network === undefined) return null;
   return { network, adapters: own.filter((one) => one.network === network.id).map(({ adapter }) => adapter) };
+}
+
+/** The interfaces that have these addresses and lead to other machines. */
+export function attachmentsOf(state: ClusterState, addresses: readonly NodeAddress[]): Attachment[] {
+  const outward = allInterfaces(state).filter(({ isLocal }) => isLocal !== true);
+  return addresses.flatMap(({ id, address }) => {
+    const found = outward.find((one) => one.node === id && addressesOf(one).includes(address));
+    return found === undefined ? [] : [{ id, address, interface: found }];
+  });
+}
+
+function networksOf(state: ClusterState, nodes: readonly Attachment[]): NetworkRecord[] {
+  return [...new Set(nodes.flatMap((one) => state.tables.networks.get(one.interface.network) ?? []))];
+}
+
+/** The networks of the links that the cluster may use, in the order of the links. */
+export function linkNetworks(state: ClusterState): NetworkRecord[] {
+  const all = machinesOf(state).flatMap(({ id, addresses = [] }) => addresses.map((address) => ({ id, address })));
+  return networksOf(state, attachmentsOf(state, all)).filter((one) => (roleOf(one) & NetworkRole.InternalUse) !== 0);
+}
+
+/** The path between these addresses, with those of the allowed networks that can carry their packets. */
+export function pathOver(
+  state: ClusterState,
+  addresses: readonly NodeAddress[],
+  allowed: readonly NetworkRecord[],
+): DataPath {
+  const first = attachmentsOf(state, addresses);
+  const [used, interfaces] = [networksOf(state, first), allInterfaces(state)];
+  const others = levelOf(state) < FALLBACK_LEVEL ? [] : allowed.filter((network) => !used.includes(network));
+  const fallbacks = others.map((network) => {
+    const gateways = first.flatMap(({ id, address: stable }) => {
+      const own = interfaces.filter((one) => one.node === id && one.network === network.id).flatMap(addressesOf);
+      const fitting = own.filter((one) => isVersion6(one) === isVersion6(stable));
+      const address = fitting.find((one) => state.tables.nodes.get(String(id))?.addresses?.includes(one)) ?? fitting[0];
+      return address === undefined ? [] : [{ id, address }];
+    });
+    return { network, nodes: attachmentsOf(state, gateways) };
+  });
+  return { addresses, first, fallbacks: fallbacks.filter(({ nodes }) => nodes.length > 1) };
+}
+
+/**
+ * The path of unencrypted traffic. A list is binding. Without one it may use the links, but never moves from a private
+ * network to one with clients.
+ *
+ * @param addresses of the nodes that take part; default: all
+ */
+export function storagePath(state: ClusterState, list: string, addresses = addressesInNetwork(state, list)): DataPath {
+  const listed = splitNetworks(state, list).flatMap((one) => networkCalled(state, one) ?? []);
+  if (list !== "") return pathOver(state, addresses, listed);
+  const isPrivate = (network: NetworkRecord): boolean => (roleOf(network) & NetworkRole.ClientAccess) === 0;
+  const staysPrivate = networksOf(state, attachmentsOf(state, addresses)).every(isPrivate);
+  return pathOver(state, addresses, staysPrivate ? linkNetworks(state).filter(isPrivate) : linkNetworks(state));
+}
+
+/** The path between the two copies of a disk. */
+export function replicationPath(state: ClusterState, { disk, copies }: ReplicatedDisk): DataPath {
+  const list = disk.settings["network"] ?? "";
+  const hasCopy = ({ id }: NodeAddress): boolean =>
+    copyOn(copies, state.tables.nodes.get(String(id))!.name) !== undefined;
+  return storagePath(state, list, addressesInNetwork(state, list).filter(hasCopy));
+}
+
+/**
+ * The path of a volume on a disk. Volumes with the same first network have the same addresses and port, and so one
+ * route. It uses only what all of them allow.
+ *
+ * @param values private properties of its Volume Server
+ */
+export function volumePathOf(state: ClusterState, values: PropertyBag): DataPath {
+  const listOf = (bag: PropertyBag): string => String(bag["Network"] ?? "");
+  const own = storagePath(state, listOf(values));
+  const volumes = sharedVolumes(state).filter(({ engine }) => engine === "nfs");
+  const alike = [...new Set(volumes.map(({ server }) => listOf(server.privateProperties)))]
+    .sort()
+    .map((list) => (list === listOf(values) ? own : storagePath(state, list)))
+    .filter(({ addresses }) => addresses[0]?.address === own.addresses[0]?.address);
+  const fallbacks = (alike[0] ?? own).fallbacks.filter(({ network }) =>
+    alike.every((path) => path.fallbacks.some((one) => one.network === network)),
+  );
+  return { ...own, fallbacks };
+}
+
+/**
+ * The networks that can carry all of a path's traffic, in order of preference. The first entry has several if its link
+ * is routed, and none if its addresses are on loopback adapters.
+ */
+export function allowedNetworks(state: ClusterState, { first, fallbacks }: DataPath): NetworkRecord[][] {
+  const whole = fallbacks.filter(({ nodes }) => nodes.length === first.length);
+  return [networksOf(state, first), ...whole.map(({ network }) => [network])];
 }

@@ -1,0 +1,43 @@
+import type { NodeId } from "../../model/identifiers.ts";
+import type { NetworkRecord } from "../../model/objects.ts";
+import type { ClusterState } from "../state/state.ts";
+import type { Attachment, DataPath } from "./traffic.ts";
+
+/** Chooses the network between two nodes from their reports. Both read the same reports, so both choose the same. */
+
+export type RouteChoice =
+  /**
+   * `none` = no allowed network connects them. `unknown` = one has not reported: it is down, or the view has just
+   * changed.
+   */
+  { readonly kind: "first" | "none" | "unknown" } | { readonly kind: "fallback"; readonly network: NetworkRecord };
+
+/** The first of the path's networks on which the two nodes hear each other. */
+export function chooseRoute(state: ClusterState, path: DataPath, left: NodeId, right: NodeId): RouteChoice {
+  const first = pairIn(path.first, left, right);
+  // The machine's own routing moves an address that is on a loopback adapter.
+  const works = first === null || isConnected(state, first);
+  if (works !== false) return { kind: works === null ? "unknown" : "first" };
+  for (const { network, nodes } of path.fallbacks) {
+    const pair = pairIn(nodes, left, right);
+    if (pair !== null && isConnected(state, pair) === true) return { kind: "fallback", network };
+  }
+  return { kind: "none" };
+}
+
+type Pair = readonly [Attachment, Attachment];
+
+/** null = one of the nodes is not in that network. */
+export function pairIn(nodes: readonly Attachment[], left: NodeId, right: NodeId): Pair | null {
+  const [one, other] = [left, right].map((node) => nodes.find(({ id }) => id === node));
+  return one === undefined || other === undefined ? null : [one, other];
+}
+
+/** Whether each hears the other; null = one has not reported. */
+export function isConnected(state: ClusterState, [left, right]: Pair): boolean | null {
+  const [one, other] = [left, right].map(({ id, interface: own }) =>
+    state.tables.connectivity.get(String(id))?.interfaces.find((told) => told.interface === own.id),
+  );
+  if (one === undefined || other === undefined) return null;
+  return one.linkUp && other.linkUp && one.hears.includes(right.id) && other.hears.includes(left.id);
+}
