@@ -99,7 +99,8 @@ async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent,
   if (await isInUse(device))
     throw new Error(`${device} is in use on this node, and not by the cluster. Unmount it. See: lsblk ${device}`);
   // What this node read while another owned the disk is out of date.
-  await runTool("blockdev", ["--flushbufs", device], TOOL_LIMIT_MS);
+  const flushed = await runTool("blockdev", ["--flushbufs", device], TOOL_LIMIT_MS);
+  if (flushed.code !== 0) throw new Error(`the cache of ${device} cannot be dropped (${flushed.errors}). See: dmesg`);
   const content = await contentOf(device);
   if (content.kind === "unknown") await requireReadable(device);
   if (planFor(volume, content, consent) === "format") {

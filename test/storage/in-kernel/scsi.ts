@@ -99,6 +99,35 @@ describe("scsi: reservations", () => {
   });
 });
 
+describe("scsi: transport errors", () => {
+  afterEach(reset);
+  /** As in findings/sg-persist-transport-error.sh. */
+  const disrupted = (output = ""): string =>
+    `echo 'Persistent reservation in: transport: Host_status=0x0e [DID_TRANSPORT_DISRUPTED]' >&2; echo '${output}'`;
+
+  test("a path that breaks during a check does not cost the reservation", async () => {
+    const owner = await take(a);
+    intercept("--read-reservation", disrupted("PR generation=0x0, there is NO reservation held"));
+    assert.equal(await owner.check(), null);
+  });
+
+  test("a path that breaks while the keys are read leaves no other key behind", async () => {
+    await sh(persistScript(b.paths[0], "--out --register --param-sark=abc"));
+    // The path that is asked first stays broken.
+    const isBroken = `rmdir $0.used; [ -e /run/broken ] || echo "$*" > /run/broken; [ "$(cat /run/broken)" = "$*" ]`;
+    intercept("--read-keys", `if ${isBroken}; then ${disrupted("NO registered reservation keys")}; else real; fi`);
+    await take(a, nextClaimant(a, { takeOver: true }));
+    const isAcknowledged = await writeWord(b.disk.id, "other");
+    checkSafety("two owners", () => assert.equal(isAcknowledged, false));
+  });
+
+  test("a preemption whose answer is lost does not count as a fence", async () => {
+    await take(a);
+    intercept("--preempt-abort", `real; ${disrupted()}`);
+    await assert.rejects(take(b), /DID_TRANSPORT_DISRUPTED/);
+  });
+});
+
 describe("scsi: the write cache", () => {
   afterEach(reset);
 

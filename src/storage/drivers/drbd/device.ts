@@ -1,5 +1,6 @@
 import type { FreshCopy } from "../../../model/disk-ledger.ts";
 import { describeContent } from "../../../model/disks.ts";
+import { isAttached } from "../../../model/drbd.ts";
 import { contentOf } from "../../content.ts";
 import { killUsers } from "../../kill-users.ts";
 import { isInUse, numberOf } from "../../mounts.ts";
@@ -159,6 +160,10 @@ export async function failHeldWrites(names: DrbdNames): Promise<void> {
   await drbdsetup("detach", names.minor, "--force");
   // The peer may be back by now, and must not serve what is left of the file system here.
   await disconnect(names);
+  // The state decides, not the exit codes: `disconnect` does nothing if it could not read the configuration.
+  const now = statusOf(names);
+  if (now !== null && (isAttached(now.disk) || !/^(StandAlone|Disconnecting)$/.test(now.connection)))
+    throw new Error(`${names.device} still reaches a copy, so its writes stay frozen. See: cat /proc/drbd`);
   await drbdsetup("resume-io", names.minor);
 }
 

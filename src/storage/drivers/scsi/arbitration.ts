@@ -17,6 +17,9 @@ export interface ReservationCommands {
   readonly showCommand: (path: string) => string;
 }
 
+/** A command has failed on one path, and may succeed on another. */
+export class PathError extends Error {}
+
 /** Each step removes a key, or has lost a race. */
 const STEPS_MAX = 64;
 
@@ -38,8 +41,24 @@ export async function takeReservation(
   claimant: Claimant,
   work: Work,
 ): Promise<string[]> {
+  const first = await firstHolder(commands, paths);
+  const others = paths.filter((path) => path !== first.path);
+  try {
+    return await takeThrough(commands, { ...first, paths }, claimant, work);
+  } catch (error) {
+    if (!(error instanceof PathError) || others.length === 0) throw error;
+    work.log(`${error.message}. Another path is used`);
+    return takeReservation(commands, others, claimant, work);
+  }
+}
+
+async function takeThrough(
+  commands: ReservationCommands,
+  { path, holder, paths }: { path: string; holder: Reservation | null; paths: readonly string[] },
+  claimant: Claimant,
+  work: Work,
+): Promise<string[]> {
   const own = keyOf(claimant);
-  const { path, holder } = await firstHolder(commands, paths);
   let seen: Registrations = { holder, keys: await commands.readKeys(path) };
   // The keys are read last: a node that has become the holder since the first read is among them.
   const read = async () => ({ holder: await commands.readHolder(path), keys: await commands.readKeys(path) });
@@ -81,7 +100,10 @@ async function fence(
   work: Work,
 ): Promise<boolean> {
   work.progress("its former owner is being fenced");
-  const result = await preemptAndAbort(path, keyOf(claimant), key);
+  const result = await preemptAndAbort(path, keyOf(claimant), key).catch((cause: Error) => {
+    // Another path would show that the key is gone, but not whether its writes are over.
+    throw new Error(`the fence of its former owner is not confirmed: ${cause.message}`, { cause });
+  });
   if (result === true) work.log(`the key ${printKey(key)} was preempted, and its writes were aborted`);
   if (result !== "unsupported") return result;
   if (claimant.consent.takeOver === true) return preempt(path, keyOf(claimant), key);

@@ -86,7 +86,8 @@ const commands: ReservationCommands = {
 export async function supportsReservations(device: BlockDevice): Promise<boolean> {
   if (!allPathsOf(device).every(isScsi) || !isInstalled(SG_PERSIST)) return false;
   const { usable } = await pathsOf(device).catch(() => ({ usable: [] }));
-  return usable[0] !== undefined && hasReservations(usable[0]);
+  for (const path of usable) if (await hasReservations(path)) return true;
+  return false;
 }
 
 async function reach(id: string): Promise<Paths & { readonly device: BlockDevice }> {

@@ -1,5 +1,6 @@
 import { runTool } from "../../tools.ts";
 import type { ToolResult } from "../../tools.ts";
+import { PathError } from "./arbitration.ts";
 import { parseKeys, parseReservation, printKey, REGISTRANTS_ONLY } from "./keys.ts";
 import type { Key, Registrations, Reservation } from "./keys.ts";
 
@@ -23,13 +24,15 @@ async function send(path: string, words: readonly string[], limitMs = LIMIT_MS):
   for (let attempt = 1; ; attempt++) {
     // Closing a device that was opened for writing would make udev probe it.
     const result = await runTool(SG_PERSIST, ["--no-inquiry", "--readonly", ...words, `/dev/${path}`], limitMs);
+    // After a transport error it exits with 0 and prints an empty answer (findings/sg-persist-transport-error.sh).
+    if (result.code === 0 && result.errors !== "") return { ...result, code: null };
     if (result.code !== EXIT.unitAttention || attempt === ATTEMPTS) return result;
   }
 }
 
 function failure(path: string, { code, errors }: ToolResult): Error {
   const reason = errors || `exit code ${code}`;
-  return new Error(`a reservation command on /dev/${path} failed (${reason}). Check the path and the storage`);
+  return new PathError(`a reservation command on /dev/${path} failed (${reason}). Check the path and the storage`);
 }
 
 async function read(path: string, action: string): Promise<string> {
