@@ -171,3 +171,5 @@ export { unguardedDisks } from "./storage/watchdogs.ts";
 export { expectedAnswer } from "./answers/expected-answer.ts";
 export { addressesForGuestFilters, machineOf } from "./state/machines.ts";
 export { activeMigration, stopModeOf } from "./state/migrations.ts";
+export { stalledResources } from "./state/stalled-storage.ts";
+export { decideOutages } from "./answers/outages.ts";

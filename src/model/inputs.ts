@@ -233,6 +233,8 @@ export interface ReportedStatus {
   readonly busy?: boolean;
   /** It still runs, and its last health check failed. */
   readonly checkFailed?: boolean;
+  /** It still runs, and its storage does not answer. Cores below level 6 ignore it. */
+  readonly storageStalled?: boolean;
   /** Data that its type needs at the next start, on any node. */
   readonly memo?: string;
   /** The newest warning since it was started. */

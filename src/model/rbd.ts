@@ -38,7 +38,7 @@ export function rbdImageOf({ id, settings }: ImageName): RbdImage {
   for (const [key, value] of Object.entries(settings))
     if (SETTINGS.get(key)?.test(value) !== true)
       throw new Error(`the setting ${key}=${value} is none of user=NAME, conf=/PATH and timeout=SECONDS`);
-  const { user = "muster", conf = null, timeout = "60" } = settings;
+  const { user = "muster", conf = null, timeout = "90" } = settings;
   return { pool, name, path: `${pool}/${name}`, user, configuration: conf, timeoutSeconds: Number(timeout) };
 }
 

@@ -19,6 +19,7 @@ import { virtualMachineProperties } from "./properties/virtual-machine.ts";
 import { volumeAccessProperties, volumeServerProperties } from "./properties/volumes.ts";
 import type { PropertyBag, PropertyTable } from "./property-definition.ts";
 import type { ProtectionClass } from "./states.ts";
+import { STORAGE_CHECK_MS } from "./storage-outage.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER } from "./volumes.ts";
 
 /**
@@ -160,7 +161,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     name: PHYSICAL_DISK,
     description: "A disk with a file system that is mounted on the owner only.",
     // A full disk or a lost path is shown, and restarts nothing.
-    properties: { IsAlivePollInterval: 10_000, EmbeddedFailureAction: 1 },
+    properties: { IsAlivePollInterval: STORAGE_CHECK_MS, EmbeddedFailureAction: 1 },
     privateProperties: physicalDiskProperties,
     protection: "diskReservation",
     unique: [["DiskId"]],
@@ -185,7 +186,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
   {
     name: VIRTUAL_MACHINE,
     description: "A virtual machine on QEMU. It moves between nodes while it runs.",
-    properties: { IsAlivePollInterval: 10_000 },
+    properties: { IsAlivePollInterval: STORAGE_CHECK_MS },
     privateProperties: virtualMachineProperties,
     protection: "process",
     unique: [["Uuid"]],

@@ -79,6 +79,8 @@ export const ResourceStatus = {
   Busy: 0x10000,
   /** Muster's own: it still runs, and its last health check failed. */
   CheckFailed: 0x20000,
+  /** Muster's own: it still runs, and its storage does not answer. */
+  StorageStalled: 0x40000,
 } as const;
 
 /** Bits of a group set's StatusInformation (Windows: start order). */

@@ -1,3 +1,5 @@
+import type { ResourceId } from "./identifiers.ts";
+
 /** Shared storage that does not answer (docs/how-to/disks.md, "When the storage does not answer"). */
 
 /** The owner checks its storage this often, by default. */
@@ -14,3 +16,17 @@ const REPORTS_MS = 6_000;
 export const STORAGE_FAILOVER_MS = STORAGE_CHECK_MS + STORAGE_PROBE_MS + REPORTS_MS + STORAGE_ALONE_MS;
 /** The pause between attempts to start a resource that has failed for lack of its storage. */
 export const STORAGE_RETRY_MS = 30_000;
+
+/** A readiness problem with one of these clauses is an outage, and not a mistake in the setup of the node. */
+export const NO_STORAGE = { disk: "the storage cannot be reached", ceph: "Ceph does not answer" } as const;
+
+/** @param text of a readiness problem */
+export function isStorageOutage(text: string): boolean {
+  return Object.values(NO_STORAGE).some((clause) => text.includes(clause));
+}
+
+/** "wait" = its failed checks do not count, and its I/O stays queued. "leave" = it fails, so that its role moves. */
+export type StorageVerdict = "wait" | "leave";
+
+/** For the resources of one node. The others are judged by their own checks. */
+export type StorageVerdicts = Readonly<Record<ResourceId, StorageVerdict>>;

@@ -7,6 +7,7 @@ import type { StopMode } from "../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import type { Periods } from "../model/resiliency.ts";
+import type { StorageVerdicts } from "../model/storage-outage.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { Call } from "./call-journal.ts";
 import type { Examined, Proposal } from "./examine.ts";
@@ -97,6 +98,8 @@ export type MonitorOrder =
   | { readonly kind: "resiliency"; readonly permitUntilMs: number; readonly periods: Periods }
   /** The current hold: everything, or these resources. A failed check does not stop them. */
   | { readonly kind: "hold"; readonly resources: "all" | readonly ResourceId[] }
+  /** What resources do whose storage does not answer. It replaces the last such order. */
+  | { readonly kind: "storage"; readonly verdicts: StorageVerdicts }
   /** New poll intervals and the like, for a resource that runs. */
   | {
       readonly kind: "update";

@@ -8,6 +8,7 @@ import type { PropertyBag, PropertyValue, PropertyTable } from "../model/propert
 import { resolveReferences } from "../model/references.ts";
 import { ProtectionClasses } from "../model/states.ts";
 import type { ProtectionClass } from "../model/states.ts";
+import type { StorageVerdict } from "../model/storage-outage.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
 import type { Probe } from "../platform/probe.ts";
 import type { SystemUser } from "../platform/users.ts";
@@ -41,7 +42,7 @@ export interface Failure {
 /** The fields that a type may set with {@link ResourceContext.setStatus}. */
 export type TypeStatus = Pick<
   ReportedStatus,
-  "locked" | "networkFailure" | "osHeartbeat" | "applicationReady" | "busy"
+  "locked" | "networkFailure" | "osHeartbeat" | "applicationReady" | "busy" | "storageStalled"
 >;
 
 /** Values of the private properties; those that were not given have their defaults. */
@@ -121,6 +122,11 @@ export interface ResourceContext {
   readonly changeDiskLedger: (disk: string, change: DriverChange) => Promise<LedgerAnswer>;
   /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */
   readonly isOnHold: boolean;
+  /**
+   * "wait" = its storage, or that of a provider, does not answer, and failed checks do not count. "leave" = it has set
+   * `storageStalled`, and must fail because only other nodes reach the storage. null = neither.
+   */
+  readonly storageVerdict: StorageVerdict | null;
   /** During `offline`: how an administrator or a quick migration wants it stopped; null = as it is configured. */
   readonly stopMode: StopMode | null;
   /** The directory Muster was started in. */

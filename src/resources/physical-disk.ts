@@ -6,10 +6,12 @@ import { quoteWord } from "../model/quote.ts";
 import { COORDINATOR_ROOT, VOLUMES_ROOT } from "../model/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import { TIMER_MAX_MS } from "../platform/clock.ts";
 import { programPath } from "../platform/programs.ts";
 import type { Claimant } from "../storage/contract.ts";
 import { drivers } from "../storage/drivers/index.ts";
 import { isInUse, numberOf } from "../storage/mounts.ts";
+import { whyUnreadable } from "../storage/read-probe.ts";
 import type { ReleaseOrder } from "../storage/release-main.ts";
 import { silenceServersOn } from "../storage/shared/nfs/server.ts";
 import { TOOL_PATH } from "../storage/tools.ts";
@@ -18,6 +20,7 @@ import { whyFull, whyNotWritable, WRITE_LIMIT_MS } from "../storage/volume.ts";
 import type { Mounted, Volume, VolumeWork } from "../storage/volume.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
+import { WriteCheck } from "./write-check.ts";
 
 const CHECKS = ["ifNeeded", "always", "never"] as const;
 const RELEASE_LIMIT_MS = 180_000;
@@ -34,6 +37,7 @@ interface Disk {
   /** Whether this start has begun to take the disk. If not, a stop unmounts nothing. */
   isTaken: boolean;
   mounted: Mounted | null;
+  readonly writes: WriteCheck;
   defender: NodeJS.Timeout | null;
   /** Problems of a disk that still works, as clauses. */
   readonly troubles: Record<"paths" | "space", string | null>;
@@ -58,7 +62,8 @@ export const physicalDisk = defineResourceType<Disk>({
 
   isAliveLimitMs: () => WRITE_LIMIT_MS + 2_000,
 
-  open({ resource, values, clusterId, nodeName, startGeneration, diskConsent }) {
+  open(context) {
+    const { resource, values, clusterId, nodeName, startGeneration, diskConsent } = context;
     const volume: Volume = {
       name: resource.name,
       disk: diskSpecOf(values),
@@ -70,7 +75,15 @@ export const physicalDisk = defineResourceType<Disk>({
     };
     const diskName = quoteWord(resource.name);
     const claimant = { clusterId, nodeName, diskName, generation: startGeneration, consent: diskConsent };
-    return { volume, claimant, isTaken: false, mounted: null, defender: null, troubles: { paths: null, space: null } };
+    return {
+      volume,
+      claimant,
+      isTaken: false,
+      mounted: null,
+      writes: new WriteCheck(context),
+      defender: null,
+      troubles: { paths: null, space: null },
+    };
   },
 
   async online(context, disk) {
@@ -86,24 +99,25 @@ export const physicalDisk = defineResourceType<Disk>({
     noteRemainder(context, disk, disk.mounted.number);
   },
 
-  looksAlive: (_context, { mounted }) => mounted !== null && isMounted(mounted),
+  looksAlive: (_context, { mounted, writes }) => mounted !== null && isMounted(mounted) && !writes.isStalled,
 
   async isAlive(context, disk) {
     const { volume, claimant, mounted } = disk;
     if (mounted === null) return { reason: "it was not started" };
     // Its programs would write into the empty directory. On hold, an administrator may unmount it for a repair.
     if (!isMounted(mounted)) return { reason: `${mounted.path} was unmounted`, isFinal: !context.isOnHold };
-    const problem = await whyNotWritable(mounted);
-    if (problem === null) {
+    const outcome = await disk.writes.run(() => whyNotWritable(mounted, TIMER_MAX_MS));
+    if (outcome === "waits") return true;
+    if (outcome === "written") {
       noteTrouble(context, disk, "space", await whyFull(mounted, volume.name));
       return true;
     }
     // The programs of the role are stopped before the disk. On hold they run on, and their I/O may still succeed.
-    if (context.isOnHold) return { reason: problem };
+    if (context.isOnHold) return { reason: outcome.reason };
     // The clients of a shared volume wait for the next coordinator instead of getting errors, so there is no way back.
     const isServed = await silenceServersOn(mounted.number).catch(() => true);
     void unblockVolume(volume.disk, claimant, context.log);
-    return { reason: problem, isFinal: isServed };
+    return { reason: outcome.reason, isFinal: isServed || outcome.isFinal === true };
   },
 
   async clear(context, disk) {
@@ -116,7 +130,10 @@ export const physicalDisk = defineResourceType<Disk>({
   },
 });
 
-async function whyNotHere(values: PrivateValues, { probe, mayRunHere }: Examining): Promise<string | null> {
+async function whyNotHere(
+  values: PrivateValues,
+  { probe, mayRunHere, isReadinessCheck }: Examining,
+): Promise<string | null> {
   if (process.getuid?.() !== 0) return "the Cluster Service must run as root to mount disks";
   for (const [program, source] of Object.entries(PROGRAMS[values["FileSystem"] as FileSystem]))
     if ((await probe.whyNoProgram(program, "/", TOOL_PATH)) !== null)
@@ -126,7 +143,12 @@ async function whyNotHere(values: PrivateValues, { probe, mayRunHere }: Examinin
   const found = path === "" || mayRunHere ? null : await probe.file(path);
   if (found !== null && found.kind !== "directory") return `MountPoint: ${path} is not a directory. Remove it`;
   const disk = diskSpecOf(values);
-  return drivers[disk.driver].whyUnreachable(disk);
+  const driver = drivers[disk.driver];
+  // Paths can look healthy while the storage hangs. The other drivers have a device only on the owner.
+  const isRead = isReadinessCheck && disk.driver !== "drbd" && disk.driver !== "rbd";
+  const problem = await driver.whyUnreachable(disk);
+  const device = problem === null && isRead ? await driver.deviceOf(disk) : null;
+  return device === null ? problem : whyUnreadable(device);
 }
 
 function noteRemainder(context: ResourceContext, { volume, claimant }: Disk, number: string | null): void {

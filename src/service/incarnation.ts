@@ -329,6 +329,7 @@ function environmentOf(
       incarnation.loop.stir();
       if (!replayed) incarnation.subsystems.units.wake();
       if (!replayed) incarnation.subsystems.readiness.wake();
+      if (!replayed) incarnation.subsystems.outages?.wake();
       listener.onEntry(incarnation, entry, handled, replayed);
     },
   };

@@ -21,6 +21,7 @@ import { DiskWatch } from "./checks/disk-watch.ts";
 import { leaseFindings } from "./checks/lease-findings.ts";
 import { LoadWatch } from "./checks/load-watch.ts";
 import { LossWatch } from "./checks/loss-watch.ts";
+import { OutageWatch } from "./checks/outage-watch.ts";
 import { watchPeers } from "./checks/peer-watch.ts";
 import { ReadinessWatch } from "./checks/readiness-watch.ts";
 import { engineFindings, typeFindings } from "./checks/self-check.ts";
@@ -105,6 +106,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     report: (copies) => incarnation.over || node.reportCopies(copies),
   });
   const readiness = watchReadiness(options, incarnation);
+  const outages = lease && watchOutages(incarnation, activeState, readiness);
   const transfers = engines.ports && watchTransfers(options, incarnation, engines.ports.datagrams);
   const separate = new SeparateMonitors(incarnation, self.name, options.report);
   const watchdog = followWatchdog(options, incarnation);
@@ -123,6 +125,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     { findings: () => engineFindings(self.name, node.machine.state, engines) },
     units,
     readiness,
+    outages,
     watchLoad(incarnation),
     publishAddresses(options, activeState),
     ports,
@@ -149,6 +152,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     losses,
     units,
     readiness,
+    outages,
     separate,
     operations,
     watchdog,
@@ -172,6 +176,15 @@ function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): Read
       monitor.inventory().some((one) => originalId(one.resource) === originalId(id) && one.state !== "failed"),
     valuesOf: (resource) => openResource(state(), secrets, resource).privateProperties,
     report: (report) => incarnation.over || node.reportReadiness(report),
+  });
+}
+
+function watchOutages(incarnation: Parts, state: () => ClusterState | null, readiness: ReadinessWatch): OutageWatch {
+  return new OutageWatch({
+    self: incarnation.member.node,
+    state,
+    onStalled: (resources) => readiness.suspect(resources),
+    onVerdicts: (verdicts) => incarnation.over || incarnation.monitor.send({ kind: "storage", verdicts }),
   });
 }
 

@@ -10,6 +10,7 @@ import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Work } from "./contract.ts";
 import { drivers } from "./drivers/index.ts";
 import { isInUse, mountsOf, numberOf, unmountEverywhere, withSafeOptions } from "./mounts.ts";
+import { whyUnreadable } from "./read-probe.ts";
 import { silenceServersOn } from "./shared/nfs/server.ts";
 import { runTool } from "./tools.ts";
 
@@ -126,9 +127,8 @@ async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent,
 
 /** A disk that returns errors must not be taken for one with foreign data, for which the advice is to erase it. */
 async function requireReadable(device: string): Promise<void> {
-  const words = [`if=${device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none"];
-  const { code, errors } = await runTool("dd", words, TOOL_LIMIT_MS);
-  if (code !== 0) throw new Error(`the disk cannot be read (${errors}). Check its paths and the storage. See: dmesg`);
+  const problem = await whyUnreadable(device, TOOL_LIMIT_MS);
+  if (problem !== null) throw new Error(problem);
 }
 
 async function format(device: string, { fileSystem, uuid }: Volume, work: VolumeWork): Promise<void> {
@@ -178,14 +178,17 @@ export function isMounted({ number, path }: Mounted): boolean {
  *
  * @returns a clause; null = the disk took the write
  */
-export async function whyNotWritable({ path }: Mounted): Promise<string | null> {
+export async function whyNotWritable({ path }: Mounted, limitMs = WRITE_LIMIT_MS): Promise<string | null> {
   if (path === "") return null;
   const words = ["if=/dev/zero", `of=${join(path, PROBE_FILE)}`, "bs=4096", "count=1", "conv=notrunc,fsync"];
-  const { code, errors } = await runTool("dd", [...words, "oflag=nofollow", "status=none"], WRITE_LIMIT_MS);
+  const { code, errors } = await runTool("dd", [...words, "oflag=nofollow", "status=none"], limitMs);
   if (code === 0 || errors.includes("No space left")) return null;
-  return code === null
-    ? `the disk has not answered a write for ${WRITE_LIMIT_MS / 1_000} s. Check its paths and the storage`
-    : `the disk takes no writes (${errors}). See: dmesg`;
+  return code === null ? unansweredWrite(limitMs) : `the disk takes no writes (${errors}). See: dmesg`;
+}
+
+/** The clause for a write that has waited for this long. */
+export function unansweredWrite(waitedMs: number): string {
+  return `the disk has not answered a write for ${Math.round(waitedMs / 1_000)} s. Check its paths and the storage`;
 }
 
 /** Makes I/O fail that waits for a disk which is gone. Processes that wait for it cannot be killed. */

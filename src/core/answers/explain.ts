@@ -18,6 +18,7 @@ import { contextOf, untilMs } from "./looking.ts";
 import { ifNodeFails } from "./losses.ts";
 import { hasCheckedRole } from "./readiness.ts";
 import { explainResiliency } from "./resiliency.ts";
+import { stalledStorageOf } from "./stalled-storage.ts";
 import { pausedVolume, volumeAdvice } from "./volumes.ts";
 
 /** "Why?": the state of a group, the rule that made it so, the facts, and what would change it. */
@@ -31,7 +32,10 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   const isOwnReason = view.known !== null || view.reason.rule === "unmanaged copy";
   const why = (isOwnReason ? undefined : waits?.row.reason.text) ?? view.reason.text;
   const volume = isOwnReason || waits === undefined ? null : volumeAdvice(state, group);
-  const paused = view.known === null && view.state === "Online" ? pausedVolume(state, group) : null;
+  const paused =
+    view.known === null && view.state === "Online"
+      ? (stalledStorageOf(state, group) ?? pausedVolume(state, group))
+      : null;
   const isAllThere = view.reason.rule === "online" && resources.every((resource) => resource.state === "Online");
   const cutOff = view.known === null ? whyOnFailedAdapter(contextOf(state), group) : null;
   const facts = isAllThere ? "" : view.reason.text;

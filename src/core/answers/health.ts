@@ -16,6 +16,7 @@ import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, incompleteDisks } from "./disks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
+import { stalledStorage } from "./stalled-storage.ts";
 import { unhealthyVolumes } from "./volumes.ts";
 
 /**
@@ -67,6 +68,7 @@ export function brokenThings(
   return [
     ...brokenNodes(nodes),
     ...brokenRoles(groups),
+    ...stalledStorage(state),
     ...failedInside(state, groups),
     ...incompleteDisks(state),
     ...unhealthyVolumes(state),

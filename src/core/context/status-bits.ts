@@ -17,6 +17,7 @@ const REPORTED: readonly (readonly [keyof ReportedStatus, number])[] = [
   ["applicationReady", ResourceStatus.ApplicationReady],
   ["busy", ResourceStatus.Busy],
   ["checkFailed", ResourceStatus.CheckFailed],
+  ["storageStalled", ResourceStatus.StorageStalled],
 ];
 
 /** The bits after a report; what it does not mention stays. */

@@ -2,6 +2,7 @@ import type { EventId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { RestartAction, UNSET } from "../../model/states.ts";
+import { STORAGE_RETRY_MS } from "../../model/storage-outage.ts";
 import type { StepContext } from "../context/context.ts";
 import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/words.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
@@ -12,6 +13,7 @@ import { FAILOVERS_KEPT, FAILURES_KEPT } from "../state/limits.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { STRANDED } from "../state/placement-indices.ts";
 import type { ResourceRow } from "../state/records.ts";
+import { failsForStorage } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
@@ -52,6 +54,7 @@ export function failResource(context: StepContext, id: ResourceId, why: string, 
     context.resource(id).state === "OfflinePending";
   if (isStopping) endFailed(context, group, resource, why);
   else if (hasProcessCopy(context, resource)) failedBesideCopy(context, group, resource, why);
+  else if (waitsForStorage(context, resource)) failedWithoutStorage(context, group, resource, why);
   else answerFailure(context, noteFailure(context, group, resource, { why, next }));
 }
 
@@ -97,6 +100,22 @@ function failedBesideCopy(context: StepContext, group: GroupRecord, resource: Re
     reason: context.reason("restart", `It failed (${why}) and is started again when its other copy has exited.`),
   });
   context.setGroup(group.id, { cause });
+}
+
+function waitsForStorage(context: StepContext, resource: ResourceRecord): boolean {
+  const { owner } = context.group(resource.group);
+  const action = numberPropertyOf(resourceProperties, resource.properties, "RestartAction");
+  return owner !== null && action !== RestartAction.DontRestart && failsForStorage(context.state, resource, owner);
+}
+
+/** The fault is not the role's, so it is not counted. `leaveUnreadyNode` moves it if another node has the storage. */
+function failedWithoutStorage(context: StepContext, group: GroupRecord, resource: ResourceRecord, why: string): void {
+  const next = "muster node check";
+  const { failuresMs } = context.resource(resource.id);
+  noteFailure(context, group, resource, { why, next });
+  context.setResource(resource.id, { failuresMs, restartAtMs: context.now + STORAGE_RETRY_MS, waitsFor: "retry" });
+  const text = `'${resource.name}' failed (${why}). It starts again when a node reaches its storage.`;
+  context.setGroup(group.id, { reason: context.reason("failed", text, next) });
 }
 
 function noteFailure(

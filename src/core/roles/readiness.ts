@@ -36,7 +36,8 @@ export function leaveUnreadyNode(context: StepContext, group: GroupRecord): bool
   return true;
 }
 
-function mayFailOver(group: GroupRecord, { properties }: ResourceRecord): boolean {
+/** Whether the settings of the role and the resource allow a failover at all. */
+export function mayFailOver(group: GroupRecord, { properties }: ResourceRecord): boolean {
   return (
     numberPropertyOf(resourceProperties, properties, "RestartAction") === RestartAction.RestartNotify &&
     numberPropertyOf(groupProperties, group.properties, "FailoverThreshold") !== 0

@@ -3,6 +3,7 @@ import { nodeOfClient, volumeSpecOf } from "../../model/volumes.ts";
 import type { MountReport, ServerReport, VolumeSpec, VolumesReport } from "../../model/volumes.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
+import { hasStalled } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runsOn } from "../state/unmanaged-copies.ts";
 import { isNodeInView, mountOn, runningServer, sharedVolumes, usersOfVolume } from "../state/volumes.ts";
@@ -58,7 +59,10 @@ export function volumeDuties(state: ClusterState, node: NodeId): VolumeDuty[] {
       worksElsewhere:
         volume.engine === "cephfs"
           ? state.nodeIds().some((other) => other !== node && answersOn(state, name, other))
-          : server !== null && server.node !== node && volumeStateOn(state, volume, server.node)[0] === "Active",
+          : server !== null &&
+            server.node !== node &&
+            !hasStalled(state, group) &&
+            volumeStateOn(state, volume, server.node)[0] === "Active",
       serving: server?.node === node ? servingDuty(state, volume, server) : null,
     };
   });

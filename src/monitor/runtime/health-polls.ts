@@ -23,6 +23,8 @@ export interface HealthPollsOptions {
   readonly looksAlive: () => Promise<Health>;
   readonly isAlive: () => Promise<Health>;
   readonly intervals: () => PollIntervals;
+  /** It waits for its storage, so a failed check implies nothing about it. */
+  readonly isExcused: () => boolean;
   /** @param count of failures in a row, this one included */
   readonly onFailed: (failure: Failure, count: number) => void;
   /** A check passed after one that had failed. */
@@ -74,15 +76,17 @@ export class HealthPolls {
 
   async #poll(): Promise<void> {
     this.#polling = true;
+    const wasExcused = this.#options.isExcused();
     const thorough = this.#failed === null ? monotonicMs() >= this.#isAliveAtMs : this.#failed.entry === "IsAlive";
     const failed = thorough ? await this.#ask("IsAlive", this.#options.isAlive) : await this.#askBoth();
     this.#polling = false;
     if (this.#stopped) return;
     const hadFailed = this.#failed !== null;
     this.#failed = failed;
-    this.#failures = failed === null ? 0 : this.#failures + 1;
-    if (failed !== null) this.#options.onFailed(failed, this.#failures);
-    else if (hadFailed) this.#options.onRecovered();
+    const counts = failed !== null && (failed.isFinal === true || !(wasExcused || this.#options.isExcused()));
+    this.#failures = counts ? this.#failures + 1 : 0;
+    if (counts) this.#options.onFailed(failed, this.#failures);
+    else if (failed === null && hadFailed) this.#options.onRecovered();
     const { looksAliveMs, isAliveMs } = this.#options.intervals();
     const nowMs = monotonicMs();
     if (thorough || failed !== null) this.#isAliveAtMs = nowMs + isAliveMs;

@@ -1,6 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import { generationOfEffect } from "../../model/identifiers.ts";
 import type { EffectId, ResourceId } from "../../model/identifiers.ts";
+import type { StorageVerdicts } from "../../model/storage-outage.ts";
 import { monotonicMs, clampTimerMs } from "../../platform/clock.ts";
 import type { MonitorOrder, MonitorReport } from "../contract.ts";
 import { examine } from "../examine.ts";
@@ -45,6 +46,7 @@ export class Monitor {
   #permitUntilMs: number | null = null;
   #permitTimer: NodeJS.Timeout | null = null;
   #held: "all" | ReadonlySet<ResourceId> = new Set();
+  #verdicts: StorageVerdicts = {};
   readonly #deadlines = new MachineDeadlines();
   readonly #freezeWatch: FreezeWatch;
   #ended = false;
@@ -84,6 +86,9 @@ export class Monitor {
         this.#held = order.resources === "all" ? "all" : new Set(order.resources);
         this.#freezeWatch.hold(order.resources === "all");
         for (const runner of this.#runners.values()) runner.holdChanged();
+        return;
+      case "storage":
+        this.#verdicts = order.verdicts;
         return;
       case "update":
         this.#runners.get(order.resource.id)?.update(order.resource);
@@ -266,6 +271,8 @@ export class Monitor {
       addresses,
       notes: calls.of(order.resource),
       isOnHold: () => this.#held === "all" || this.#held.has(order.resource.id),
+      // A program that waits for a disk cannot be stopped.
+      storageVerdict: () => (this.#ended ? null : (this.#verdicts[order.resource.id] ?? null)),
       refusal: (hasBegun) =>
         this.#refusal(hasBegun ? Number.POSITIVE_INFINITY : order.startBeforeMs) ?? this.#whyNoProvider(order),
       onDeadlock: (entry, limitMs) => {

@@ -17,7 +17,8 @@ import type {
 } from "../resource-type.ts";
 import type { RoleOutput } from "./role-output.ts";
 
-interface ContextOptions {
+/** The part of an order that a type sees. */
+export interface ContextOptions {
   readonly monitor: MonitorOptions;
   readonly groupName: string;
   readonly generation: Generation;
@@ -27,6 +28,8 @@ interface ContextOptions {
   readonly diskConsent: DiskConsent;
   readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
   readonly isOnHold: () => boolean;
+  readonly storageVerdict: () => ResourceContext["storageVerdict"];
+  /** The type reports a new status. */
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
 }
 
@@ -84,6 +87,9 @@ export function resourceContext(
     get isOnHold() {
       return isOnHold();
     },
+    get storageVerdict() {
+      return options.storageVerdict();
+    },
     get stopMode() {
       return life.stopMode();
     },
@@ -117,7 +123,14 @@ export function resourceContext(
   };
 }
 
-const STATUS_NAMES: readonly string[] = ["locked", "networkFailure", "osHeartbeat", "applicationReady", "busy"];
+const STATUS_NAMES: readonly string[] = [
+  "locked",
+  "networkFailure",
+  "osHeartbeat",
+  "applicationReady",
+  "busy",
+  "storageStalled",
+];
 
 /** Validates a status from a third-party module. @throws Error naming what is wrong */
 function checkStatus(status: TypeStatus): ReportedStatus {

@@ -1,6 +1,4 @@
-import type { DiskConsent } from "../../model/disks.ts";
-import type { Generation } from "../../model/identifiers.ts";
-import type { ExceededLimit, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
+import type { ExceededLimit, ResourceWarning } from "../../model/inputs.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
@@ -9,7 +7,6 @@ import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
 import type { InstanceInfo, MigrateOrder } from "../contract.ts";
 import { LimitExceededError, inWords, pendingLimit, reasonOf } from "../limits.ts";
 import type { CallLimit } from "../limits.ts";
-import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
 import { takeRoleLock } from "../processes/role-lock.ts";
 import type { RoleLock } from "../processes/role-lock.ts";
@@ -32,6 +29,7 @@ import { HealthPolls, pollIntervals } from "./health-polls.ts";
 import type { PollIntervals } from "./health-polls.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
 import { resourceContext } from "./resource-context.ts";
+import type { ContextOptions } from "./resource-context.ts";
 import { ResourceFreezing } from "./resource-freezing.ts";
 import { ResourceMigration } from "./resource-migration.ts";
 import { RoleOutput } from "./role-output.ts";
@@ -39,31 +37,22 @@ import { RolePrograms } from "./role-programs.ts";
 import { ScorePolls } from "./score-polls.ts";
 import { StartProgress } from "./start-progress.ts";
 
-export interface IncarnationOptions {
-  readonly monitor: MonitorOptions;
+export interface IncarnationOptions extends ContextOptions {
   readonly type: ResourceType;
   readonly resource: ResourceRecord;
   /** The resource's dependencies when the order was given. */
   readonly providers: readonly ProviderRecord[];
   /** The value of %ADDRESS%; absent = it depends on no address. */
   readonly address?: string | undefined;
-  readonly groupName: string;
   readonly instance: InstanceInfo | null;
-  readonly generation: Generation;
-  readonly isHandover: boolean;
   /** null = it is not the target of a migration. */
   readonly incoming: Receiving | null;
-  readonly memo: string | null;
-  readonly startGeneration: Generation;
-  readonly diskConsent: DiskConsent;
-  readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
   readonly reason: string;
   readonly guard: Guard;
   /** null = its programs are never frozen. */
   readonly freezeWatch: FreezeWatch | null;
   readonly addresses: OwnedAddresses;
   readonly notes: CallNotes;
-  readonly isOnHold: () => boolean;
   /**
    * Why it may not start, or no longer; null = it may. Asked last thing before the type is called, and before each
    * program. The age of the order counts only until the type is called; after that, the node's permit decides.
@@ -73,8 +62,6 @@ export interface IncarnationOptions {
   readonly onFailure: (failure: Failure) => void;
   /** Something went wrong, and it keeps running. */
   readonly onWarning: (warning: Omit<ResourceWarning, "number">) => void;
-  /** The type reports a new status. */
-  readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
   /** Why it is not online yet; the same may be reported repeatedly. */
   readonly onWaiting: (reason: string) => void;
   /** It should have stopped, but something of it is still there; repeated every few seconds. */
@@ -167,6 +154,7 @@ export class ResourceLifecycle {
           options.type.isAliveLimitMs?.(this.#values) ?? Math.max(this.#intervals().isAliveMs, IS_ALIVE_LIMIT_MIN_MS),
         ),
       intervals: () => this.#intervals(),
+      isExcused: () => options.storageVerdict() === "wait",
       onFailed: (failure, count) => this.#checkFailed(failure, count),
       onRecovered: () => this.#recovered(),
     });
@@ -554,7 +542,7 @@ export class ResourceLifecycle {
     if (context === null || type[entry] === undefined || this.#isPaused || this.isEnding) return true;
     if (this.#isChecking) {
       // DeadlockTimeout would stop all resources of this monitor.
-      if (this.#options.isOnHold()) this.#calls.signOfLife();
+      if (this.#options.isOnHold() || context.storageVerdict === "wait") this.#calls.signOfLife();
       throw new Error(`${entry} did not answer within ${inWords(limitMs)}, and has still not returned`);
     }
     this.#isChecking = true;

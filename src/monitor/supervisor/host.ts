@@ -100,6 +100,8 @@ export class ProcessMonitorHost implements MonitorHost {
   #permit: PermitOrder | null = null;
   /** null = nothing is on hold. */
   #hold: MonitorOrder | null = null;
+  /** null = no resource waits for its storage. */
+  #storage: MonitorOrder | null = null;
   #processNumber = 0;
   #idleTimer: NodeJS.Timeout | null = null;
   /** A monitor that was adopted may run an earlier release, so it is not kept for readiness checks. */
@@ -164,6 +166,10 @@ export class ProcessMonitorHost implements MonitorHost {
         return this.#monitors.get(MACHINES)?.deliver(order);
       case "hold":
         this.#hold = order.resources === "all" || order.resources.length > 0 ? order : null;
+        for (const monitor of this.#monitors.values()) monitor.enqueue(order);
+        return;
+      case "storage":
+        this.#storage = Object.keys(order.verdicts).length > 0 ? order : null;
         for (const monitor of this.#monitors.values()) monitor.enqueue(order);
         return;
       case "online":
@@ -239,8 +245,8 @@ export class ProcessMonitorHost implements MonitorHost {
 
   #start(order: Extract<MonitorOrder, { kind: "online" }>): void {
     const monitor = this.#place(order);
-    // Its process may be newer than the hold.
-    if (this.#hold !== null) monitor.enqueue(this.#hold);
+    // Its process may be newer than these.
+    for (const standing of [this.#hold, this.#storage]) if (standing !== null) monitor.enqueue(standing);
     monitor.enqueue(order);
   }
 

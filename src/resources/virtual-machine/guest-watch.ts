@@ -87,6 +87,7 @@ export class GuestWatch {
   check(withServices: boolean): void {
     this.#wantsServices ||= withServices;
     this.#hasPortChangedSincePoll = false;
+    if (this.#context.storageVerdict === "wait") this.#silentSinceMs = null;
     void this.#examineState(true);
   }
 
@@ -114,7 +115,8 @@ export class GuestWatch {
         if (this.#isActive) this.#judge(state, mayRetry);
       }
     } catch (error) {
-      this.#fail(await this.#qemu.explain(error));
+      // An exit of QEMU is signalled by the machine.
+      if (this.#context.storageVerdict !== "wait") this.#fail(await this.#qemu.explain(error));
     } finally {
       this.#isExaminingState = false;
     }
@@ -164,12 +166,13 @@ export class GuestWatch {
       const askedMs = monotonicMs();
       const answers = isOpen && (await this.#agent.ping());
       if (!this.#isActive) return;
-      this.#noteHeartbeat(answers, isOpen && !answers ? askedMs : null);
+      const isExcused = this.#context.storageVerdict === "wait";
+      this.#noteHeartbeat(answers, isOpen && !answers && !isExcused ? askedMs : null);
       if (answers && this.#isClockBehind) {
         this.#isClockBehind = false;
         await this.#agent.setTime();
       }
-      if (answers && this.#wantsServices) await this.#checkServices();
+      if (answers && this.#wantsServices && !isExcused) await this.#checkServices();
     } catch (error) {
       if (this.#isActive) this.#context.log((error as Error).message.slice(0, 200));
     } finally {

@@ -11,6 +11,7 @@ import type { MigrationInfo } from "../../qemu/migration.ts";
 import { Pins } from "../../qemu/pins.ts";
 import { ProgramClaim } from "../../storage/drivers/rbd/program-claim.ts";
 import { runTool } from "../../storage/tools.ts";
+import { CephWatch } from "./ceph-watch.ts";
 import { GuestWatch } from "./guest-watch.ts";
 import { connectTaps, QemuProcess, removeRunDirectory } from "./qemu-process.ts";
 import { generationOf, memoOf, savedHardware } from "./saved-hardware.ts";
@@ -43,6 +44,7 @@ export class Machine {
   #spec: MachineSpec;
   #claims: readonly ProgramClaim[] = [];
   #running: { readonly qemu: QemuProcess; readonly watch: GuestWatch } | null = null;
+  #ceph: CephWatch | null = null;
   #filter: TapFilter | null = null;
   /** "waiting" = it has never run here. "sent" = another node has its state, and only the core may continue it. */
   #phase: "waiting" | "running" | "sent" = "waiting";
@@ -126,6 +128,7 @@ export class Machine {
   /** Failures are signalled, because QEMU and the guest may take longer to answer than a check has. */
   check(withServices: boolean): true {
     this.#running?.watch.check(withServices);
+    this.#ceph?.check();
     this.#filter?.refresh();
     return true;
   }
@@ -171,6 +174,7 @@ export class Machine {
 
   async #launch(pins: Pins, incoming: string | null): Promise<QemuProcess> {
     const qemu = await QemuProcess.start(this.#context, this.#spec, incoming, pins);
+    this.#ceph = new CephWatch(this.#context, this.#spec);
     this.#filter = new TapFilter(this.#context, this.#spec);
     await this.#filter.open();
     await connectTaps(this.#spec);

@@ -58,6 +58,7 @@ export class ReadinessWatch {
   readonly #urgent = new Set<ResourceId>();
   readonly #regular = new Set<ResourceId>();
   readonly #running = new Set<ResourceId>();
+  #suspects: ReadonlySet<ResourceId> = new Set();
   #round = 0;
   #roundAtMs = Number.NEGATIVE_INFINITY;
   #recheckAtMs = Number.NEGATIVE_INFINITY;
@@ -85,7 +86,10 @@ export class ReadinessWatch {
     if (nowMs >= this.#recheckAtMs) {
       this.#recheckAtMs = nowMs + RECHECK_MS;
       const open = [...this.#results]
-        .filter(([, { problem, atMs }]) => problem !== null || nowMs - atMs > READINESS_INTERVAL_MS)
+        .filter(
+          ([id, { problem, atMs }]) =>
+            problem !== null || this.#suspects.has(id) || nowMs - atMs > READINESS_INTERVAL_MS,
+        )
         .map(([id]) => id)
         .filter((id) => !this.#running.has(id));
       if (open.length > 0) this.#enqueue(this.#regular, open);
@@ -104,6 +108,21 @@ export class ReadinessWatch {
   /** The resource has failed here. If a check finds the cause, the role leaves without further attempts. */
   recheck(resource: ResourceId): void {
     this.#enqueue(this.#urgent, [resource]);
+  }
+
+  /**
+   * The storage of these resources does not answer on their owners. A good result from before that would make a role
+   * leave for this node, so it no longer counts. They are checked now, and then as often as those with a problem.
+   */
+  suspect(resources: readonly ResourceId[]): void {
+    const added = resources.filter((id) => !this.#suspects.has(id));
+    this.#suspects = new Set(resources);
+    if (added.length === 0) return;
+    for (const id of added) {
+      const result = this.#results.get(id);
+      if (result?.problem === null) this.#results.set(id, { ...result, problem: undefined });
+    }
+    this.#enqueue(this.#urgent, added);
   }
 
   /** Checks everything now. Resolves when the state shows the outcome, or after `limitMs`. */

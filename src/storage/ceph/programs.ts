@@ -1,6 +1,7 @@
 import type { CephFileSystem } from "../../model/cephfs.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { RbdImage } from "../../model/rbd.ts";
+import { NO_STORAGE } from "../../model/storage-outage.ts";
 import { isInstalled, runTool, startTool } from "../tools.ts";
 import type { ToolResult } from "../tools.ts";
 
@@ -112,7 +113,7 @@ export function failure(target: CephTarget, program: Program, { code, errors }: 
       `Ceph refuses the key of client.${user}. Put the output of this into ${keyring}: ceph auth get client.${user}`,
     );
   if (code === null || says(/timed out|ETIMEDOUT/i))
-    return new Error(`Ceph does not answer. Check the network and: ${commandFor(target, "ceph", "status")}`);
+    return new Error(`${NO_STORAGE.ceph}. Check the network and: ${commandFor(target, "ceph", "status")}`);
   if (says(/not permitted|permission denied|access denied|EACCES/i))
     return new Error(
       `client.${user} lacks rights in Ceph. To replace them with the right ones: ceph auth caps ${rightsOf(target)}`,

@@ -234,3 +234,14 @@ test("why says that the volume of a running role is paused", () => {
   assert.match(summary, /is online on node2\. Its I\/O waits, because volume 'data' is paused there/);
   assert.equal(command, "muster volume show data");
 });
+
+test("while the disk of a volume does not answer, its users wait and no node gives up its mount", () => {
+  const driver = cluster();
+  const idOf = (name: string): string => core.describeResource(driver.state, name).id;
+  const seen = () => [core.decideOutages(driver.state, 2, new Map(), 0).verdicts, dutyOf(driver, 2).worksElsewhere];
+  assert.deepEqual(seen(), [{}, true]);
+  const { generation } = core.describeGroup(driver.state, "data volume");
+  const about = { from: driver.member(1), resource: idOf("data"), generation, effect: null, processId: null };
+  driver.step({ kind: "report", ...about, state: "online", reason: "", status: { storageStalled: true } });
+  assert.deepEqual(seen(), [{ [idOf("web program")]: "wait" }, false]);
+});

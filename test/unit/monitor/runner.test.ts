@@ -96,6 +96,7 @@ describe("a resource that takes its time to end", () => {
           addresses: new OwnedAddresses(false, () => undefined),
           notes: { make: (_entry, call) => call(), over: () => undefined },
           isOnHold: () => false,
+          storageVerdict: () => null,
           incoming: null,
           memo: null,
           startGeneration: 0,

@@ -2,6 +2,7 @@ import type { DiskLedger, DriverChange } from "../../../model/disk-ledger.ts";
 import type { DiskSpec } from "../../../model/disks.ts";
 import { rbdImageOf } from "../../../model/rbd.ts";
 import type { RbdImage } from "../../../model/rbd.ts";
+import { NO_STORAGE, STORAGE_PROBE_MS } from "../../../model/storage-outage.ts";
 import { fence, requireRights } from "../../ceph/blocklist.ts";
 import { commandFor, requirePrograms } from "../../ceph/programs.ts";
 import { fenced } from "../../contract.ts";
@@ -12,9 +13,6 @@ import { mapFor, mappingOf, mappingsOf, probe, unmap } from "./mappings.ts";
 import { addOwner, isAhead, liftOwnFences, readOwners, removeOwner, startOf } from "./owners.ts";
 import type { Owner } from "./owners.ts";
 
-/** A readiness check that takes 10 s has no result. */
-const LOOK_LIMIT_MS = 9_000;
-
 /**
  * A Ceph RBD image, mapped by the kernel. Each start has a client of its own, and puts the clients of all earlier
  * starts on Ceph's blocklist first (docs/safety.md, "Cluster disks"). The image's lock protects nothing: clients pass
@@ -23,7 +21,7 @@ const LOOK_LIMIT_MS = 9_000;
 export const rbdDriver: DiskDriver = {
   async whyUnreachable(disk) {
     try {
-      await requireImage(rbdImageOf(disk), LOOK_LIMIT_MS);
+      await requireImage(rbdImageOf(disk), STORAGE_PROBE_MS);
       return null;
     } catch (error) {
       return (error as Error).message;
@@ -44,7 +42,7 @@ export const rbdDriver: DiskDriver = {
     if (state === "answers") return null;
     if (state === "waits")
       return {
-        text: `Ceph does not answer. Check the network and: ${commandFor(image, "ceph", "status")}`,
+        text: `${NO_STORAGE.ceph}. Check the network and: ${commandFor(image, "ceph", "status")}`,
         isLost: false,
       };
     const text = `Ceph refuses the client ${mapping.client}: it was fenced, or Ceph has failed. See: dmesg`;

@@ -1,3 +1,4 @@
+import { NO_STORAGE } from "../../../model/storage-outage.ts";
 import { fenced } from "../../contract.ts";
 import type { DiskDriver, DiskProblem } from "../../contract.ts";
 import { devicesWithId, findDevice, findWritableDevice, isMultipath, pathOfDevice } from "../../devices.ts";
@@ -101,7 +102,7 @@ async function reach(id: string): Promise<Paths & { readonly device: BlockDevice
 }
 
 function noPath(device: BlockDevice): string {
-  return `no path to ${device.path} works. ${hint(device)}`;
+  return `${NO_STORAGE.disk}: no path to ${device.path} works. ${hint(device)}`;
 }
 
 function hint({ name }: BlockDevice): string {
