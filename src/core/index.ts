@@ -76,10 +76,15 @@ export {
   addressesInNetwork,
   networkAt,
   replicationAddresses,
+  replicationPath,
   sourceAddresses,
+  storagePath,
   volumeAddresses,
+  volumePaths,
 } from "./networks/traffic.ts";
-export type { NodeAddress } from "./networks/traffic.ts";
+export type { DataPath, NodeAddress } from "./networks/traffic.ts";
+export { migrationPath } from "./networks/migration-path.ts";
+export { chooseRoute, pairIn } from "./networks/routes.ts";
 export { whyNowhere } from "./placement/nowhere.ts";
 export type { ExaminationResult } from "./placement/nowhere.ts";
 export { describeGroupSet, describeGroupSets } from "./answers/group-sets.ts";

@@ -23,6 +23,7 @@ export const FINDING_CODES = [
   "history",
   "keys",
   "domain",
+  "routes",
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];

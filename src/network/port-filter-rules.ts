@@ -15,6 +15,8 @@ export interface Route {
   readonly peers: readonly string[];
   /** The adapters of this node in the network of `address`. Empty = it is on none that leads to another machine. */
   readonly adapters: readonly string[];
+  /** Peers whose packets arrive on another adapter, for as long as their first network has failed. */
+  readonly rerouted?: readonly { readonly peer: string; readonly adapter: string }[];
 }
 
 export type FilteredPort =
@@ -103,7 +105,10 @@ function routeRules(route: Route): string[] {
     // An address on a loopback or dummy adapter is reached over whichever adapter leads back to the sender.
     ...(route.adapters.length === 0 ? ["fib saddr . iif oif exists"] : []),
   ];
-  return ['iif "lo" accept', ...ways.map((way) => `${from} ${way} accept`)];
+  const rerouted = (route.rerouted ?? [])
+    .filter(({ adapter }) => QUOTABLE.test(adapter))
+    .map(({ peer, adapter }) => `${headerOf(route)} saddr ${peer} iifname "${adapter}" accept`);
+  return ['iif "lo" accept', ...ways.map((way) => `${from} ${way} accept`), ...rerouted];
 }
 
 function nodesOf({ address, peers }: Route): string[] {

@@ -71,6 +71,8 @@ export async function faultInPhase(trial: Trial, phase: Phase, fault: Fault): Pr
   const target = nextHost(source);
   const bootId = await machine.guest.bootId();
   const victim = { "power off the source": source, "power off the target": target }[fault as string];
+  // Otherwise the migration would continue on the other network.
+  if (fault === "cut the link") await site.muster("cluster", "set", "MigrationNetwork=Network 1");
   const { finished, release } = await reach(trial, phase, source, target);
   if (victim !== undefined) {
     // This takes effect within the millisecond; a power-off takes longer than a commit.

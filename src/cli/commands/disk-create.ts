@@ -20,7 +20,7 @@ export function createCommand(disk: Program): void {
         .conflicts(OF_CEPH),
     )
     .addOption(
-      new Option("--network <name>", "for the replication; default: that of the first link").conflicts(OF_CEPH),
+      new Option("--network <names>", "for the replication, in this order: A,B; default: the links").conflicts(OF_CEPH),
     )
     .addOption(new Option("--force", "erase what is on the devices").conflicts(OF_CEPH))
     .option("--rbd <pool[/image]>", "as a Ceph image; its name is that of the disk by default")

@@ -29,7 +29,7 @@ export function volumeCommands(program: Program): void {
     .option("--disk <name>", "the same as the argument")
     .option("--cephfs <name>", "a file system of Ceph, instead of a disk")
     .option("--name <name>", "of the volume; default: that of the disk or file system")
-    .option("--network <name>", "carries the traffic of a disk; default: that of the first link")
+    .option("--network <names>", "for the traffic of a disk, in this order: A,B; default: the links")
     .action(add);
   waiting(about("move", "Move the coordinator of a volume. Its I/O pauses for a moment"))
     .option("--to <node>", "default: the best other node")

@@ -152,7 +152,7 @@ async function createInputs({ api, values }: Request): Promise<Input[]> {
       options: await devices(api),
       isRequired: true,
     }),
-    input("network", "Carries the replication. Default: that of the first link.", {
+    input("network", "The only network for the replication. Default: the links.", {
       control: "select",
       options: namesIn(await api.ask("network list")),
     }),

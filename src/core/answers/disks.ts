@@ -3,11 +3,13 @@ import { diskOf } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { quote } from "../context/words.ts";
+import { replicationPath } from "../networks/traffic.ts";
 import { describeCopies, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { diskConsentOf } from "../state/disks.ts";
 import { hasChecked, whyStartFails } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
 import { byName, describeResource, nodeName } from "./describe.ts";
+import { describeFallbacks } from "./fallbacks.ts";
 
 /** All cluster disks. Reads only. */
 export function describeDisks(state: ClusterState): DiskView[] {
@@ -19,7 +21,11 @@ export function describeDisks(state: ClusterState): DiskView[] {
       const disk = diskOf(record);
       if (disk === null) return [];
       const { name, group, state: now, ownerNode, privateProperties, reason } = describeResource(state, key);
-      const { copies = [], ledger } = replicatedDisk(state, record) ?? {};
+      const replicated = replicatedDisk(state, record);
+      const { copies = [], ledger } = replicated ?? {};
+      const fallbacks = replicated
+        ? describeFallbacks(state, replicationPath(state, replicated), "Its replication")
+        : [];
       const reachedBy = state
         .nodeIds()
         .filter((node) => ledger === undefined || copyOn(copies, nodeName(state, node)) !== undefined)
@@ -41,7 +47,7 @@ export function describeDisks(state: ClusterState): DiskView[] {
             device: deviceOfCopy(copy),
             isComplete: ledger!.complete.includes(copy),
           })),
-          reason: reason.text,
+          reason: [reason.text, ...fallbacks].join(" "),
         },
       ];
     })

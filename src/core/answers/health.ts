@@ -14,6 +14,7 @@ import { witnessState } from "../votes/votes.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, incompleteDisks } from "./disks.ts";
+import { trafficOnFallbacks } from "./fallbacks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
 import { stalledStorage } from "./stalled-storage.ts";
@@ -72,6 +73,7 @@ export function brokenThings(
     ...failedInside(state, groups),
     ...incompleteDisks(state),
     ...unhealthyVolumes(state),
+    ...trafficOnFallbacks(state),
     ...unsavedFiles(state),
     ...failedWithNewFiles(state),
     ...rolesOnHold(state, groups),

@@ -1,13 +1,13 @@
 import { NetworkRole } from "../../model/states.ts";
 import type { VolumeNetwork } from "../../model/volumes.ts";
 import { roleOf } from "../networks/networks.ts";
-import { networkAt, volumeAddresses } from "../networks/traffic.ts";
+import { networkAt, volumePathOf } from "../networks/traffic.ts";
 import { machineOf, runningSpecOf } from "../state/machines.ts";
 import { sortedText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 
-/** One entry for each volume on a disk and each network that it uses. A routed link has several. */
+/** One entry for each volume on a disk and each network that it may use. A routed link has several. */
 export function describeVolumeNetworks(state: ClusterState): VolumeNetwork[] {
   const { groups } = state.tables;
   const guests = groups.keys().flatMap((id) => {
@@ -17,7 +17,8 @@ export function describeVolumeNetworks(state: ClusterState): VolumeNetwork[] {
   });
   return sharedVolumes(state).flatMap(({ name: volume, engine, server }) => {
     if (engine !== "nfs") return [];
-    const ends = volumeAddresses(state, server.privateProperties).flatMap((one) => networkAt(state, one) ?? []);
+    const { first, fallbacks } = volumePathOf(state, server.privateProperties);
+    const ends = [...first, ...fallbacks.flatMap(({ nodes }) => nodes)].flatMap((one) => networkAt(state, one) ?? []);
     return [...new Set(ends.map(({ network }) => network))].map((network) => {
       const adapters = ends.flatMap((end) => (end.network === network ? end.adapters : []));
       return {

@@ -4,6 +4,8 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { volumeNameOf, volumePath } from "../../model/volumes.ts";
 import type { VolumeNodeView, VolumeView } from "../../model/volumes.ts";
 import { quote } from "../context/words.ts";
+import { volumePaths } from "../networks/traffic.ts";
+import type { DataPath } from "../networks/traffic.ts";
 import { awaitedVolume } from "../roles/volumes.ts";
 import { roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
@@ -13,6 +15,7 @@ import { isNodeInView, runningServer, sharedVolumes, usersOfVolume, volumeStateO
 import { volumeAccessOf, volumeNamed } from "../state/volumes.ts";
 import type { SharedVolume } from "../state/volumes.ts";
 import { byName, describeGroup, nodeName } from "./describe.ts";
+import { describeFallbacks } from "./fallbacks.ts";
 import { contextOf } from "./looking.ts";
 
 /** Shared volumes as people see them. Reads only. */
@@ -21,12 +24,13 @@ const FREE_PERCENT_MIN = 10;
 const OUT_OF_VIEW = "Its state is not known, because the node that answers is not in an active view.";
 
 export function describeVolumes(state: ClusterState): VolumeView[] {
+  const paths = volumePaths(state);
   return sharedVolumes(state)
-    .map((volume) => describeVolume(state, volume))
+    .map((volume) => describeVolume(state, volume, paths.get(volume.name)))
     .sort(byName);
 }
 
-function describeVolume(state: ClusterState, volume: SharedVolume): VolumeView {
+function describeVolume(state: ClusterState, volume: SharedVolume, path: DataPath | undefined): VolumeView {
   const { groups, resources } = state.tables;
   const server = state.sight === null ? runningServer(state, volume) : null;
   const nodes = state.nodeIds().map((node): VolumeNodeView => {
@@ -59,7 +63,7 @@ function describeVolume(state: ClusterState, volume: SharedVolume): VolumeView {
     freePercent: server?.report?.space?.freePercent ?? null,
     usedBy: sortedText([...new Set(users)]),
     nodes,
-    reason: reasonOf(),
+    reason: [reasonOf(), ...(path === undefined ? [] : describeFallbacks(state, path, "It"))].join(" "),
   };
 }
 

@@ -7,7 +7,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/words.ts";
 import { touchWaitingGroups } from "../inputs/view.ts";
-import { findNetwork } from "../networks/networks.ts";
+import { findNetworks } from "../networks/traffic.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { nodeAvailable } from "../roles/failback.ts";
 import { retryWhenReady } from "../roles/readiness.ts";
@@ -80,7 +80,8 @@ function createDisk(configuring: Configuring, command: CommandOf<"disk.create">)
   while (taken.has(port)) port++;
   if (port > DRBD_PORTS.last)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of replicated disks", limit: taken.size });
-  const network = command.network === undefined ? [] : [`network=${findNetwork(state, command.network).id}`];
+  const networks = command.network === undefined ? [] : findNetworks(state, command.network);
+  const network = networks.length === 0 ? [] : [`network=${networks.map((one) => one.id).join("+")}`];
   const id = `drbd:${newUuid(state, stamp).slice(-8)}`;
   const { name, fileSystem } = command;
   const added = { name, id, settings: [`port=${port}`, ...network], ...(fileSystem && { fileSystem }) };

@@ -8,6 +8,7 @@ import { isInside } from "../../model/subnets.ts";
 import { quote } from "../context/words.ts";
 import { addLink, machinesOf, placesIn, removeLinks } from "../networks/links.ts";
 import { allNetworks, findNetwork, roleOf, metricOf } from "../networks/networks.ts";
+import { listedNetworks, splitNetworks } from "../networks/traffic.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, mergeProperties, requireBag, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -42,14 +43,17 @@ function setNetwork({ state }: Configuring, command: CommandOf<"network.set">): 
 }
 
 /** `volume add` stores the id of a network, but the property can be set to its name. The volume would pause. */
-function refuseNameInUse(state: ClusterState, { id, name }: NetworkRecord): void {
-  for (const { name: volume, server } of sharedVolumes(state))
-    if (foldName(String(server.privateProperties["Network"] ?? "")) === foldName(name))
+function refuseNameInUse(state: ClusterState, { name }: NetworkRecord): void {
+  for (const { name: volume, server } of sharedVolumes(state)) {
+    const list = String(server.privateProperties["Network"] ?? "");
+    const ids = listedNetworks(state, list).map(({ id }) => id);
+    if (splitNetworks(state, list).some((one) => foldName(one) === foldName(name)))
       throw invalid(
         "name",
         `volume '${volume}' refers to '${name}' by its name. ` +
-          `First run: muster resource set ${quote(server.name)} Network=${id}`,
+          `First run: muster resource set ${quote(server.name)} Network=${ids.join(",")}`,
       );
+  }
 }
 
 /** The engine follows, and uses the new link as soon as it works. */

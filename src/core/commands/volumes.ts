@@ -6,8 +6,7 @@ import { GroupType } from "../../model/states.ts";
 import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, VOLUMES_MAX } from "../../model/volumes.ts";
 import { quote } from "../context/words.ts";
 import { machinesOf } from "../networks/links.ts";
-import { findNetwork } from "../networks/networks.ts";
-import { addressesInNetwork } from "../networks/traffic.ts";
+import { addressesInNetwork, findNetworks } from "../networks/traffic.ts";
 import { findResource, groupOf, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes, volumeNamed } from "../state/volumes.ts";
@@ -60,16 +59,18 @@ export function resourceOfVolume(command: CommandOf<"volume.add">): CommandOf<"r
   return { verb: "resource.create", ...resource, ...values };
 }
 
-/** @returns the id of the network @throws MusterError unless all nodes have an address in it, of one IP version */
-export function checkVolumeNetwork(state: ClusterState, network: unknown, field: string): string {
-  const { id, name } = findNetwork(state, network, field);
-  const found = addressesInNetwork(state, id);
-  const missing = machinesOf(state).find((node) => !found.some((one) => one.id === node.id));
-  if (missing !== undefined)
-    throw invalid(field, `${missing.name} has no address in '${name}'. See: muster network list`);
-  if (new Set(found.map(({ address }) => isVersion6(address))).size > 1)
-    throw invalid(field, `some nodes use IPv4 in '${name}' and others IPv6. See: muster network list`);
-  return id;
+/** @returns the list as ids @throws MusterError unless all nodes have an address in each network, of one IP version */
+export function checkVolumeNetwork(state: ClusterState, list: unknown, field: string): string {
+  const networks = findNetworks(state, list, field);
+  for (const { id, name } of networks) {
+    const found = addressesInNetwork(state, id);
+    const missing = machinesOf(state).find((node) => !found.some((one) => one.id === node.id));
+    if (missing !== undefined)
+      throw invalid(field, `${missing.name} has no address in '${name}'. See: muster network list`);
+    if (new Set(found.map(({ address }) => isVersion6(address))).size > 1)
+      throw invalid(field, `some nodes use IPv4 in '${name}' and others IPv6. See: muster network list`);
+  }
+  return networks.map(({ id }) => id).join(",");
 }
 
 function availableDisk(state: ClusterState, name: string): ResourceRecord {

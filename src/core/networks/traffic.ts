@@ -7,10 +7,11 @@ import { NetworkRole } from "../../model/states.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { levelOf } from "../state/level.ts";
 import { foldName } from "../state/order.ts";
+import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { machinesOf } from "./links.ts";
-import { allInterfaces, allNetworks, roleOf } from "./networks.ts";
+import { allInterfaces, allNetworks, findNetwork, roleOf } from "./networks.ts";
 
 /** The addresses and adapters that carry the traffic of storage between the nodes. */
 
@@ -49,6 +50,17 @@ function networkCalled(state: ClusterState, text: string): NetworkRecord | undef
 export function splitNetworks(state: ClusterState, list: string): string[] {
   if (list === "") return [];
   return networkCalled(state, list) === undefined ? list.split(/[,+]/).map((one) => one.trim()) : [list];
+}
+
+/** The networks of a list in a command. @throws MusterError if it is empty, or one does not exist */
+export function findNetworks(state: ClusterState, list: unknown, field = "network"): NetworkRecord[] {
+  const [first = "", ...others] = splitNetworks(state, requireText(list, field));
+  return [first, ...others].map((one) => findNetwork(state, one, field));
+}
+
+/** Those of a list that exist. */
+export function listedNetworks(state: ClusterState, list: string): NetworkRecord[] {
+  return [...new Set(splitNetworks(state, list).flatMap((one) => networkCalled(state, one) ?? []))];
 }
 
 /**
@@ -151,8 +163,7 @@ export function pathOver(
  * @param addresses of the nodes that take part; default: all
  */
 export function storagePath(state: ClusterState, list: string, addresses = addressesInNetwork(state, list)): DataPath {
-  const listed = splitNetworks(state, list).flatMap((one) => networkCalled(state, one) ?? []);
-  if (list !== "") return pathOver(state, addresses, listed);
+  if (list !== "") return pathOver(state, addresses, listedNetworks(state, list));
   const isPrivate = (network: NetworkRecord): boolean => (roleOf(network) & NetworkRole.ClientAccess) === 0;
   const staysPrivate = networksOf(state, attachmentsOf(state, addresses)).every(isPrivate);
   return pathOver(state, addresses, staysPrivate ? linkNetworks(state).filter(isPrivate) : linkNetworks(state));
@@ -184,6 +195,18 @@ export function volumePathOf(state: ClusterState, values: PropertyBag): DataPath
     alike.every((path) => path.fallbacks.some((one) => one.network === network)),
   );
   return { ...own, fallbacks };
+}
+
+/** The path of each volume on a disk, by its name. Those with the same list share one object. */
+export function volumePaths(state: ClusterState): Map<string, DataPath> {
+  const byList = new Map<unknown, DataPath>();
+  const volumes = sharedVolumes(state).filter(({ engine }) => engine === "nfs");
+  return new Map(
+    volumes.map(({ name, server: { privateProperties: values } }) => {
+      if (!byList.has(values["Network"])) byList.set(values["Network"], volumePathOf(state, values));
+      return [name, byList.get(values["Network"])!];
+    }),
+  );
 }
 
 /**

@@ -5,13 +5,14 @@ import type { OperationOutcome } from "../../model/operations.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
 import { quote } from "../context/words.ts";
+import { migrationAddressOf } from "../networks/migration-path.ts";
 import { whyNot } from "../placement/placement.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { titleOf } from "../state/instances.ts";
 import { machineOf } from "../state/machines.ts";
-import { activeMigration, hasIncoming, migrationAddressOf, receiveOrder } from "../state/migrations.ts";
-import { migrationRecordOf, sourceOrder, whyNotMigrated } from "../state/migrations.ts";
+import { activeMigration, hasIncoming, receiveOrder } from "../state/migrations.ts";
+import { migrationRecordOf, sourceOrder } from "../state/migrations.ts";
 import { withProviders } from "../state/providers.ts";
 import type { MigrationRow } from "../state/records.ts";
 import { isClusterStopped } from "../state/shutdown.ts";
@@ -19,6 +20,7 @@ import { asRunning } from "../state/started-values.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { failResource } from "./failure.ts";
 import { endCopy, leftoverOf, whyStartWaits } from "./leftovers.ts";
+import { whyNotMigrated } from "./migration-obstacles.ts";
 import { changeOwner, targetLost } from "./moving.ts";
 import { whyVolumesWait } from "./volumes.ts";
 
@@ -146,7 +148,7 @@ function begin(
     source: owner!,
     generation,
     target: movingTo!,
-    address: migrationAddressOf(state, movingTo!)!,
+    address: migrationAddressOf(state, owner!, movingTo!)!,
     // Settings that were changed since the start would describe other hardware.
     toReceive: resources.map((one) => asRunning(state, one)),
     copies: [],

@@ -12,10 +12,10 @@ import { membersOf, prefers } from "../placement/wishes.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { BALANCING_MOVES_MAX } from "../state/limits.ts";
 import { machineOf } from "../state/machines.ts";
-import { whyNotMigrated } from "../state/migrations.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { whyNotMigrated } from "./migration-obstacles.ts";
 import { move } from "./moving.ts";
 
 /**

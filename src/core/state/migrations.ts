@@ -2,15 +2,11 @@ import type { CommandOf } from "../../model/commands/index.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { Effect } from "../../model/inputs.ts";
 import { isMachine } from "../../model/machines.ts";
-import type { MigrationKind, StopMode } from "../../model/migrations.ts";
+import type { StopMode } from "../../model/migrations.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { OPERATION_RESULT_MAX } from "../../model/operations.ts";
 import type { OperationRecord } from "../../model/operations.ts";
-import { VOLUME_ACCESS } from "../../model/volumes.ts";
-import { runningSpecOf, unfencedPathOf } from "./machines.ts";
 import type { MigrationRow } from "./records.ts";
-import { requiresFencing } from "./role-claims.ts";
-import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
 /** Queries about migrations (docs/safety.md, "Live migration"). */
@@ -24,51 +20,6 @@ export function activeMigration(state: ClusterState, group: GroupId): MigrationR
 /** Whether the target has copies that are neither the role's own yet, nor ordered to stop. */
 export function hasIncoming(row: MigrationRow | undefined): row is MigrationRow {
   return row?.phase === "preparing" || row?.phase === "copying";
-}
-
-/** Where a node receives migrations: in the MigrationNetwork, or else in the first link. null = it has no address. */
-export function migrationAddressOf(state: ClusterState, node: NodeId): string | null {
-  const { networkInterfaces, networks, nodes } = state.tables;
-  const name = migrationNetworkOf(state).toLowerCase();
-  if (name === "") return nodes.get(String(node))?.addresses?.[0] ?? null;
-  const own = networkInterfaces
-    .keys()
-    .map((id) => networkInterfaces.get(id)!)
-    .find((one) => one.node === node && networks.get(one.network)?.name.toLowerCase() === name);
-  return own?.addresses[0]?.replace(/\/.*/, "") ?? null;
-}
-
-function migrationNetworkOf(state: ClusterState): string {
-  return String(state.tables.cluster.get(ONLY)?.properties["MigrationNetwork"] ?? "");
-}
-
-/** Why a running machine cannot move to the node in this way, as a clause; null = it can. */
-export function whyNotMigrated(
-  state: ClusterState,
-  machine: ResourceRecord,
-  kind: MigrationKind,
-  target: NodeId,
-): string | null {
-  const spec = runningSpecOf(state, machine);
-  if (kind === "restart") return null;
-  if (spec === null) return "its settings are invalid";
-  // A registration belongs to an iSCSI session, and the guest would not notice that it has a new one.
-  const shared = spec.disks.find((disk) => disk.kind === "iscsi");
-  if (shared !== undefined) return `the guest would lose its reservations on the shared disk '${shared.name}'`;
-  if (kind === "quick") return spec.stateDirectory === null ? "it has no StateDirectory to be saved in" : null;
-  const others = state.resourceIdsOf(machine.group).map((id) => state.tables.resources.get(id)!);
-  const single = others.find(({ id, type }) => id !== machine.id && type !== VOLUME_ACCESS);
-  if (single !== undefined) return `'${single.name}' can be online on one node only`;
-  if (others.some(({ checkpoints }) => checkpoints !== undefined)) return "it has checkpointed files";
-  const path = unfencedPathOf(state, machine);
-  if (path !== null) return `${path} is on storage that Muster cannot fence`;
-  // The guest would run on the target before the claim of its role has moved there.
-  if (requiresFencing(state.tables.groups.get(machine.group))) return "its role has RequireFencing=1";
-  const node = state.tables.nodes.get(String(target));
-  if (node?.addresses === undefined) return "all nodes share one machine";
-  return migrationAddressOf(state, target) === null
-    ? `${node.name} has no address in the MigrationNetwork '${migrationNetworkOf(state)}'`
-    : null;
 }
 
 /** How a machine is to be stopped now; null = by its OfflineAction, or it is no machine. */

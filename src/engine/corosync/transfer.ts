@@ -65,7 +65,7 @@ export class Transfer {
   readonly #callers = new Set<Socket>();
   readonly #fetches = new Set<(problem: string) => void>();
   readonly #retries = new Set<NodeJS.Timeout>();
-  readonly #answering = new Map<NodeId, string>();
+  readonly #orders = new Map<NodeId, { readonly given: string; addresses: readonly string[] }>();
   readonly #logLimited = limitLogLines((line) => this.#options.onNotice(line));
   #answer: Answer | null = null;
   #served = 0;
@@ -133,7 +133,8 @@ export class Transfer {
         problem: "its addresses are not known",
       });
     const problems: string[] = [];
-    for (const address of this.#inOrder(from.node, peer)) {
+    const order = this.#orderOf(from.node, peer);
+    for (const address of order.addresses) {
       const leftMs = until - performance.now();
       if (this.#isOver)
         throw new MusterError("MUSTER_NOT_REACHABLE", {
@@ -142,10 +143,8 @@ export class Transfer {
         });
       if (leftMs <= 0) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
       const attempt = await this.#connect(address, peer, leftMs);
-      if (typeof attempt !== "string") {
-        this.#answering.set(from.node, address);
-        return this.#ask(attempt, from, request, until - performance.now(), timeoutMs);
-      }
+      if (typeof attempt !== "string") return this.#ask(attempt, from, request, until - performance.now(), timeoutMs);
+      order.addresses = [...order.addresses.filter((one) => one !== address), address];
       problems.push(`${address}: ${attempt}`);
     }
     if (performance.now() >= until) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
@@ -163,10 +162,11 @@ export class Transfer {
     this.#servers.clear();
   }
 
-  /** The address that answered last goes first: a dead one costs its time once. */
-  #inOrder(node: NodeId, peer: TransferPeer): string[] {
-    const last = this.#answering.get(node);
-    return peer.addresses.toSorted((a, b) => Number(b === last) - Number(a === last));
+  /** An address that has failed goes last, until the given order changes: a dead one costs its time once. */
+  #orderOf(node: NodeId, { addresses }: TransferPeer): { addresses: readonly string[] } {
+    const given = String(addresses);
+    if (this.#orders.get(node)?.given !== given) this.#orders.set(node, { given, addresses });
+    return this.#orders.get(node)!;
   }
 
   #listenOn(address: string): Promise<{ address: string; code: string; message: string } | null> {

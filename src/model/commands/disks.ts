@@ -39,7 +39,7 @@ export const diskCommands = {
         items: { type: "string", maxLength: COPY_LENGTH_MAX },
         maxItems: 2,
       }),
-      network: optional(name("the cluster network that carries the replication; default: that of the first link")),
+      network: optional(name("the networks for the replication, in order of preference: A,B; default: the links")),
       fileSystem: optional(choice("default: ext4", FILE_SYSTEMS)),
       force: optional(flag("use the devices even if they are not empty")),
     },

@@ -13,7 +13,7 @@ export const volumeCommands = {
       cephfs: optional(name("the file system of Ceph, instead of a disk")),
       name: optional(name("of the volume; default: that of the disk or file system")),
       network: optional(
-        name("the cluster network that carries the traffic of a disk; default: that of the first link"),
+        name("the networks for the traffic of a disk, in order of preference: A,B; default: the links"),
       ),
       cephUser: optional(name("Ceph's user, without 'client.'; default: muster")),
       cephConf: optional(text("the path of ceph.conf on the nodes; default: /etc/ceph/ceph.conf", 4_096)),

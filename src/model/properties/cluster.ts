@@ -82,7 +82,7 @@ export const clusterProperties = propertyTable([
     name: "MigrationNetwork",
     type: "string",
     default: "",
-    description: "Muster's own: the cluster network that carries live migrations. Empty = the first link.",
+    description: "Muster's own: the networks for live migrations, in order of preference: A,B. Empty = the links.",
   },
   {
     name: "MinimumNeverPreemptPriority",

@@ -31,7 +31,7 @@ export const volumeServerProperties = propertyTable([
     type: "string",
     default: "",
     description:
-      "With nfs: the id or name of the cluster network that carries its traffic. Empty = that of the first link.",
+      "With nfs: the ids or names of the networks that it may use, in order of preference: A,B. Empty = the links.",
   },
   { name: "CephFileSystem", type: "string", default: "", description: "With cephfs: the file system in Ceph." },
   { name: "CephUser", type: "string", default: CEPH_USER, description: "With cephfs: Ceph's user, without 'client.'." },

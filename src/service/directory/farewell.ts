@@ -3,6 +3,7 @@ import { KernelGate } from "../../network/gate.ts";
 import { Nftables } from "../../network/nftables.ts";
 import { portFilterTable, portFilterText } from "../../network/port-filter-rules.ts";
 import { removeStaleAddresses } from "../../resources/shared-address-table.ts";
+import { removeFallbackRoutes } from "../../storage/routes.ts";
 import { preparedVolumes, removeMountPoint } from "../../storage/shared/mount-point.ts";
 import type { ClusterConfiguration } from "./cluster-files.ts";
 import { forgetMembership } from "./cluster-files.ts";
@@ -25,6 +26,7 @@ export async function forgetNode(
     const nftables = new Nftables();
     new KernelGate(nftables, gateTable(configuration.clusterId)).remove();
     nftables.run(portFilterText(portFilterTable(configuration.clusterId), []));
+    await removeFallbackRoutes();
   } catch (error) {
     onProblem(
       "The cluster's rules could not be removed from this machine's packet filter. They stay until it is restarted: " +

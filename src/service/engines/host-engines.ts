@@ -277,7 +277,10 @@ export class HostEngines implements EngineSource {
         authority: this.#keys.current.authority,
         port: this.#host.transferPort,
         listenAddresses: this.#links.own(),
-        peerOf: (id) => this.#members.nodes.find((node) => node.id === id) ?? null,
+        peerOf: (id) => {
+          const peer = this.#members.nodes.find((node) => node.id === id);
+          return peer === undefined ? null : { ...peer, addresses: this.#links.addressesOf(id) };
+        },
       },
       datagrams: {
         key: this.#keys.wire,

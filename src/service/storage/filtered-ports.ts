@@ -5,6 +5,7 @@ import { copyOn } from "../../model/disk-ledger.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { CTDB_PORT } from "../../model/scale-out.ts";
 import { VOLUME_PORT } from "../../model/volumes.ts";
+import type { FallbackRoute } from "../../network/fallback-routes.ts";
 import type { FilteredPort, Route } from "../../network/port-filter-rules.ts";
 import { MIGRATION_PORTS } from "../../qemu/migration.ts";
 import { namesOf as drbdNames } from "../../storage/drivers/drbd/status.ts";
@@ -58,6 +59,15 @@ export function filteredPorts(
   return [...volumes, ...servers, ...copies, ...migrations];
 }
 
+/** Opens each port on a fallback network, but only for the peers that are routed over it. */
+export function withFallbacks(ports: readonly FilteredPort[], routes: readonly FallbackRoute[]): FilteredPort[] {
+  return ports.map((one) => {
+    const numbers = one.kind === "ephemeral" ? one.ports : [one.port];
+    const rerouted = routes.filter(({ local, port }) => local === one.route?.address && numbers.includes(port));
+    return one.route === null || rerouted.length === 0 ? one : { ...one, route: { ...one.route, rerouted } };
+  });
+}
+
 /** QEMU takes the first port of the range that is free. */
 function candidates(taken: ReadonlySet<number>): number[] {
   const { first, last } = MIGRATION_PORTS;
@@ -65,7 +75,7 @@ function candidates(taken: ReadonlySet<number>): number[] {
 }
 
 /** @returns the port as a list; null = there is no ticket yet, or it names none */
-function portIn(ticket: string | null): number[] | null {
+export function portIn(ticket: string | null): number[] | null {
   try {
     const { port } = JSON.parse(ticket ?? "{}") as { readonly port?: unknown };
     return typeof port === "number" && candidates(new Set()).includes(port) ? [port] : null;

@@ -1,9 +1,16 @@
 import type { ClusterState } from "../../core/index.ts";
+import { finding } from "../../model/findings.ts";
+import type { NodeFinding } from "../../model/findings.ts";
+import type { FallbackRoute } from "../../network/fallback-routes.ts";
 import type { FilteredPort } from "../../network/port-filter-rules.ts";
 import { PortFilter } from "../../network/port-filter.ts";
+import { monotonicMs } from "../../platform/clock.ts";
 import { listenedPorts } from "../../platform/listening-ports.ts";
-import { filteredPorts } from "./filtered-ports.ts";
+import { filteredPorts, withFallbacks } from "./filtered-ports.ts";
 import type { FilteredNode } from "./filtered-ports.ts";
+import { fallbackRoutes, flowsOf } from "./flows.ts";
+import type { Flow } from "./flows.ts";
+import { RouteKeeper } from "./route-keeper.ts";
 
 export interface PortKeeperOptions {
   readonly self: FilteredNode;
@@ -19,12 +26,24 @@ const CHECK_MS = 250;
 const READ_MS = 1_000;
 /** A failed attempt blocks the loop too. */
 const RETRY_MS = 5_000;
+/** The peer may leave a fallback network a moment later, and DRBD disconnects if its packets are dropped meanwhile. */
+const LINGER_MS = 3_000;
 
-/** Keeps the port filter of this node as the log requires. The table outlasts the service, as DRBD does. */
+/**
+ * Keeps the port filter and the fallback routes of this node as the log requires. Both outlast the service, as DRBD
+ * does.
+ */
 export class PortKeeper {
   readonly #options: PortKeeperOptions;
   readonly #filter: PortFilter;
   #read: { readonly state: ClusterState; readonly revision: number; readonly ports: FilteredPort[] } | null = null;
+  readonly #routeKeeper: RouteKeeper;
+  #flows: readonly Flow[] = [];
+  #routes: readonly FallbackRoute[] = [];
+  /** The routes before the last change, whose packets are still accepted. */
+  #former: { readonly routes: readonly FallbackRoute[]; readonly untilMs: number } = { routes: [], untilMs: 0 };
+  /** The revision that the routes were chosen for; null = the flows have been read again since. */
+  #routedAt: number | null = null;
   /** By migration. */
   #taken = new Map<string, ReadonlySet<number>>();
   #checkAtMs = 0;
@@ -35,6 +54,7 @@ export class PortKeeper {
   constructor(options: PortKeeperOptions) {
     this.#options = options;
     this.#filter = new PortFilter(options.self.clusterId);
+    this.#routeKeeper = new RouteKeeper(options.log);
   }
 
   /** Must come before a socket listens. @throws Error, as a clause, if the rules are not in force */
@@ -52,11 +72,19 @@ export class PortKeeper {
     if (nowMs < this.#checkAtMs || this.#isClosed) return;
     const isDone = this.#logging(() => this.#set(() => this.#duePorts(nowMs)));
     this.#checkAtMs = nowMs + (isDone ? CHECK_MS : RETRY_MS);
+    if (this.#options.isActive() || this.#routes.length > 0) this.#routeKeeper.tick(this.#routes, nowMs);
   }
 
-  close(): void {
+  findings(): NodeFinding[] {
+    const problem = this.#routes.length === 0 ? null : this.#routeKeeper.problem;
+    const text = problem && `Storage traffic of ${this.#options.self.name} cannot leave a failed network: ${problem}.`;
+    return finding("routes", text, "muster interface list");
+  }
+
+  close(): Promise<void> {
     this.#isClosed = true;
     this.#filter.close();
+    return this.#routeKeeper.close();
   }
 
   /** null = the table stays as it is. */
@@ -76,13 +104,28 @@ export class PortKeeper {
       return taken.get(migration)!;
     });
     [this.#read, this.#taken] = [{ state, revision: state.revision, ports }, taken];
+    [this.#flows, this.#routedAt] = [flowsOf(state, this.#options.self.id), null];
     return ports;
+  }
+
+  #chooseRoutes(): void {
+    const { self, isActive, log } = this.#options;
+    const state = this.#options.state();
+    if (!isActive() || this.#routedAt === state.revision) return;
+    const routes = fallbackRoutes(state, self.id, this.#flows, this.#routes);
+    if (textOf(routes) !== textOf(this.#routes)) {
+      log(`fallback routes: ${textOf(routes)}`);
+      this.#former = { routes: this.#routes, untilMs: monotonicMs() + LINGER_MS };
+    }
+    [this.#routes, this.#routedAt] = [routes, state.revision];
   }
 
   #set(portsOf: () => readonly FilteredPort[] | null): void {
     try {
       const ports = portsOf();
-      if (ports !== null) this.#filter.set(ports);
+      this.#chooseRoutes();
+      const former = monotonicMs() < this.#former.untilMs ? this.#former.routes : [];
+      if (ports !== null) this.#filter.set(withFallbacks(ports, [...this.#routes, ...former]));
     } catch (error) {
       const problem = (error as Error).message.replace(/\.$/, "");
       throw new Error(`the ports of storage and migrations cannot be filtered: ${problem}`, { cause: error });
@@ -101,4 +144,8 @@ export class PortKeeper {
       return false;
     }
   }
+}
+
+function textOf(routes: readonly FallbackRoute[]): string {
+  return [...new Set(routes.map(({ peer, gateway }) => `${peer} via ${gateway}`))].join(", ") || "none";
 }

@@ -1,5 +1,5 @@
-import { hasVolumesReport, sharedVolumes, volumeAddresses, volumeDuties } from "../../core/index.ts";
-import type { ClusterState, VolumeDuty } from "../../core/index.ts";
+import { hasVolumesReport, storagePath, volumeDuties, volumePaths } from "../../core/index.ts";
+import type { ClusterState, DataPath, VolumeDuty } from "../../core/index.ts";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import { VOLUME_ACCESS, volumeNameOf } from "../../model/volumes.ts";
 import type { VolumesReport } from "../../model/volumes.ts";
@@ -19,13 +19,15 @@ export interface VolumesOwner {
   protect(): void;
 }
 
+type Network = Pick<Topology, "nodes" | "adapters">;
+
 /** What was read from one revision of the state. */
 interface Duties {
   readonly state: ClusterState;
   readonly revision: number;
   readonly duties: readonly VolumeDuty[];
   /** By volume. */
-  readonly nodes: ReadonlyMap<string, Topology["nodes"]>;
+  readonly networks: ReadonlyMap<string, Network>;
 }
 
 const REPORT_AGAIN_MS = 1_000;
@@ -61,15 +63,15 @@ export class Volumes {
     if (owner === null || state === null) return;
     if (this.#read?.state !== state || this.#read.revision !== state.revision)
       this.#read = readDuties(state, owner.self);
-    const { duties, nodes } = this.#read;
+    const { duties, networks } = this.#read;
     for (const { volume } of duties)
       if (!this.#keepers.has(volume.name) && !this.#closing.has(volume.name)) this.#add(volume);
     for (const [name, keeper] of this.#keepers) {
       // A volume with this name may have been added again, on another engine.
       const duty = duties.find(({ volume }) => keeper.isFor(volume)) ?? null;
-      const reached = nodes.get(name) ?? volumeAddresses(state, {});
+      const reached = networks.get(name) ?? networkOf(storagePath(state, ""), owner.self);
       if (duty === null && keeper.isIdle) this.#close(name, false);
-      else keeper.tick(duty, { self: owner.self, nodes: reached, coordinator: duty?.coordinator ?? null }, nowMs);
+      else keeper.tick(duty, { self: owner.self, ...reached, coordinator: duty?.coordinator ?? null }, nowMs);
     }
     for (const name of this.#prepared) {
       if (this.#keepers.has(name) || this.#closing.has(name)) continue;
@@ -153,8 +155,14 @@ export class Volumes {
 }
 
 function readDuties(state: ClusterState, self: NodeId): Duties {
-  const nodes = new Map(
-    sharedVolumes(state).map(({ name, server }) => [name, volumeAddresses(state, server.privateProperties)]),
+  const [duties, paths] = [volumeDuties(state, self), volumePaths(state)];
+  const networks = new Map(
+    duties.map(({ volume: { name } }) => [name, networkOf(paths.get(name) ?? storagePath(state, ""), self)]),
   );
-  return { state, revision: state.revision, duties: volumeDuties(state, self), nodes };
+  return { state, revision: state.revision, duties, networks };
+}
+
+function networkOf({ addresses, first, fallbacks }: DataPath, self: NodeId): Network {
+  const own = [...first, ...fallbacks.flatMap(({ nodes }) => nodes)].filter(({ id }) => id === self);
+  return { nodes: addresses, adapters: own.map((one) => one.interface.adapter) };
 }

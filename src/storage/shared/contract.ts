@@ -16,6 +16,8 @@ export interface Site {
 export interface Topology {
   readonly self: NodeId;
   readonly nodes: readonly { readonly id: NodeId; readonly address: string }[];
+  /** The adapters of this node that may carry the traffic. Default: the one that has its address. */
+  readonly adapters?: readonly string[];
   /** null = requests must go nowhere. */
   readonly coordinator: NodeId | null;
 }

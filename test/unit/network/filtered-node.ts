@@ -9,7 +9,7 @@ import { monotonicMs } from "../../../src/platform/clock.ts";
 import { PortKeeper } from "../../../src/service/storage/port-keeper.ts";
 import { serve } from "./lab.ts";
 
-/** A machine's process for tests of the port filter: it is node 1 with the service's keeper, or it sends packets. */
+/** A machine's process for tests of the port filter: it is a node with the service's keeper, or it sends packets. */
 
 export interface Probe {
   readonly from: string;
@@ -41,7 +41,8 @@ serve({
   follow(snapshot: string, protects: boolean) {
     state = restore(snapshot);
     if (keeper === null) {
-      const self = { clusterId: "test", id: 1, name: "node1" };
+      const id = Number(process.argv[2] || 1);
+      const self = { clusterId: "test", id, name: `node${id}` };
       keeper = new PortKeeper({ self, state: () => state!, isActive: () => true, log: console.error });
       setInterval(() => keeper!.tick(monotonicMs()), TICK_MS);
     }

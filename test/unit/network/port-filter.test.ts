@@ -10,6 +10,7 @@ import { VOLUME_PORT } from "../../../src/model/volumes.ts";
 import { MIGRATION_PORTS } from "../../../src/qemu/migration.ts";
 import { namesOf } from "../../../src/storage/shared/nfs/names.ts";
 import { Driver } from "../core/driver.ts";
+import { addVolume } from "../core/three-networks.ts";
 import type { Probe } from "./filtered-node.ts";
 import { CANNOT, Lab, Remote, run, until } from "./lab.ts";
 
@@ -50,12 +51,6 @@ function discover(driver: Driver, node: string, adapters: Readonly<Record<string
     return { adapter, hardwareAddress: "", addresses: [address], defaultGateway: false };
   });
   driver.do({ verb: "network.discover", node, interfaces });
-}
-
-function addVolume(driver: Driver, name: string, network?: string): Driver {
-  driver.do({ verb: "disk.add", name, id: name, driver: "scsi" });
-  driver.do({ verb: "volume.add", disk: name, network });
-  return driver;
 }
 
 /** Node 1 has a volume, a copy of a disk and CTDB, and is about to receive a machine. */

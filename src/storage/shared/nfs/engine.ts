@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { nodeOfClient, VOLUME_PORT } from "../../../model/volumes.ts";
 import { withSafeOptions } from "../../mounts.ts";
@@ -106,7 +106,7 @@ function namesAt({ clusterId, volume }: Site): NfsNames {
 }
 
 /** Nothing is learned or flooded: a frame goes only to the node that the log names for its destination. */
-function connectScript({ device, vni }: NfsNames, { self, nodes, coordinator }: Topology): string {
+function connectScript({ device, vni }: NfsNames, { self, nodes, adapters = [], coordinator }: Topology): string {
   const own = nodes.find(({ id }) => id === self)?.address;
   if (own === undefined) throw new Error("this node has no address in its network. See: muster network list");
   const others = nodes.filter(({ id }) => id !== self);
@@ -122,17 +122,20 @@ if [ "$(cat /sys/class/net/${device}/ifalias 2> /dev/null)" != ${own} ]; then
   else ip link add ${device} type vxlan id ${vni} dstport ${VOLUME_PORT} local ${own} nolearning
   fi
   ip link set ${device} addrgenmode none 2> /dev/null || :
-  ip link set ${device} mtu ${mtuOver(own)} alias ${own} arp off up
+  ip link set ${device} mtu ${mtuOver(own, adapters)} alias ${own} arp off up
 fi
 bridge -batch - <<END
 ${entries.map(([mac, address]) => `fdb replace ${mac} dev ${device} dst ${address}`).join("\n")}
 END`;
 }
 
-function mtuOver(address: string): number {
-  const adapters = Object.entries(networkInterfaces());
-  const [name] = adapters.find(([, all]) => all?.some((one) => one.address === address)) ?? [];
-  if (name === undefined) throw new Error(`no adapter has the address ${address} of this node`);
-  const mtu = Number(readFileSync(`/sys/class/net/${name.replace(/:.*/, "")}/mtu`, "utf8"));
+/** Frames must fit each network that they may move to. Node.js does not list an adapter that has no carrier. */
+function mtuOver(address: string, adapters: readonly string[]): number {
+  const holders = Object.entries(networkInterfaces()).filter(([, all]) => all?.some((one) => one.address === address));
+  const files = [...holders.map(([name]) => name), ...adapters]
+    .map((name) => `/sys/class/net/${name.replace(/:.*/, "")}/mtu`)
+    .filter((file) => existsSync(file));
+  if (files.length === 0) throw new Error(`no adapter has the address ${address} of this node`);
+  const mtu = Math.min(...files.map((file) => Number(readFileSync(file, "utf8"))));
   return mtu - HEADER_BYTES[address.includes(":") ? "ipv6" : "ipv4"];
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "node:net";
+import { connect, createServer } from "node:net";
 import { after, test } from "node:test";
 import { FETCH_BYTES_MAX, MESSAGE_BYTES_MAX } from "../../../../src/engine/contract.ts";
 import { Transfer } from "../../../../src/engine/corosync/transfer.ts";
@@ -140,6 +140,26 @@ test("a dead first address, and one where another node answers, are passed over"
     { book },
   );
 });
+
+test(
+  "a silent address that has used up the time of a short call is not tried first again",
+  { skip },
+  async (context) => {
+    let attempts = 0;
+    const silent = createServer((socket) => (attempts++, socket.on("error", () => undefined).resume()));
+    await new Promise<void>((resolve) => silent.listen(PORT, "127.8.0.78", resolve));
+    context.after(() => silent.close());
+    const book = { ...BOOK, 2: { name: "two", addresses: ["127.8.0.78", "127.8.0.2"] } };
+    await withPair(
+      async (one) => {
+        await assert.rejects(one.fetch(TWO, Buffer.from("never"), 500), { code: "MUSTER_TIMEOUT" });
+        await one.fetch(TWO, Buffer.from("hello"), 30_000);
+        assert.ok(attempts <= 1, `${attempts} attempts`);
+      },
+      { book },
+    );
+  },
+);
 
 test("nobody there: every address is named", { skip }, async () => {
   const one = transfer(ONE, authority!.issue("one"));

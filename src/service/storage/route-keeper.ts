@@ -1,0 +1,44 @@
+import type { FallbackRoute } from "../../network/fallback-routes.ts";
+import { listRoutes, replaceRoutes } from "../../storage/routes.ts";
+import { Lane } from "./lane.ts";
+
+/** A network manager removes rules that it does not know, and the kernel the routes of an adapter that goes down. */
+const VERIFY_MS = 2_000;
+
+/** Keeps the fallback routes of this node in the kernel. They outlast the service, as DRBD does. */
+export class RouteKeeper {
+  readonly #lane: Lane;
+  /** null = not known: an earlier run may have left some. */
+  #installed: { readonly wanted: string; readonly listing: string } | null = null;
+  #verifyAtMs = 0;
+
+  constructor(log: (line: string) => void) {
+    this.#lane = new Lane(log, () => undefined);
+  }
+
+  /** Why the routes are not as wanted, as a clause; null = no attempt has failed. */
+  get problem(): string | null {
+    return this.#lane.problem;
+  }
+
+  /** Begins to install these routes and remove all others, unless that is done or under way. */
+  tick(routes: readonly FallbackRoute[], nowMs: number): void {
+    const wanted = JSON.stringify(routes);
+    if (wanted === this.#installed?.wanted && (routes.length === 0 || nowMs < this.#verifyAtMs)) return;
+    this.#lane.run(nowMs, async () => {
+      this.#verifyAtMs = nowMs + VERIFY_MS;
+      const before = this.#installed;
+      // I/O waits for the first route, so it is installed without asking.
+      const listing = before?.listing === "" ? "" : await listRoutes();
+      if (wanted === before?.wanted && listing === before.listing) return;
+      this.#installed = null;
+      await replaceRoutes(listing, routes);
+      this.#installed = { wanted, listing: routes.length === 0 ? "" : await listRoutes() };
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#lane.close();
+    await this.#lane.settled();
+  }
+}

@@ -1,0 +1,28 @@
+import { LIST_SCRIPT, removalCommands, routeCommands } from "../network/fallback-routes.ts";
+import type { FallbackRoute } from "../network/fallback-routes.ts";
+import { runScript, startTool } from "./tools.ts";
+
+/** The fallback routes in the kernel. Errors are clauses. */
+
+const LIMIT_MS = 10_000;
+
+/** For a machine that has left its cluster. */
+export async function removeFallbackRoutes(): Promise<void> {
+  await replaceRoutes(await listRoutes(), []);
+}
+
+/** What is installed, as text; "" = nothing. */
+export function listRoutes(): Promise<string> {
+  return runScript("the fallback routes cannot be read", LIST_SCRIPT, [], LIMIT_MS);
+}
+
+/** Removes what {@link listRoutes} has found, and installs these. */
+export async function replaceRoutes(listing: string, routes: readonly FallbackRoute[]): Promise<void> {
+  for (const family of ["-4", "-6"] as const) {
+    const commands = [...removalCommands(listing, family), ...routeCommands(routes, family)];
+    if (commands.length === 0) continue;
+    const run = startTool("ip", [family, "-force", "-batch", "-"]);
+    const { code, errors } = await run(`${commands.join("\n")}\n`, LIMIT_MS);
+    if (code !== 0) throw new Error(`the fallback routes cannot be changed (${errors})`);
+  }
+}

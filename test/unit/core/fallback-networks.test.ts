@@ -1,0 +1,121 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { trafficOnFallbacks } from "../../../src/core/answers/fallbacks.ts";
+import * as core from "../../../src/core/index.ts";
+import { SCALE_OUT_FILE_SERVER } from "../../../src/model/file-servers.ts";
+import { newRole } from "../../../src/model/new-role.ts";
+import { CTDB_PORT } from "../../../src/model/scale-out.ts";
+import type { FallbackRoute } from "../../../src/network/fallback-routes.ts";
+import { fallbackRoutes, flowsOf } from "../../../src/service/storage/flows.ts";
+import type { Driver } from "./driver.ts";
+import { addCopies, addVolume, report, threeNetworks } from "./three-networks.ts";
+
+function routesOf({ state }: Driver, node = 1, before: readonly FallbackRoute[] = []): FallbackRoute[] {
+  return fallbackRoutes(state, node, flowsOf(state, node), before);
+}
+
+const gatewaysOf = (driver: Driver, node = 1): string[] => routesOf(driver, node).map(({ gateway }) => gateway);
+
+test("both ends of a failed pair move to the first network that works, and other pairs stay", () => {
+  const driver = addVolume(threeNetworks(3), "data");
+  const after = (...faults: string[]): string[][] =>
+    [1, 2, 3].map((node) => gatewaysOf(report(driver, ...faults), node));
+  assert.deepEqual(after("1/eth0 2"), [["10.78.0.2"], ["10.78.0.1"], []]);
+  assert.deepEqual(after("1/eth0", "3/eth1 1"), [["10.78.0.2", "10.79.0.3"], ["10.78.0.1"], ["10.79.0.1"]]);
+  assert.deepEqual(after("1/eth1"), [[], [], []]);
+});
+
+test("a list of networks is binding, in its order", () => {
+  for (const add of [addCopies, (driver: Driver, list: string) => addVolume(driver, "data", list)]) {
+    const after = (list: string, ...faults: string[]) => gatewaysOf(report(add(threeNetworks(2), list), ...faults));
+    assert.deepEqual(after("Network 1", "1/eth0"), []);
+    assert.deepEqual(after("Network 2,Network 3, Network 1", "1/eth1"), ["10.79.0.2"]);
+    assert.deepEqual(after("Network 1,Network 3", "1/eth0", "2/eth2"), []);
+  }
+  const driver = addVolume(addVolume(threeNetworks(2), "free"), "bound", "Network 1,Network 3");
+  assert.deepEqual([...new Set(gatewaysOf(report(driver, "1/eth0")))], ["10.79.0.2"]);
+});
+
+test("by default, traffic moves neither to an unused network nor from a private one to one with clients", () => {
+  const driver = report(addCopies(threeNetworks(2)), "1/eth0");
+  const withRole = (network: string, Role: number): string[] => {
+    driver.do({ verb: "network.set", network, properties: { Role } });
+    return gatewaysOf(driver);
+  };
+  assert.deepEqual(withRole("Network 2", 3), ["10.79.0.2"]);
+  assert.deepEqual(withRole("Network 3", 0), []);
+  assert.deepEqual(withRole("Network 1", 3), ["10.78.0.2"]);
+});
+
+test("a route stays while a new view has no reports, unless its network is no longer allowed", () => {
+  const driver = report(addCopies(threeNetworks(3)), "1/eth0");
+  const before = routesOf(driver);
+  driver.down(3);
+  assert.deepEqual([routesOf(driver), routesOf(driver, 1, before)], [[], before]);
+  driver.do({ verb: "network.set", network: "Network 2", properties: { Role: 0 } });
+  assert.deepEqual(routesOf(driver, 1, before), []);
+});
+
+test("nothing is rerouted while nodes of the previous release may be in the cluster", () => {
+  const rows = core.durableRows(addCopies(threeNetworks(2)).state);
+  const flowsAt = (level: number): number => {
+    const at = (value: string): string => JSON.stringify({ ...(JSON.parse(value) as object), level });
+    const state = core.loadState(rows.map((row) => (row.table === "cluster" ? { ...row, value: at(row.value) } : row)));
+    return flowsOf(state, 1).length;
+  };
+  assert.deepEqual([flowsAt(5), flowsAt(6)], [0, 1]);
+});
+
+test("CTDB is rerouted", () => {
+  const driver = threeNetworks(2);
+  driver.do({ verb: "volume.add", cephfs: "tank" });
+  const part = { word: "server", type: SCALE_OUT_FILE_SERVER, privateProperties: { ServerName: "files" } } as const;
+  for (const command of newRole({ name: "files", address: null, port: null, part, volumes: ["tank"] }))
+    driver.do(command);
+  assert.deepEqual(
+    routesOf(report(driver, "2/eth0")).map(({ port }) => port),
+    [CTDB_PORT],
+  );
+});
+
+test("a migration starts on an allowed network that works, and is rerouted when that fails", () => {
+  for (const [MigrationNetwork, address, gateways] of [
+    ["", "10.78.0.2", ["10.77.0.2"]],
+    ["Network 1,Network 3", "10.79.0.2", ["10.77.0.2"]],
+    ["Network 3", "10.79.0.2", []],
+  ] as const) {
+    const driver = report(threeNetworks(2), "1/eth0 2");
+    const privateProperties = { Uuid: "00000000-0000-0000-0000-000000000001", MachineType: "pc-q35-7.2" };
+    driver.do({ verb: "cluster.set", properties: { MigrationNetwork } });
+    driver.do({ verb: "group.create", name: "vm" });
+    driver.do({ verb: "resource.create", name: "machine", group: "vm", type: "Virtual Machine", privateProperties });
+    driver.do({ verb: "group.online", group: "vm", node: "node1" });
+    driver.command({ verb: "group.move", group: "vm", node: "node2" });
+    const order = driver.orders.shift()!;
+    assert.equal(order.migration?.address, address);
+    const about = {
+      from: driver.member(2),
+      resource: order.resource.id,
+      generation: order.generation,
+      processId: null,
+    };
+    const status = { ticket: JSON.stringify({ address, port: 49_152 }) };
+    driver.step({ kind: "report", ...about, reason: "", ...core.expectedAnswer(order), status });
+    assert.deepEqual(gatewaysOf(report(driver, "1/eth1", "1/eth2")), gateways);
+  }
+});
+
+test("status, disks and volumes name the fallback network, or its lack", () => {
+  const driver = addVolume(addCopies(threeNetworks(2)), "data", "Network 1");
+  assert.deepEqual(trafficOnFallbacks(driver.state), []);
+  const { state } = report(driver, "2/eth0");
+  assert.deepEqual(
+    trafficOnFallbacks(state).map(({ text }) => text),
+    [
+      "The replication of disk 'copy' uses the fallback network 'Network 2' between node1 and node2.",
+      "Volume data has no allowed network that works between node1 and node2.",
+    ],
+  );
+  assert.match(core.describeDisks(state)[0]!.reason, /uses the fallback network 'Network 2'/);
+  assert.match(core.describeVolumes(state)[0]!.reason, /has no allowed network/);
+});
