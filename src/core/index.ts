@@ -178,3 +178,4 @@ export { addressesForGuestFilters, machineOf } from "./state/machines.ts";
 export { activeMigration, stopModeOf } from "./state/migrations.ts";
 export { stalledResources } from "./state/stalled-storage.ts";
 export { decideOutages } from "./answers/outages.ts";
+export { bridgesOf, hasCarrierElsewhere } from "./state/bridges.ts";

@@ -1,3 +1,4 @@
+import type { BridgeCarriers } from "./bridges.ts";
 import type { ResourceId } from "./identifiers.ts";
 
 /** Readiness: whether a node could start a resource now, as far as that can be seen without starting it. */
@@ -18,6 +19,8 @@ export interface ReadinessProblem {
   readonly text: string;
   /** The check did not finish, so the node is known neither to be ready nor not to be. */
   readonly isUnknown?: true;
+  /** Clients cannot reach a running copy either, so its role leaves the node. */
+  readonly isCutOff?: true;
 }
 
 /** The results of a node's checks. It is sent only when it changes: a check that is overdue becomes a problem. */
@@ -25,6 +28,8 @@ export interface ReadinessReport {
   /** Digest of the configuration of all resources, if it has checked each of them; null = it has not finished. */
   readonly checked: string | null;
   readonly problems: readonly ReadinessProblem[];
+  /** Of the bridges that virtual machines use; absent = none. Since functional level 6. */
+  readonly bridges?: BridgeCarriers;
 }
 
 /** The readiness of one node, for people. */

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import type { BridgeCarriers } from "../model/bridges.ts";
 
 /** Which adapters lead to other machines, by what the kernel shows of them in /sys/class/net. */
 
@@ -59,6 +60,18 @@ export function inwardAdapters(adapters: readonly AdapterDescription[]): string[
     return !hasCards && kind !== "bridge" && hardwareType === ETHERNET;
   };
   return adapters.filter((one) => !leadsOut(one)).map((one) => one.name);
+}
+
+/** Reads the carriers of these bridges. A tap is not an uplink: it has a carrier whenever its guest runs. */
+export function bridgeCarriers(bridges: readonly string[], directory = CLASS): BridgeCarriers {
+  // An adapter that is set down has no readable carrier.
+  const hasCarrier = (name: string): boolean => textOf(join(directory, name, "carrier")).trim() === "1";
+  const entries = bridges.flatMap((bridge) => {
+    const ports = namesIn(join(directory, bridge, "brif"));
+    const uplinks = ports.filter((port) => !existsSync(join(directory, port, "tun_flags")));
+    return uplinks.length === 0 ? [] : [[bridge, hasCarrier(bridge) && uplinks.some(hasCarrier)] as const];
+  });
+  return Object.fromEntries(entries);
 }
 
 function namesIn(directory: string): string[] {

@@ -9,6 +9,7 @@ import { clusterAddressesPath, VIRTUAL_MACHINE } from "../model/machines.ts";
 import type { NodeInformation, NodeTypes } from "../model/views.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { hasRemainder } from "../monitor/processes/remainders.ts";
+import { bridgeCarriers } from "../network/outward-adapters.ts";
 import type { ClusterNode } from "../node/node.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import type { Secrets } from "../security/secrets.ts";
@@ -169,6 +170,7 @@ function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): Read
   return new ReadinessWatch({
     self: member,
     state,
+    readBridges: bridgeCarriers,
     examine: (proposal) => monitor.examine(proposal),
     // Without a lease all nodes share one machine. Another instance of the resource counts as well.
     mayRunHere: (id) =>

@@ -11,6 +11,7 @@ import { roleOnHold } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodesOfRun, runningUpdate } from "../state/updates.ts";
 import { witnessState } from "../votes/votes.ts";
+import { guestsWithoutNetwork } from "./bridges.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, incompleteDisks } from "./disks.ts";
@@ -70,6 +71,7 @@ export function brokenThings(
     ...brokenNodes(nodes),
     ...brokenRoles(groups),
     ...stalledStorage(state),
+    ...guestsWithoutNetwork(state),
     ...failedInside(state, groups),
     ...incompleteDisks(state),
     ...unhealthyVolumes(state),

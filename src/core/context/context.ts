@@ -228,8 +228,9 @@ export class StepContext {
         for (const id of this.state.groupIdsOwnedBy(node)) this.touched.add(id);
     const { readiness, resources } = this.state.tables;
     for (const node of readiness.keys())
-      for (const id of Object.keys(readiness.get(node)!.problems))
-        if (this.resource(id).state === "Failed" && resources.has(id)) this.touched.add(resources.get(id)!.group);
+      for (const [id, { isCutOff }] of Object.entries(readiness.get(node)!.problems))
+        if ((isCutOff === true || this.resource(id).state === "Failed") && resources.has(id))
+          this.touched.add(resources.get(id)!.group);
   }
 
   // ---- events and orders ------------------------------------------

@@ -20,7 +20,8 @@ import { touchWaitingGroups } from "./view.ts";
 /** Roles that get an event in one step. `muster node check` lists all. */
 const EVENTS_MAX = 20;
 
-export function reactToReadiness(context: StepContext, { from, checked, problems: found }: ReadinessInput): void {
+export function reactToReadiness(context: StepContext, input: ReadinessInput): void {
+  const { from, checked, problems: found, bridges } = input;
   const { readiness, resources, nodes } = context.state.tables;
   const { node, incarnation } = from;
   if (!isCurrent(context, from) || !nodes.has(String(node))) return;
@@ -28,10 +29,11 @@ export function reactToReadiness(context: StepContext, { from, checked, problems
   const problems: Record<string, KnownProblem> = {};
   for (const { resource, text, ...rest } of found.slice(0, READINESS_PROBLEMS_MAX)) {
     if (!resources.has(resource)) continue;
+    if (rest.isCutOff === true) context.touched.add(resources.get(resource)!.group);
     const sinceMs = before?.problems[resource]?.sinceMs ?? context.now;
     problems[resource] = { ...rest, text: text.slice(0, READINESS_TEXT_MAX), sinceMs };
   }
-  readiness.put(String(node), { incarnation, checked, problems });
+  readiness.put(String(node), { incarnation, checked, problems, ...(bridges && { bridges }) });
   if (before?.isFailbackDue === true && before.incarnation === incarnation) failBackWhenChecked(context, node);
 
   const had = blocked(context, before?.problems ?? {});

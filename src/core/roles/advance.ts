@@ -35,7 +35,7 @@ import { isLeftAlone, settleUnderWay } from "./on-hold.ts";
 import { endWaiting, placeGroup, sayWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
-import { leaveUnreadyNode } from "./readiness.ts";
+import { leaveUnfitNode, leaveUnreadyNode } from "./readiness.ts";
 import { closeWhenOffline, mayStart } from "./start-order.ts";
 import { endCopyCheck, isFreeOfCopies, waitForCopies } from "./unmanaged-copies.ts";
 import { hasVolumes, leaveWithoutVolume, touchVolumeUsers, waitsForUnmounts } from "./volumes.ts";
@@ -117,6 +117,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     return true;
   if (leaveUnreadyNode(context, group) || leaveStaleCopy(context, group) || leaveWithoutVolume(context, group))
     return true;
+  if (leaveUnfitNode(context, group)) return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
   if (isMigrating(context, group)) return false;
   // A migration may have finished just now, and its move with it.

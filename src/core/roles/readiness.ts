@@ -3,15 +3,17 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { RestartAction } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { nextNode } from "../placement/placement.ts";
+import { whyCompanionStays, whyLocked } from "../placement/locks.ts";
+import { bestNode, nextNode } from "../placement/placement.ts";
+import { isServing } from "../placement/readiness.ts";
 import { standInsFor } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";
-import { whyNotReady, whyStartFails } from "../state/readiness.ts";
+import { readinessProblem, whyNotReady, whyStartFails } from "../state/readiness.ts";
 import { sparesTheRest } from "./additions.ts";
 import { whyStays } from "./failure.ts";
-import { move } from "./moving.ts";
+import { companionsOf, move } from "./moving.ts";
 
-/** Handles a role that has failed on a node which is not ready for it. */
+/** Handles a role on a node which is not ready for it. */
 
 /**
  * The role leaves for a node that is ready. The fault is the node's, so this uses up neither restarts nor the
@@ -34,6 +36,33 @@ export function leaveUnreadyNode(context: StepContext, group: GroupRecord): bool
   const why = `${context.nodeName(owner)} ${whyNotReady(state, group, owner)}`;
   move(context, group, { to, kind: "failover", why, cause, resource });
   return true;
+}
+
+/**
+ * A role that is online leaves a node on which it should not keep running, by a planned move: a guest migrates. It
+ * cannot loop, because the target is ready.
+ *
+ * @returns whether it leaves
+ */
+export function leaveUnfitNode(context: StepContext, group: GroupRecord): boolean {
+  const { owner, movingTo } = context.group(group.id);
+  if (owner === null || movingTo !== null || whyNotReady(context.state, group, owner) === null) return false;
+  const why = whyUnfit(context, group, owner);
+  if (why === null || !isServing(context, group)) return false;
+  if ((whyLocked(context, group) ?? whyCompanionStays(context, companionsOf(context, group))) !== null) return false;
+  const to = bestNode(context, group, owner);
+  if (to === null || whyNotReady(context.state, group, to) !== null) return false;
+  move(context, group, { to, kind: "move", why });
+  return true;
+}
+
+function whyUnfit(context: StepContext, group: GroupRecord, node: NodeId): string | null {
+  for (const resource of context.resourcesOf(group.id)) {
+    const problem = readinessProblem(context.state, resource, node);
+    if (problem?.isCutOff === true && mayFailOver(group, resource))
+      return `on ${context.nodeName(node)}, ${problem.text}`;
+  }
+  return null;
 }
 
 /** Whether the settings of the role and the resource allow a failover at all. */

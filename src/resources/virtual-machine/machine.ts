@@ -3,7 +3,7 @@ import { machineSpecOf, machineValue, rbdDiskOf, whyLocked } from "../../model/m
 import type { MachineSpec } from "../../model/machines.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import { quoteWord } from "../../model/quote.ts";
-import type { Receiving, ResourceContext, Sending } from "../../monitor/resource-type.ts";
+import type { Health, Receiving, ResourceContext, Sending } from "../../monitor/resource-type.ts";
 import { monotonicMs, PollLimit, sleepMs } from "../../platform/clock.ts";
 import { configure, describeTransfer, DoesNotConverge, listen, runState } from "../../qemu/migration.ts";
 import { takeBack, tcpUri, transfer } from "../../qemu/migration.ts";
@@ -13,7 +13,7 @@ import { ProgramClaim } from "../../storage/drivers/rbd/program-claim.ts";
 import { runTool } from "../../storage/tools.ts";
 import { CephWatch } from "./ceph-watch.ts";
 import { GuestWatch } from "./guest-watch.ts";
-import { connectTaps, QemuProcess, removeRunDirectory } from "./qemu-process.ts";
+import { connectTaps, detachedNetworks, QemuProcess, removeRunDirectory } from "./qemu-process.ts";
 import { generationOf, memoOf, savedHardware } from "./saved-hardware.ts";
 import { createVariables, discardAdvice, memorySocket, publishSavedState, readMemory } from "./state-directory.ts";
 import { readSavedState, removeSavedState, writeMemory } from "./state-directory.ts";
@@ -49,6 +49,8 @@ export class Machine {
   /** "waiting" = it has never run here. "sent" = another node has its state, and only the core may continue it. */
   #phase: "waiting" | "running" | "sent" = "waiting";
   #isStopping = false;
+  #isReattaching = false;
+  #tapProblem: string | null = null;
   /** QEMU has exited in order. */
   #hasQuit = false;
 
@@ -125,12 +127,30 @@ export class Machine {
     qemu.setKey(null);
   }
 
-  /** Failures are signalled, because QEMU and the guest may take longer to answer than a check has. */
-  check(withServices: boolean): true {
+  /** Failures of QEMU and the guest are signalled, because they may take longer to answer than a check has. */
+  check(withServices: boolean): Health {
     this.#running?.watch.check(withServices);
     this.#ceph?.check();
     this.#filter?.refresh();
-    return true;
+    const detached = detachedNetworks(this.#spec);
+    if (detached.length === 0) this.#tapProblem = null;
+    else if (this.#context.isOnHold) return { reason: `'${detached[0]!.name}' is not connected to its bridge` };
+    else if (!this.#isReattaching) void this.#reattach(detached);
+    return this.#tapProblem === null || { reason: this.#tapProblem };
+  }
+
+  /** A bridge that is created again has lost its ports. The filter is on the tap itself, and so still applies. */
+  async #reattach(networks: MachineSpec["networks"]): Promise<void> {
+    this.#isReattaching = true;
+    try {
+      await connectTaps(this.#spec, networks);
+      const names = networks.map(({ name, bridge }) => `'${name}' from the bridge ${bridge}`).join(", ");
+      this.#context.warn(`another program detached ${names}. It is attached again`);
+      this.#running?.qemu.qmp.execute("announce-self", ANNOUNCEMENTS).catch(() => undefined);
+    } catch (error) {
+      this.#tapProblem = (error as Error).message;
+    }
+    this.#isReattaching = false;
   }
 
   /**

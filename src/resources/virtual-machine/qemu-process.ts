@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { machineSockets } from "../../model/machines.ts";
 import type { MachineSpec } from "../../model/machines.ts";
@@ -18,6 +18,7 @@ import type { MachineUser } from "./machine-user.ts";
 
 /** PendingTimeout normally aborts a start sooner. */
 const START_LIMIT_MS = 600_000;
+const IFF_UP = 1;
 const TOOL_LIMIT_MS = 10_000;
 /** After QEMU has closed its sockets, its exit follows at once. */
 const EXIT_NEWS_MS = 1_000;
@@ -124,9 +125,20 @@ function createRunDirectory(directory: string, { groupId }: MachineUser): void {
   chmodSync(directory, 0o710);
 }
 
+/** The adapters whose tap is down, or not in its bridge although that exists. @throws Error if a tap is gone */
+export function detachedNetworks(spec: MachineSpec): MachineSpec["networks"] {
+  return spec.networks.filter((network) => {
+    const [tap, ports] = [tapName(spec, network), `/sys/class/net/${network.bridge}/brif`];
+    const flags = `/sys/class/net/${tap}/flags`;
+    if (!existsSync(flags)) throw new Error(`the tap ${tap} of '${network.name}' was deleted`);
+    const isUp = (Number(readFileSync(flags, "utf8")) & IFF_UP) !== 0;
+    return existsSync(ports) && !(isUp && existsSync(`${ports}/${tap}`));
+  });
+}
+
 /** Adds the taps of a running QEMU to their bridges. @throws Error, as a clause */
-export async function connectTaps(spec: MachineSpec): Promise<void> {
-  for (const network of spec.networks) {
+export async function connectTaps(spec: MachineSpec, networks = spec.networks): Promise<void> {
+  for (const network of networks) {
     const { bridge, mac } = network;
     // A bridge takes the lowest address and MTU of its ports. Neither may change when a guest arrives.
     const mtu = readFileSync(`/sys/class/net/${bridge}/mtu`, "utf8").trim();

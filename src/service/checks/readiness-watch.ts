@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import { agentTypeOf, isCheckedOn, nodesStillChecking, pathsThatFollow, readinessDigestOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { BRIDGE_CHECK_MS } from "../../model/bridges.ts";
 import type { Member, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
@@ -7,6 +9,8 @@ import { READINESS_INTERVAL_MS, READINESS_PROBLEMS_MAX, READINESS_TEXT_MAX } fro
 import type { ReadinessProblem, ReadinessReport } from "../../model/readiness.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { BridgeWatch } from "./bridge-watch.ts";
+import type { ReadBridges } from "./bridge-watch.ts";
 
 export interface ReadinessWatchOptions {
   readonly self: Member;
@@ -18,6 +22,8 @@ export interface ReadinessWatchOptions {
   readonly valuesOf: (resource: ResourceRecord) => PropertyBag;
   /** Sends a report to the cluster. It may get lost. */
   readonly report: (report: ReadinessReport) => void;
+  /** Absent = this machine has no bridges. */
+  readonly readBridges?: ReadBridges;
   /** For tests; default: the monotonic clock, ms. */
   readonly nowMs?: () => number;
 }
@@ -49,6 +55,8 @@ const POLL_MS = 10;
 export class ReadinessWatch {
   readonly #options: ReadinessWatchOptions;
   readonly #nowMs: () => number;
+  readonly #bridges: BridgeWatch;
+  #bridgesAtMs = Number.NEGATIVE_INFINITY;
   readonly #results = new Map<ResourceId, Result>();
   /** The resources that this node has to check, as of `#configuration`. */
   #wanted = new Map<ResourceId, { readonly record: ResourceRecord; readonly digest: string }>();
@@ -69,6 +77,7 @@ export class ReadinessWatch {
   constructor(options: ReadinessWatchOptions) {
     this.#options = options;
     this.#nowMs = options.nowMs ?? monotonicMs;
+    this.#bridges = new BridgeWatch(options.self.node, options.readBridges ?? (() => ({})));
   }
 
   /** Age of the oldest result; null = some resource has none yet. */
@@ -94,6 +103,11 @@ export class ReadinessWatch {
         .filter((id) => !this.#running.has(id));
       if (open.length > 0) this.#enqueue(this.#regular, open);
       this.#resendAtMs = nowMs;
+    }
+    if (nowMs >= this.#bridgesAtMs) {
+      this.#bridgesAtMs = nowMs + BRIDGE_CHECK_MS;
+      const records = [...this.#wanted.values()].map(({ record }) => record);
+      if (this.#bridges.check(this.#options.state(), records, nowMs)) this.#resendAtMs = nowMs;
     }
     if (nowMs >= this.#resendAtMs) this.report();
   }
@@ -251,7 +265,10 @@ export class ReadinessWatch {
     const nowMs = this.#nowMs();
     const problems: ReadinessProblem[] = [];
     for (const [resource, { digest, problem, atMs }] of this.#results) {
-      if (typeof problem === "string") problems.push({ resource, digest, text: problem.slice(0, READINESS_TEXT_MAX) });
+      const cutOff = this.#bridges.problems.get(resource);
+      const text = (problem ?? cutOff)?.slice(0, READINESS_TEXT_MAX);
+      if (text !== undefined)
+        problems.push({ resource, digest, text, ...(cutOff !== undefined && { isCutOff: true }) });
       else if (problem === undefined || nowMs - atMs > RESULT_VALID_MS)
         problems.push({ resource, digest, text: "the check did not finish in time", isUnknown: true });
     }
@@ -262,15 +279,19 @@ export class ReadinessWatch {
         problems.push({ resource, ...problem });
     problems.sort((left, right) => (left.resource < right.resource ? -1 : 1));
     const checked = this.#results.size === this.#wanted.size ? this.#configuration : null;
-    return { checked, problems: problems.slice(0, READINESS_PROBLEMS_MAX) };
+    const bridges = this.#bridges.carriers;
+    return { checked, problems: problems.slice(0, READINESS_PROBLEMS_MAX), ...(bridges && { bridges }) };
   }
 
-  #isShown({ checked, problems }: ReadinessReport): boolean {
+  #isShown({ checked, problems, bridges }: ReadinessReport): boolean {
     const { self, state } = this.#options;
     const row = state().tables.readiness.get(String(self.node));
     if (row?.incarnation !== self.incarnation || row.checked !== checked) return false;
-    const isSame = ({ resource, digest, text }: ReadinessProblem): boolean =>
-      row.problems[resource]?.digest === digest && row.problems[resource].text === text;
+    if (!isDeepStrictEqual(row.bridges, bridges)) return false;
+    const isSame = ({ resource, digest, text, isCutOff }: ReadinessProblem): boolean =>
+      row.problems[resource]?.digest === digest &&
+      row.problems[resource].text === text &&
+      row.problems[resource].isCutOff === isCutOff;
     return Object.keys(row.problems).length === problems.length && problems.every(isSame);
   }
 }

@@ -9,6 +9,7 @@ import type { SendingStatus } from "../../../src/model/migrations.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import type { MigrateOrder } from "../../../src/monitor/contract.ts";
 import { MigrationSource } from "../../../src/monitor/migration-source.ts";
+import { BridgeWatch } from "../../../src/service/checks/bridge-watch.ts";
 import { Driver, ordersOf } from "./driver.ts";
 
 /** Monitors whose orders all succeed, unless a test answers otherwise. */
@@ -326,5 +327,30 @@ test("a machine whose role requires fencing is stopped before it starts on the t
     "1 offline web-vm",
   ]);
   cluster.settle();
+  assert.equal(cluster.groupState("web"), "Online node2");
+});
+
+test("a guest leaves a bridge that has a carrier only elsewhere, as soon as a node can take it", () => {
+  const cluster = new Cluster();
+  const Networks = ["net0 bridge=br0 mac=52:54:00:00:00:01 slot=9", "net1 bridge=own mac=52:54:00:00:00:02 slot=10"];
+  cluster.machine("web", { Networks });
+  const machine = cluster.state.tables.resources.get(core.describeResource(cluster.state, "web-vm").id)!;
+  const about = { kind: "readiness", checked: cluster.state.readinessDigest } as const;
+  const watch = new BridgeWatch(1, () => ({ br0: false }));
+  const problemAt = (nowMs: number) => (watch.check(cluster.state, [machine], nowMs), watch.problems.get(machine.id));
+  assert.deepEqual([problemAt(0), problemAt(60_000)], [undefined, undefined]);
+  cluster.step({ ...about, from: cluster.member(2), problems: [], bridges: { br0: true } });
+  assert.equal(problemAt(61_000), undefined);
+  const text = problemAt(71_000)!;
+  assert.match(text, /'br0' has no port with a carrier/);
+
+  for (const node of ["node2", "node3"]) cluster.do({ verb: "node.pause", node });
+  const problems = [{ resource: machine.id, digest: core.readinessDigestOf(machine), text, isCutOff: true } as const];
+  assert.deepEqual(ordersOf(cluster.step({ ...about, from: cluster.member(1), problems })), []);
+  assert.match(
+    JSON.stringify(core.describeHealth(cluster.state, null)),
+    /cannot reach role web through the bridge br0/,
+  );
+  assert.deepEqual(ordersOf(cluster.do({ verb: "node.resume", node: "node2" })), ["2 receive web-vm"]);
   assert.equal(cluster.groupState("web"), "Online node2");
 });
