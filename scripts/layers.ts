@@ -227,6 +227,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "qemu",
       "core",
       "log",
+      "storage",
       "monitor",
       "resources",
       "security",

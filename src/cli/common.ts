@@ -118,6 +118,14 @@ export function planText(plan: Plan): string {
         plan.groups.map((group) => [group.group, group.before ?? "-", group.after ?? "-", group.ownerNode ?? "-"]),
       ),
     );
+  const { outages = [] } = plan;
+  if (outages.length > 0)
+    parts.push(
+      table(
+        ["ROLE", "CLIENTS WAIT"],
+        outages.map(({ group, text }) => [group, text]),
+      ),
+    );
   const anyway = plan.groups.filter(({ isAnyway }) => isAnyway === true).map(({ group }) => group);
   if (anyway.length > 0) parts.push(`Due to change in any case: ${anyway.join(", ")}.`);
   if (plan.events.length > 0) parts.push(`Events:\n${plan.events.map((event) => `  ${event.text}`).join("\n")}`);

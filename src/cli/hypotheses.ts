@@ -13,6 +13,9 @@ import { run } from "./run.ts";
 export const HYPOTHESES: readonly (readonly [string, string])[] = [
   ["node NODE[,NODE…] down | up", "the nodes are lost at the same moment, or are back"],
   ["node NODE[,NODE…] cut", "the network is cut between them and all others"],
+  ["cable NODE NETWORK cut", "the node loses a network. NETWORK may also be its adapter or bridge"],
+  ["path NODE DISK lost", "the node loses one path to a cluster disk"],
+  ["storage NAME lost [on NODE]", "all nodes, or one, lose the storage of a disk or volume"],
   ["witness lost | back", "the witness does not answer, or answers again"],
   ["resource RESOURCE fails", "the resource fails where it runs"],
   ["any command, for example: role move web --to n2", "an administrator runs it"],
@@ -54,7 +57,13 @@ export function splitSteps(words: readonly string[]): string[][] {
 
 /** @returns null if the words are not about something that happens to the cluster */
 export function assumedEvents(words: readonly string[]): Hypothesis[] | null {
-  const [noun = "", name = "", what = ""] = words;
+  const [noun = "", name = "", what = "", ...rest] = words;
+  if (noun === "cable" && rest.join() === "cut") return [{ what: "cableCut", node: name, network: what }];
+  if (noun === "path" && rest.join() === "lost") return [{ what: "pathLost", node: name, disk: what }];
+  if (noun === "storage" && what === "lost") {
+    if (rest.length === 0) return [{ what: "storageLost", storage: name }];
+    if (rest.length === 2 && rest[0] === "on") return [{ what: "storageLost", storage: name, node: rest[1]! }];
+  }
   if (words.length === 2 && noun === "witness" && (name === "lost" || name === "back"))
     return [{ what: "witness", state: name }];
   if (words.length === 3) {

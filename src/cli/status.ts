@@ -159,7 +159,7 @@ function whyOfNode({ state, reason, says, stopping }: AskedNode): string {
   return isThere && ["joined", "resumed"].includes(reason.rule) ? "" : reason.text;
 }
 
-function healthParts({ broken, risks, maintenance = [], accepted, level }: HealthView): string[] {
+function healthParts({ broken, risks, maintenance = [], singlePoints = [], accepted, level }: HealthView): string[] {
   const all = "muster status --json";
   return [
     ...healthPart(
@@ -175,6 +175,11 @@ function healthParts({ broken, risks, maintenance = [], accepted, level }: Healt
     ...healthPart(
       "In maintenance:",
       maintenance.map(({ text, command }) => [text, nextHelp(command)]),
+      all,
+    ),
+    ...healthPart(
+      "Depends on shared storage:",
+      singlePoints.map(({ text }) => [text, []]),
       all,
     ),
     ...(accepted === 0 ? [] : [`Accepted risks, not shown: ${accepted}`]),

@@ -41,6 +41,15 @@ export { ownAddressOf } from "./answers/own-address.ts";
 export { restoreShared, shareState } from "./answers/shared-state.ts";
 export { describeOverview } from "./answers/overview.ts";
 export { brokenThings, describeHealth } from "./answers/health.ts";
+export {
+  guestAdaptersOf,
+  innerHostAt,
+  innerHostOfWitness,
+  isCeph,
+  sharedStorage,
+  witnessServerOf,
+} from "./answers/shared-fates.ts";
+export { claimRank } from "./answers/tie-break.ts";
 export { checkLoss, lossesOf, risksByKind, risksOf } from "./answers/losses.ts";
 export type { RisksByKind } from "./answers/losses.ts";
 export { linkNumbers, machinesOf } from "./networks/links.ts";

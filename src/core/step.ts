@@ -18,6 +18,7 @@ import { configureWeights, reactToWeights, reactToWitness } from "./inputs/quoru
 import { reactToReadiness } from "./inputs/readiness.ts";
 import { reactToReleased, reactToUnreachable } from "./inputs/released.ts";
 import { reactToReport } from "./inputs/report.ts";
+import { reactToRoutes } from "./inputs/routes.ts";
 import { reactToCopies } from "./inputs/unmanaged-copies.ts";
 import { reactToView } from "./inputs/view.ts";
 import { reactToVolumes } from "./inputs/volumes.ts";
@@ -108,6 +109,9 @@ export function step(state: ClusterState, stamp: Stamp, input: CoreInput): StepR
           return null;
         case "volumes":
           reactToVolumes(context, input);
+          return null;
+        case "routes":
+          reactToRoutes(context, input);
           return null;
         case "load":
           reactToLoad(context, input);

@@ -67,6 +67,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       return `${nameOf(input.from.node)} reports which services run there without the cluster: ${input.units.length}.`;
     case "readiness":
       return `${nameOf(input.from.node)} reports the resources that it could not start: ${input.problems.length}.`;
+    case "routes":
+      return `${nameOf(input.from.node)} reports its routes to the witness and the storage.`;
     case "load":
       return `${nameOf(input.from.node)} reports its load.`;
     case "volumes":

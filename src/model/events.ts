@@ -118,6 +118,7 @@ export const EventCatalogue = {
     level: "warning",
     title: "a resource gets its own monitor, because it crashed or blocked a shared one",
   },
+  CorosyncRestarted: { code: 20190, level: "warning", title: "corosync hung and is being restarted" },
   QuarantineEnded: { code: 20060, level: "information", title: "a node is no longer quarantined" },
   UpdatesDiscarded: { code: 5396, level: "critical", title: "a forced start discarded changes of another partition" },
   ForcedStart: { code: 20040, level: "critical", title: "the cluster was started by force" },
@@ -228,6 +229,7 @@ export type EventName = keyof typeof EventCatalogue;
 /** Local events of a node. They are not in the replicated log, so the core never creates them. */
 export const OWN_EVENTS = [
   "Asked",
+  "CorosyncRestarted",
   "LeftOutWithPermit",
   "MonitorDied",
   "MonitorSeparated",

@@ -92,6 +92,12 @@ export type Hypothesis =
   | { readonly what: "nodesDown"; readonly nodes: readonly string[] }
   /** These nodes on one side, all others on the other. */
   | { readonly what: "networkCut"; readonly nodes: readonly string[] }
+  /** `network` is the name or id of a network, or the name of one of the node's adapters or bridges. */
+  | { readonly what: "cableCut"; readonly node: string; readonly network: string }
+  /** One of the node's paths to a cluster disk. */
+  | { readonly what: "pathLost"; readonly node: string; readonly disk: string }
+  /** The storage of a disk or volume, for all nodes or for one. Of a replicated disk, that is the node's device. */
+  | { readonly what: "storageLost"; readonly storage: string; readonly node?: string }
   | { readonly what: "witness"; readonly state: "lost" | "back" }
   | { readonly what: "resourceFails"; readonly resource: string }
   | { readonly what: "command"; readonly command: Command };
@@ -112,12 +118,22 @@ export interface PlannedState {
   readonly isAnyway?: boolean;
 }
 
+/** What the clients of a role would notice of a failure. */
+export interface Outage {
+  readonly group: string;
+  /** From the fault until its program continues or is started again; null = until a repair or a command. */
+  readonly waitMs: number | null;
+  readonly text: string;
+}
+
 /** The outcome if every resource starts and stops as ordered, except where its node is known not to be ready. */
 export interface Plan {
   /** Every change of owner, in order. */
   readonly moves: readonly PlannedMove[];
   /** Groups whose state or owner would be another one; null = the group does not exist. */
   readonly groups: readonly PlannedState[];
+  /** The longest for each role that an assumed failure interrupts. Release 0.4 does not send it. */
+  readonly outages: readonly Outage[];
   readonly events: readonly ClusterEvent[];
   /** Cluster time that would pass until nothing more happens. */
   readonly durationMs: number;

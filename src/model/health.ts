@@ -26,11 +26,22 @@ export interface Risks {
   readonly accepted: number;
 }
 
+/** Storage that the cluster has once. It may be redundant inside, so it does not change the level. */
+export interface SinglePoint {
+  /** The name of a shared disk, or "Ceph". */
+  readonly storage: string;
+  /** They would wait for it. */
+  readonly roles: readonly string[];
+  readonly text: string;
+}
+
 export interface HealthView extends Risks {
   readonly level: HealthLevel;
   readonly broken: readonly HealthLine[];
   /** No faults: paused or drained nodes, and keys to rotate after a removal. Earlier releases do not send it. */
   readonly maintenance?: readonly HealthLine[];
+  /** Absent = there are none. */
+  readonly singlePoints?: readonly SinglePoint[];
   /** Whether the risks are those of the cluster as it is now. */
   readonly isChecked: boolean;
 }

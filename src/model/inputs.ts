@@ -7,6 +7,7 @@ import type { SendingStatus } from "./migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import type { ReadinessReport } from "./readiness.ts";
+import type { RoutesReport } from "./routes.ts";
 import type { ProcessCopy, UnmanagedCopy } from "./unmanaged-copies.ts";
 import type { Divergence, Release } from "./version.ts";
 import type { VolumesReport } from "./volumes.ts";
@@ -41,6 +42,7 @@ export type CoreInput =
   | ReadinessInput
   | VolumesInput
   | LoadInput
+  | RoutesInput
   | CopiesInput;
 
 /** Entry 0 of an epoch: who is in the view. */
@@ -153,6 +155,12 @@ export interface VolumesInput extends VolumesReport {
 /** Level-triggered: the size and the measured load of a node. It is sent only in clusters with virtual machines. */
 export interface LoadInput extends LoadReport {
   readonly kind: "load";
+  readonly from: Member;
+}
+
+/** Level-triggered: how a node reaches the witness and the storage. */
+export interface RoutesInput extends RoutesReport {
+  readonly kind: "routes";
   readonly from: Member;
 }
 

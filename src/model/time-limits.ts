@@ -74,3 +74,11 @@ export function lossTimes(tokenMs: number): LossTimes {
 export function arbitrationMs(tokenMs: number, settingSeconds: number): number {
   return Math.max(1_000 * settingSeconds, lossTimes(tokenMs).witnessMs);
 }
+
+/**
+ * How long the side that should lose a tie waits before it asks the witness. It covers the difference between the
+ * moments at which the sides detect a cut. It is part of `witnessMs`, and leaves the witness {@link WITNESS_MS}.
+ */
+export function headStartMs(tokenMs: number): number {
+  return Math.min(tokenMs, Math.floor((tokenMs + PROFILES.standard) / 2));
+}

@@ -85,6 +85,12 @@ export class NetworkReport {
     return Math.min(...flapping.map(([, sinceMs]) => sinceMs + flapMs()));
   }
 
+  /** The ids of this node's interfaces that have no carrier now. It needs no view. */
+  get unplugged(): string[] {
+    const lost = this.#options.reader.withoutCarrier?.();
+    return this.#own().flatMap(({ id, adapter }) => (lost?.has(adapter) === true ? [id] : []));
+  }
+
   get #hasLostCarrier(): boolean {
     return (this.#options.reader.withoutCarrier?.().size ?? 0) > 0;
   }

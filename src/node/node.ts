@@ -1,17 +1,18 @@
-import { clusterNumber, ledgerOf, recordedFailure, runsRoles } from "../core/index.ts";
+import { claimRank, clusterNumber, ledgerOf, recordedFailure, runsRoles } from "../core/index.ts";
 import type { DurableState } from "../database/contract.ts";
 import { REQUESTS_IN_FLIGHT_MAX } from "../log/types.ts";
 import type { LogEntry, LogOptions, LogStatus } from "../log/types.ts";
 import type { Requester } from "../model/audit.ts";
 import type { LedgerAnswer, LedgerChange } from "../model/disk-ledger.ts";
 import { MusterError } from "../model/errors.ts";
-import { waitingTokenMs } from "../model/heartbeat.ts";
+import { actingTokenMs, waitingTokenMs } from "../model/heartbeat.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { Command, CommandInput, CopiesInput, CoreInput, InventoryItem, ReleasedMember } from "../model/inputs.ts";
 import type { LoadReport } from "../model/load.ts";
 import type { WitnessRecord } from "../model/objects.ts";
 import type { ReadinessReport } from "../model/readiness.ts";
-import { arbitrationMs } from "../model/time-limits.ts";
+import type { RoutesReport } from "../model/routes.ts";
+import { arbitrationMs, headStartMs } from "../model/time-limits.ts";
 import type { VolumesReport } from "../model/volumes.ts";
 import type { Weights } from "../model/votes.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
@@ -172,10 +173,20 @@ export class ClusterNode {
     const witness = record === undefined ? null : this.#connectWitness(record);
     if (witness === null) return done({ kind: "failed", reason: "this node cannot reach a witness of its type" });
     if (this.#yieldsWitness(request)) return done({ kind: "deferred" });
-    this.#claim.ask(witness, request, this.#environment.clock().nowMs, this.#arbitrationMs(), (outcome) => {
-      this.#environment.onClaim?.(outcome);
-      done(outcome);
-    });
+    const ask = (): void =>
+      this.#claim.ask(witness, request, this.#environment.clock().nowMs, this.#arbitrationMs(), (outcome) => {
+        this.#environment.onClaim?.(outcome);
+        done(outcome);
+      });
+    this.#claim.inTurn(this.#environment.clock().nowMs, () => this.#headStartMs(request), ask);
+  }
+
+  /** How long the other half may ask first (docs/safety.md, "The tie-break"). */
+  #headStartMs({ voters }: ClaimRequest): number {
+    const side = [this.#self.node, ...voters.map(({ node }) => node)];
+    const rank = claimRank(this.#machine.state, side, this.#networks?.unplugged);
+    // The permit is by this token too.
+    return rank * headStartMs(actingTokenMs(this.#replica.weights, this.#profileTokenMs));
   }
 
   #arbitrationMs(): number {
@@ -231,7 +242,7 @@ export class ClusterNode {
     this.#replica.tick();
     const { nowMs } = this.#environment.clock();
     this.#keeper.tick(nowMs);
-    this.#claim.tick(nowMs);
+    this.#claim.tick(nowMs, this.#replica.status.phase === "active");
     this.#networks?.tick(nowMs);
     this.#findings.tick(nowMs);
     if (this.#replica.status.phase === "active") this.#hold.follow();
@@ -241,7 +252,7 @@ export class ClusterNode {
 
   /** When {@link tick} is to be called at the latest, because clients wait; infinite = at no certain moment. */
   get dueAtMs(): number {
-    return this.#networks?.dueAtMs ?? Number.POSITIVE_INFINITY;
+    return Math.min(this.#claim.dueAtMs, this.#networks?.dueAtMs ?? Number.POSITIVE_INFINITY);
   }
 
   /** For how long {@link tick} need not be called, unless something happens. */
@@ -381,6 +392,12 @@ export class ClusterNode {
   /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
   reportVolumes(report: VolumesReport): void {
     this.#submitVolatile({ kind: "volumes", from: this.#self, ...report });
+    this.#replica.flush();
+  }
+
+  /** Sends it once, if there is a view. The caller repeats it until the state shows it. */
+  reportRoutes(report: RoutesReport): void {
+    this.#submitVolatile({ kind: "routes", from: this.#self, ...report });
     this.#replica.flush();
   }
 

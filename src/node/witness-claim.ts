@@ -13,6 +13,22 @@ export class WitnessClaim {
     readonly done: (outcome: ClaimOutcome) => void;
   } | null = null;
 
+  /** The end of the other side's head start; null = there has been no claim since the last view. */
+  #turnAtMs: number | null = null;
+  #waiting: (() => void) | null = null;
+
+  /** When {@link tick} has a waiting claim to begin; infinite = it has none. */
+  get dueAtMs(): number {
+    return this.#waiting === null ? Number.POSITIVE_INFINITY : this.#turnAtMs!;
+  }
+
+  /** Begins a claim after the other side's head start. That counts once between two views, not for each attempt. */
+  inTurn(nowMs: number, headStartMs: () => number, begin: () => void): void {
+    this.#turnAtMs ??= nowMs + headStartMs();
+    this.#waiting = nowMs < this.#turnAtMs ? begin : null;
+    if (this.#waiting === null) begin();
+  }
+
   /** Another question takes the place of one that has no answer yet. */
   ask(
     witness: Witness,
@@ -30,7 +46,9 @@ export class WitnessClaim {
     });
   }
 
-  tick(nowMs: number): void {
+  tick(nowMs: number, hasView: boolean): void {
+    if (hasView) this.#turnAtMs = this.#waiting = null;
+    if (this.#waiting !== null) this.inTurn(nowMs, () => 0, this.#waiting);
     const asked = this.#asked;
     if (asked === null || nowMs < asked.untilMs) return;
     this.#asked = null;

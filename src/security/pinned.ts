@@ -35,13 +35,20 @@ export function connectPinned(url: URL, pin: Pin, limitMs: number, identity?: Ke
       () => socket.destroy(new Error(`${url.host} did not answer within ${limitMs} ms`)),
       limitMs,
     );
-    socket.once("error", reject);
+    // For a name with several addresses, the error has no message of its own.
+    const fail = (error: Error): void =>
+      reject(
+        error instanceof AggregateError
+          ? Object.assign(error, { message: error.errors.map((one: Error) => one.message).join(", ") })
+          : error,
+      );
+    socket.once("error", fail);
     socket.once("close", () => clearTimeout(limit));
     socket.once("secureConnect", () => {
       clearTimeout(limit);
       const peer = socket.getPeerX509Certificate();
       if (peer === undefined || !isPinned(peer, pin)) return void socket.destroy(new NotPinnedError(url.host));
-      socket.off("error", reject);
+      socket.off("error", fail);
       resolve(socket);
     });
   });

@@ -133,7 +133,9 @@ export class ClusterService implements ServiceFacade {
     const keys = (this.keys = host === undefined ? null : new NodeKeys(directory, configuration, host));
     const storedKeys = keys?.stored ?? readKey(directory);
     const secrets = (this.secrets = new Secrets(storedKeys, configuration.clusterId));
-    const engine = keys && new HostEngines(directory, configuration, host!, keys, log);
+    const engine =
+      keys &&
+      new HostEngines(directory, configuration, host!, keys, log, () => this.history.events.corosyncRestarted());
     this.#engines = engine ?? embeddedEngines(directory, configuration, log);
     const incarnation = (): Incarnation | null => this.#incarnations.current;
     this.keyKeeper =
@@ -483,7 +485,8 @@ export class ClusterService implements ServiceFacade {
     const proposed = proposedBy(this.state(), command);
     const refusal = mayHoldSecrets || proposed !== null ? refusalOf(this.state(), command) : null;
     if (refusal !== null && mayHoldSecrets) throw MusterError.fromBody(refusal);
-    await (proofOf(meant, this.configuration.clusterId) ?? (refusal === null && this.#refuseNowhere(command)));
+    await (proofOf(this.state(), meant, this.configuration.clusterId) ??
+      (refusal === null && this.#refuseNowhere(command)));
     await this.#awaitReadiness(command);
     return command;
   }
@@ -536,7 +539,7 @@ export class ClusterService implements ServiceFacade {
       admit: async (state, command) => {
         const meant = openCommand(state, this.secrets, command);
         this.#check(meant, state);
-        await proofOf(meant, this.configuration.clusterId);
+        await proofOf(this.state(), meant, this.configuration.clusterId);
       },
       examine: (state, command) => this.#refuseNowhere(sealCommand(state, this.secrets, command), state),
     });

@@ -25,6 +25,7 @@ import { LossWatch } from "./checks/loss-watch.ts";
 import { OutageWatch } from "./checks/outage-watch.ts";
 import { watchPeers } from "./checks/peer-watch.ts";
 import { ReadinessWatch } from "./checks/readiness-watch.ts";
+import { RouteWatch } from "./checks/route-watch.ts";
 import { engineFindings, typeFindings } from "./checks/self-check.ts";
 import { TransferWatch } from "./checks/transfer-watch.ts";
 import { UnitWatch } from "./checks/unit-watch.ts";
@@ -128,6 +129,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     readiness,
     outages,
     watchLoad(incarnation),
+    lease && watchRoutes(options, incarnation),
     publishAddresses(options, activeState),
     ports,
     ports && new Replicas({ nodeName: self.name, node, secrets, protect: ports.protect, log }),
@@ -197,6 +199,16 @@ function watchLoad(incarnation: Parts): LoadWatch {
     state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.machine.state : null),
     inventory: () => monitor.inventory(),
     report: (report) => node.reportLoad(report),
+  });
+}
+
+function watchRoutes({ log }: SubsystemOptions, incarnation: Parts): RouteWatch {
+  const { member, node } = incarnation;
+  return new RouteWatch({
+    self: member.node,
+    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.machine.state : null),
+    report: (report) => node.reportRoutes(report),
+    log,
   });
 }
 

@@ -30,7 +30,12 @@ const serviceRestarted: Fault = async (scene, name) => {
   return null;
 };
 
+const APART = { name: "only the links between the two fail", fault: faults.cutFromOne, witness: "daemon" } as const;
+
 const LOSSES: readonly Loss[] = [
+  // Once for each owner.
+  { ...APART, profile: "standard" },
+  { ...APART, profile: "standard" },
   { name: "its corosync is killed", fault: faults.corosyncKilled, witness: "daemon", profile: "standard" },
   { name: "its corosync hangs", fault: faults.corosyncStopped, witness: "daemon", profile: "standard" },
   { name: "its service hangs", fault: faults.serviceStopped, witness: "daemon", profile: "standard" },
@@ -40,6 +45,8 @@ const LOSSES: readonly Loss[] = [
   { name: "it loses power", fault: faults.poweredOff, witness: "fileShare", profile: "slow" },
   { name: "it loses power", fault: faults.poweredOff, witness: "cloud", profile: "slow" },
   { name: "it loses power", fault: faults.poweredOff, witness: "daemon", profile: "slow", isSampled: true },
+  { ...APART, profile: "slow" },
+  { ...APART, profile: "slow" },
   { name: "it is cut off", fault: faults.cutOff, witness: "daemon", profile: "slow" },
   { name: "it is paused", fault: faults.paused, witness: "daemon", profile: "slow" },
   { name: "its corosync is killed", fault: faults.corosyncKilled, witness: "daemon", profile: "slow", isSampled: true },

@@ -79,6 +79,11 @@ export const HealthSchema = component(
           description: "Paused or drained nodes, and keys to rotate after a removal.",
         }),
       ),
+      singlePoints: Type.Optional(
+        Type.Array(Type.Object({ storage: Type.String(), roles: Type.Array(Type.String()), text: Type.String() }), {
+          description: "Storage that exists once, and the roles that would wait for it. It does not change the level.",
+        }),
+      ),
       risks: Type.Array(Type.Object({ ...healthLine, accept: text("The command that accepts the risk.") })),
       accepted: number("Further risks, which an administrator has accepted."),
       isChecked: Type.Boolean({ description: "Whether the risks are those of the cluster as it is now." }),

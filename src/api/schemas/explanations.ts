@@ -96,6 +96,14 @@ export const PlanSchema = component(
         ownerNode: orNull(Type.String()),
       }),
     ),
+    outages: Type.Array(
+      Type.Object({
+        group: Type.String(),
+        waitMs: orNull(Type.Number({ description: "Without the start of its program. null = until the repair." })),
+        text: Type.String(),
+      }),
+      { description: "The roles whose clients would notice an assumed failure." },
+    ),
     events: Type.Array(ref(EventSchema)),
     durationMs: Type.Number(),
     stopped: Type.Boolean({ description: "The cluster would lose quorum." }),
@@ -126,6 +134,12 @@ export const HypothesesSchema = component(
           ),
           Type.Object(
             { what: Type.Literal("witness"), state: Type.Union([Type.Literal("lost"), Type.Literal("back")]) },
+            closed,
+          ),
+          Type.Object({ what: Type.Literal("cableCut"), node: NameSchema, network: NameSchema }, closed),
+          Type.Object({ what: Type.Literal("pathLost"), node: NameSchema, disk: NameSchema }, closed),
+          Type.Object(
+            { what: Type.Literal("storageLost"), storage: NameSchema, node: Type.Optional(NameSchema) },
             closed,
           ),
           Type.Object({ what: Type.Literal("resourceFails"), resource: NameSchema }, closed),

@@ -6,7 +6,7 @@ const ROLES_MAX = 12;
 
 /** Shows a plan, worst effects first. */
 export function PlanView({ plan }: { readonly plan: Plan }) {
-  const { stopped, notes } = plan;
+  const { stopped, notes, outages = [] } = plan;
   const groups = plan.groups.filter(({ isAnyway }) => isAnyway !== true);
   const anyway = plan.groups.length - groups.length;
   const isServed = (state: string | null): boolean => state === "Online" || state === "PartialOnline";
@@ -41,6 +41,12 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
           Not listed: {anyway === 1 ? "1 role that is" : `${anyway} roles that are`} due to change in any case.
         </p>
       )}
+      {outages.slice(0, ROLES_MAX).map(({ group, text }) => (
+        <p key={group}>
+          Clients of <strong>{group}</strong> wait. {text}
+        </p>
+      ))}
+      {outages.length > ROLES_MAX && <p class="quiet">and those of {outages.length - ROLES_MAX} more</p>}
       {notes.map((note) => (
         <p key={note} class="quiet">
           {note}

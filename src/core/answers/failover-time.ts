@@ -24,6 +24,7 @@ import { wantsAnything } from "../state/wanted.ts";
 import { claimIdOf } from "../storage/claims.ts";
 import { isWatchdogTrusted, resetDelayOf } from "../storage/watchdogs.ts";
 import { nodeName } from "./describe.ts";
+import { claimTimeOf } from "./tie-break.ts";
 
 /** How long a role is away after the loss of its machine, and what would shorten that. */
 
@@ -68,10 +69,17 @@ export function failoverTimeOf(state: ClusterState, group: GroupRecord): Failove
     return leased(waits.permitMs, `'${resource.name}' has been killed there, because ${problem}`, advice);
   }
   const [first] = programs;
-  if (first === undefined) return leased(Math.max(waits.detectionMs, waits.leaseMs), "the loss is detected", heartbeat);
+  const viewMs = waits.detectionMs + claimTimeOf(state, [owner], () => 1);
+  if (first === undefined)
+    return leased(
+      Math.max(viewMs, waits.leaseMs),
+      "the loss is detected",
+      heartbeat,
+      Math.max(waits.detectionMs, waits.leaseMs),
+    );
   const advice = declaration(state, first.resource, resources).trim() || heartbeat;
   // After the detection, the lost machine gets one token to show that its kernel still answers.
-  const waitMs = Math.max(waits.detectionMs + waits.tokenMs, waits.freezeMs);
+  const waitMs = Math.max(viewMs + waits.tokenMs, waits.freezeMs);
   return leased(waitMs, "its programs are frozen there", advice, Math.max(waits.detectionMs, waits.freezeMs));
 }
 

@@ -19,6 +19,7 @@ import { trafficOnFallbacks } from "./fallbacks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
 import { stalledStorage } from "./stalled-storage.ts";
+import { singlePointsOf } from "./storage-risks.ts";
 import { unhealthyVolumes } from "./volumes.ts";
 
 /**
@@ -32,8 +33,10 @@ export function describeHealth(
   nodes: readonly NodeView[] = describeNodes(state),
   groups: readonly GroupView[] = rolesInQuestion(state),
 ): HealthView {
+  const singlePoints = singlePointsOf(state);
   return {
     ...healthOf(brokenThings(state, nodes, groups), risks),
+    ...(singlePoints.length === 0 ? {} : { singlePoints }),
     maintenance: [
       ...updateInProgress(state),
       ...nodesInMaintenance(state, nodes),

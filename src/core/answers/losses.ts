@@ -1,7 +1,6 @@
 import type { RiskLine, Risks } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { ObstacleCode } from "../../model/reasons.ts";
 import { survivalOf } from "../../quorum/survival.ts";
 import { quote, quoted, quoteWhole } from "../context/words.ts";
@@ -18,10 +17,13 @@ import { isWatchdogTrusted } from "../storage/watchdogs.ts";
 import { whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, votingRules } from "../votes/votes.ts";
 import { groupRow, nodeName, nodeRow } from "./describe.ts";
+import { faultOf, isLostForAll } from "./faults.ts";
 import { contextOf } from "./looking.ts";
-import { onlyOneNetwork } from "./one-network.ts";
+import { linksOnOneCable, onlyOneNetwork } from "./one-network.ts";
 import { rehearse } from "./plan.ts";
 import { readinessRisks } from "./readiness.ts";
+import { dependentsOf, storageText, witnessHost } from "./shared-fates.ts";
+import { acceptsRisk, storageRisks, wantedRoles } from "./storage-risks.ts";
 
 /**
  * Predicts the effect of each single loss: whether the cluster survives, and whether each online role still has a node.
@@ -54,9 +56,10 @@ export function lossesOf(state: ClusterState): readonly Loss[] {
 export function checkLoss(state: ClusterState, loss: Loss): LossOutcome {
   if (loss === "witness") return { loss, stops: !survivesWitness(state), stranded: [] };
   if (!goesOnWithout(state, loss)) return { loss, stops: true, stranded: [] };
+  const waiting = withoutStorage(state, loss);
   // A node without roles needs no placement rehearsal.
   if (state.groupIdsOwnedBy(loss).length === 0 && state.groupIdsMovingTo(loss).length === 0)
-    return { loss, stops: false, stranded: [] };
+    return { loss, stops: false, stranded: waiting };
   const { plan, after } = rehearse(state, [{ what: "nodeDown", node: nodeName(state, loss) }]);
   const stranded = plan.groups.flatMap(({ group, before, after: then, ownerNode }) => {
     const record = after.tables.groups.get(after.groupIdNamed(group) ?? "");
@@ -65,7 +68,23 @@ export function checkLoss(state: ClusterState, loss: Loss): LossOutcome {
     const isPlaced = isServed(then) && ownerNode !== null && hasPrimary(after, record);
     return isPlaced ? [] : [strandedRole(after, record, loss)];
   });
-  return { loss, stops: plan.stopped, stranded };
+  return { loss, stops: plan.stopped, stranded: [...waiting, ...stranded] };
+}
+
+/** The roles whose storage the node serves. */
+function withoutStorage(state: ClusterState, lost: NodeId): StrandedRole[] {
+  const node = nodeName(state, lost);
+  const fault = faultOf(state, { what: "nodeDown", node });
+  return [...new Set(fault.lostAccess.map(({ storage }) => storage))]
+    .filter((storage) => isLostForAll(state, fault, storage))
+    .flatMap((storage) =>
+      wantedRoles(state, dependentsOf(state, storage)).map((role) => ({
+        name: role.name,
+        isAccepted: acceptsRisk(role),
+        why: `it serves ${storageText(storage)}`,
+        command: `muster what-if node ${node} down`,
+      })),
+    );
 }
 
 /**
@@ -99,7 +118,8 @@ function goesTo(nodes: readonly string[]): string {
 function goesOnWithout(state: ClusterState, node: NodeId): boolean {
   // A member that has not caught up may never do so.
   const others = steppedMembers(state).filter((one) => one.node !== node && nodeRow(state, one.node).inventoryKnown);
-  return others.length > 0 && whyMayForm(state, others) !== null;
+  const how = others.length === 0 ? null : whyMayForm(state, others);
+  return how === "votes" || (how === "witness" && witnessHost(state)?.node !== node);
 }
 
 function survivesWitness(state: ClusterState): boolean {
@@ -140,7 +160,7 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
 };
 
 function strandedRole(after: ClusterState, role: GroupRecord, lost: NodeId): StrandedRole {
-  const isAccepted = numberPropertyOf(groupProperties, role.properties, "AcceptedRisk") === 1;
+  const isAccepted = acceptsRisk(role);
   if (claimWaitOf(after, role) !== null) {
     const name = nodeName(after, lost);
     const watchdog = isWatchdogTrusted(after, lost) ? " or a watchdog" : ", as a virtual watchdog pauses with its node";
@@ -228,12 +248,15 @@ export function risksByKind(state: ClusterState, outcomes: readonly LossOutcome[
     line.roles.push(role);
     lines.set(key, line);
   }
+  const storage = storageRisks(state);
   return {
     quorum: ofCluster(stops.length === 0 ? null : clusterStops(state, stops)),
-    network: ofCluster(onlyOneNetwork(state)),
+    network: ofCluster(onlyOneNetwork(state) ?? linksOnOneCable(state)),
     roles: {
-      risks: [...lines.values()].map(({ loss, roles }) => rolesStranded(nameOf(state, loss), roles)),
-      accepted: all.filter(({ role }) => role.isAccepted).length,
+      risks: [...lines.values()]
+        .map(({ loss, roles }) => rolesStranded(nameOf(state, loss), roles))
+        .concat(storage.risks),
+      accepted: all.filter(({ role }) => role.isAccepted).length + storage.accepted,
     },
   };
 }
@@ -244,7 +267,7 @@ function nameOf(state: ClusterState, loss: Loss): string {
 
 function clusterStops(state: ClusterState, losses: readonly Loss[]): RiskLine {
   const names = losses.map((loss) => nameOf(state, loss)).join(" or ");
-  const { why, command } = whyItStops(state);
+  const { why, command } = whyItStops(state, losses);
   return {
     text: `If ${names} is lost, the cluster stops: ${why}.`,
     command,
@@ -252,13 +275,19 @@ function clusterStops(state: ClusterState, losses: readonly Loss[]): RiskLine {
   };
 }
 
-function whyItStops(state: ClusterState): { readonly why: string; readonly command: string | null } {
+function whyItStops(
+  state: ClusterState,
+  losses: readonly Loss[],
+): { readonly why: string; readonly command: string | null } {
   const members = steppedMembers(state).map(({ node }) => node);
   const absent = state.nodeIds().find((id) => !members.includes(id));
   // On one machine there are neither further nodes nor witnesses.
   const isOfMachines = machinesOf(state).length > 0;
   if (state.nodeIds().length === 1)
     return { why: "it has no other node", command: isOfMachines ? "muster node token" : null };
+  const host = witnessHost(state);
+  if (host !== null && losses.length === 1 && losses[0] === host.node)
+    return { why: `the witness is on ${host.text}, and is lost with it`, command: "muster witness set --help" };
   if (absent !== undefined)
     return { why: "too few nodes are up for a majority without it", command: `muster why ${nodeName(state, absent)}` };
   const leaving = members.find((id) => state.tables.nodeRuntime.get(String(id))?.leaving === true);

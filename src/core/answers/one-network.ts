@@ -4,7 +4,9 @@ import { NetworkRole } from "../../model/states.ts";
 import { quote } from "../context/words.ts";
 import { machinesOf, ownAddresses, placesIn } from "../networks/links.ts";
 import { allInterfaces, allNetworks, roleOf } from "../networks/networks.ts";
+import { networkAt } from "../networks/traffic.ts";
 import type { ClusterState } from "../state/state.ts";
+import { onlyCableOf } from "./shared-fates.ts";
 
 /** The risk that all nodes depend on one network; null = they have several. */
 export function onlyOneNetwork(state: ClusterState): RiskLine | null {
@@ -26,6 +28,26 @@ export function onlyOneNetwork(state: ClusterState): RiskLine | null {
       failed === undefined
         ? `muster network link ${nextLink(state, networks) ?? "--help"}`
         : (state.tables.networkRuntime.get(failed.id)?.reason.command ?? "muster interface list"),
+    accept: "muster cluster set AcceptedRisk=1",
+  };
+}
+
+/** The risk that several links of a node only seem independent, as VLANs of one adapter do; null = there is none. */
+export function linksOnOneCable(state: ClusterState): RiskLine | null {
+  const found = machinesOf(state).flatMap(({ id, name, addresses = [] }) => {
+    if (addresses.length < 2 || !state.tables.routes.has(String(id))) return [];
+    const cable = onlyCableOf(
+      state,
+      id,
+      addresses.flatMap<string | null>((address) => networkAt(state, { id, address })?.adapters ?? [null]),
+    );
+    return cable === null ? [] : [{ name, cable }];
+  });
+  const [first] = found;
+  if (first === undefined) return null;
+  return {
+    text: `All links of ${found.map(({ name }) => name).join(", ")} use one cable, so they fail together.`,
+    command: `muster what-if cable ${first.name} ${quote(first.cable)} cut`,
     accept: "muster cluster set AcceptedRisk=1",
   };
 }

@@ -1,6 +1,6 @@
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
-import type { DryRun, Hypothesis, Plan } from "../../model/explanations.ts";
+import type { DryRun, Hypothesis, Outage, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
 import { changeText } from "../../model/restart-pending.ts";
 import { finish } from "../../model/sliced.ts";
@@ -9,6 +9,7 @@ import { sortedText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { failoverNotes } from "./failover-time.ts";
 import { rolesHeldBy } from "./held-roles.ts";
+import { longestOutages } from "./fault-outages.ts";
 import { Rehearsal } from "./rehearsal.ts";
 import { watchSettings } from "./setting-changes.ts";
 
@@ -28,7 +29,9 @@ export function whatIfSliced(live: ClusterState, steps: readonly Hypothesis[], c
   const state = frozen(live);
   return (function* () {
     const commands = steps.flatMap((step) => (step.what === "command" ? [step.command] : []));
-    const plan = withSettings(state, yield* rehearsed(state, steps, check), commands);
+    const outages: Outage[][] = [];
+    const rehearsal = yield* rehearsed(state, steps, check, outages);
+    const plan = { ...withSettings(state, rehearsal, commands), outages: longestOutages(outages.flat()) };
     return yield* withAnyway(state, { ...plan, notes: [...plan.notes, ...failoverNotes(state, steps, plan)] });
   })();
 }
@@ -95,14 +98,24 @@ function frozen(live: ClusterState): ClusterState {
   return state;
 }
 
-function* rehearsed(state: ClusterState, steps: readonly Hypothesis[], check?: Check): Sliced<Rehearsal> {
+/** @param outages receives those of each step */
+function* rehearsed(
+  state: ClusterState,
+  steps: readonly Hypothesis[],
+  check?: Check,
+  outages?: Outage[][],
+): Sliced<Rehearsal> {
   const rehearsal = new Rehearsal(state);
   for (const hypothesis of steps) {
     yield;
     if (hypothesis.what === "command") check?.(rehearsal.after, hypothesis.command);
+    const before = outages === undefined || hypothesis.what === "command" ? null : rehearsal.after.fork(true);
     const error = rehearsal.assume(hypothesis);
     if (error !== null) throw MusterError.fromBody(error);
     yield* rehearsal.settle();
+    if (before === null) continue;
+    before.failoverWaits = state.failoverWaits;
+    outages?.push(rehearsal.outages(before));
   }
   return rehearsal;
 }
@@ -133,10 +146,9 @@ function markAnyway(plan: Plan, untouched: Plan): Plan {
   const anyway = new Set(storiesOf(untouched));
   if (anyway.size === 0) return plan;
   const stories = storiesOf(plan);
-  return {
-    ...plan,
-    groups: plan.groups.map((one, at) => (anyway.has(stories[at]!) ? { ...one, isAnyway: true } : one)),
-  };
+  const groups = plan.groups.map((one, at) => (anyway.has(stories[at]!) ? { ...one, isAnyway: true } : one));
+  const due = new Set(groups.flatMap(({ group, isAnyway }) => (isAnyway === true ? [group] : [])));
+  return { ...plan, groups, outages: plan.outages.filter(({ group, waitMs }) => waitMs === null || !due.has(group)) };
 }
 
 function storiesOf({ groups, events }: Plan): string[] {

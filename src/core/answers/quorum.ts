@@ -17,6 +17,7 @@ import { configuredWitness, knownWeights, votingRules, witnessState } from "../v
 import { nodeName, nodeRow } from "./describe.ts";
 import { nowOf } from "./looking.ts";
 import { explainMissing, quorumAsSeen } from "./missing-votes.ts";
+import { witnessHost } from "./shared-fates.ts";
 
 /** The votes as people see them: who has one and why, and what can be lost next (Windows: quorum). Reads only. */
 
@@ -29,14 +30,17 @@ function quorumOfView(state: ClusterState): QuorumView {
   const weights = knownWeights(state);
   const quorum = state.tables.quorum.get(ONLY);
   const rules = votingRules(state, weights);
+  // A witness on a node is of use only while that node survives.
+  const host = witnessHost(state)?.node ?? null;
+  const besideHost = host === null ? [] : state.nodeIds().filter((id) => id !== host);
   // A node that is about to stop still counts as present.
   const survival =
     rules === null
       ? null
-      : survivalOf(
-          { ...rules, nodes: rules.nodes.map((node) => ({ ...node, active: node.store !== null })) },
-          nodesWithoutWitness(state),
-        );
+      : survivalOf({ ...rules, nodes: rules.nodes.map((node) => ({ ...node, active: node.store !== null })) }, [
+          ...nodesWithoutWitness(state),
+          ...besideHost,
+        ]);
   const witness = describeWitness(state);
   const name = (id: NodeId): string => nodeName(state, id);
   return {

@@ -1,21 +1,20 @@
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";
-import type { Hypothesis, Plan, PlannedMove, PlannedState } from "../../model/explanations.ts";
+import type { Hypothesis, Outage, Plan, PlannedMove } from "../../model/explanations.ts";
 import type { GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
-import type { GroupRecord } from "../../model/objects.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { OwnerChange } from "../context/context.ts";
+import { interfaceId } from "../networks/networks.ts";
 import { nodeText } from "../state/cluster-properties.ts";
-import { hasInstances, instancesOf, roleOf } from "../state/instances.ts";
 import { PLAN_HORIZON_MS, PLAN_STEPS_MAX } from "../state/limits.ts";
 import { unansweredOrders } from "../state/migrations.ts";
 import { isOnHold } from "../state/on-hold.ts";
-import { compareText, sortedText } from "../state/order.ts";
+import { sortedText } from "../state/order.ts";
 import { hasChecked, whyStartFails } from "../state/readiness.ts";
-import { findNode, findResource } from "../state/resolve.ts";
+import { findNode } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, newestCopyCheck, uncheckedNodes } from "../state/unmanaged-copies.ts";
@@ -26,7 +25,12 @@ import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
 import { groupRow, groupStateOf, nodeName, nodeRow } from "./describe.ts";
 import { expectedAnswer } from "./expected-answer.ts";
-import { describeRole } from "./roles.ts";
+import { ledgerRequests, memberReports, unusableAfter, witnessReports } from "./fault-reports.ts";
+import type { Fault } from "./faults.ts";
+import { faultOf } from "./faults.ts";
+import { outagesOf } from "./fault-outages.ts";
+import { differencesOf } from "./plan-differences.ts";
+import { claimRank } from "./tie-break.ts";
 
 /** A change of the view is followed by few changes of the votes. */
 const VOTE_CHANGES_MAX = 8;
@@ -55,6 +59,10 @@ export class Rehearsal {
   #there: readonly Member[];
   #stopped = false;
   #lives = 0;
+  /** The fault of the last step, and the groups that were started since. */
+  #suffered: { readonly fault: Fault; readonly atMs: number; readonly startedMs: Map<GroupId, number> } | null = null;
+  /** Started and online. What moves them later, such as a failback, is not part of the outage. */
+  readonly #recovered = new Set<GroupId>();
 
   constructor(state: ClusterState) {
     // A plan starts from the last state that the answering node knew.
@@ -76,31 +84,14 @@ export class Rehearsal {
 
   /** Returns the refusal, if it is one. */
   assume(hypothesis: Hypothesis): ErrorBody | null {
+    this.#suffered = null;
+    this.#recovered.clear();
     try {
-      switch (hypothesis.what) {
-        case "nodeDown":
-          this.#lose([findNode(this.#state, hypothesis.node).id]);
-          return null;
-        case "nodesDown":
-          this.#lose(findNodes(this.#state, hypothesis.nodes));
-          return null;
-        case "networkCut":
-          this.#cut(findNodes(this.#state, hypothesis.nodes));
-          return null;
-        case "nodeUp":
-          this.#rejoin(findNode(this.#state, hypothesis.node).id);
-          return null;
-        case "witness":
-          this.#witness(hypothesis.state);
-          return null;
-        case "resourceFails":
-          return this.#command({
-            verb: "resource.fail",
-            resource: findResource(this.#state, hypothesis.resource).name,
-          });
-        case "command":
-          return this.#commandAndChecks(hypothesis.command);
-      }
+      if (hypothesis.what === "command") return this.#commandAndChecks(hypothesis.command);
+      if (hypothesis.what === "nodeUp") this.#rejoin(findNode(this.#state, hypothesis.node).id);
+      else if (hypothesis.what === "witness") this.#witness(hypothesis.state);
+      else return this.#suffer(faultOf(this.#state, hypothesis));
+      return null;
     } catch (error) {
       return MusterError.from(error).toBody();
     }
@@ -119,6 +110,9 @@ export class Rehearsal {
         if (deadline === null) return;
         if (deadline > this.#startMs + PLAN_HORIZON_MS)
           return this.#cutOff("The plan covers one day. What happens later was not checked.");
+        for (const id of this.#suffered?.startedMs.keys() ?? [])
+          if (!this.#recovered.has(id) && groupStateOf(this.#state, this.#state.tables.groups.get(id)!) === "Online")
+            this.#recovered.add(id);
         this.#pass(Math.max(0, deadline - this.#now));
         this.#step({ kind: "due" });
       }
@@ -138,11 +132,18 @@ export class Rehearsal {
     return this.#state;
   }
 
+  /** The outages that the last step has caused, once it has settled. @param before the state before that step */
+  outages(before: ClusterState): Outage[] {
+    if (this.#suffered === null) return [];
+    return outagesOf({ ...this.#suffered, before, after: this.#stopped ? null : this.#state });
+  }
+
   plan(): Plan {
     const unchecked = sortedText([...this.#unchecked].map((node) => nodeName(this.#state, node)));
     return {
       moves: this.#moves,
       groups: differencesOf(this.#before, this.#state, this.#stopped),
+      outages: [],
       events: this.#events,
       durationMs: this.#now - this.#startMs,
       stopped: this.#stopped,
@@ -194,6 +195,23 @@ export class Rehearsal {
     return outcome?.error ?? null;
   }
 
+  #suffer(fault: Fault): ErrorBody | null {
+    const state = this.#state;
+    this.#suffered = { fault, atMs: this.#now, startedMs: new Map() };
+    if (fault.failing !== null) return this.#command({ verb: "resource.fail", resource: fault.failing.name });
+    this.#notes.push(...fault.notes);
+    const unusable = unusableAfter(state, fault);
+    // The votes do not follow yet: a witness that fails together with a node still has its vote.
+    for (const report of witnessReports(state, fault)) this.#step(report);
+    if (fault.down.length > 0) this.#lose(fault.down);
+    else if (fault.apart.length > 0) this.#cut(fault);
+    else if (!this.#stopped) for (const request of ledgerRequests(state, fault)) this.#command(request);
+    if (this.#stopped) return null;
+    for (const report of memberReports(state, fault, unusable)) this.#step(report);
+    this.#followVotes();
+    return null;
+  }
+
   // ---- who is there ----------------------------------------------------------------
 
   #lose(nodes: readonly NodeId[]): void {
@@ -226,7 +244,7 @@ export class Rehearsal {
   }
 
   /** At most one side may continue: the one with the votes, or the one that wins the witness. */
-  #cut(nodes: readonly NodeId[]): void {
+  #cut({ apart: nodes, cable }: Fault): void {
     const sides = [
       this.#there.filter((member) => nodes.includes(member.node)),
       this.#there.filter((member) => !nodes.includes(member.node)),
@@ -236,10 +254,17 @@ export class Rehearsal {
         field: "nodes",
         problem: "both sides of the cut need a node that is up",
       });
+    const unplugged = cable?.adapters.map((adapter) => interfaceId(cable.node, adapter)) ?? [];
+    const rank = (side: readonly Member[]): number =>
+      claimRank(
+        this.#state,
+        side.map(({ node }) => node),
+        unplugged,
+      );
     const able = sides
       .filter((side) => whyMayForm(this.#state, side) !== null)
-      .sort((left, right) => (left[0]?.node ?? 0) - (right[0]?.node ?? 0));
-    if (able.length === 2)
+      .sort((left, right) => rank(left) - rank(right) || left[0]!.node - right[0]!.node);
+    if (able.length === 2 && rank(able[0]!) === rank(able[1]!))
       this.#notes.push(
         `Either side could win the vote of the witness. This plan assumes that ${this.#names(able[0] ?? [])} does.`,
       );
@@ -347,6 +372,8 @@ export class Rehearsal {
     const row = nodeRow(this.#state, effect.node);
     if (row.incarnation === null) return;
     const isStart = effect.action === "online" || effect.action === "receive";
+    if (isStart && !this.#recovered.has(effect.group))
+      this.#suffered?.startedMs.set(effect.group, this.#now - this.#suffered.atMs);
     const problem = isStart ? whyStartFails(this.#state, effect.resource, effect.node) : null;
     const known = isStart ? this.#before.tables.resources.get(effect.resource.id) : undefined;
     if (known !== undefined && !hasChecked(this.#before, known, effect.node)) this.#unchecked.add(effect.node);
@@ -448,12 +475,6 @@ export class Rehearsal {
   }
 }
 
-function findNodes(state: ClusterState, names: readonly string[]): NodeId[] {
-  if (!Array.isArray(names) || names.length === 0)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "nodes", problem: "node names are required" });
-  return [...new Set(names.map((name) => findNode(state, name, "nodes").id))];
-}
-
 /** Orders that were given and whose answers are on their way. */
 function ordersUnderWay(state: ClusterState): Effect[] {
   const migrations = state.tables.migrations.keys().flatMap((group) => unansweredOrders(state, group));
@@ -502,69 +523,4 @@ function ordersToLeftovers(state: ClusterState): Effect[] {
     }
   }
   return orders;
-}
-
-/**
- * Groups whose state or owner differs between a state and its fork, by name.
- *
- * @param stopped the cluster has stopped in the fork: nothing runs
- */
-function differencesOf(before: ClusterState, after: ClusterState, stopped: boolean): PlannedState[] {
-  const ids =
-    (stopped ? null : changedGroups(before, after)) ??
-    new Set([...before.tables.groups.keys(), ...after.tables.groups.keys()]);
-  const found: PlannedState[] = [];
-  for (const id of rolesOf(before, after, ids)) {
-    const old = before.tables.groups.get(id);
-    const now = after.tables.groups.get(id);
-    const owner = now === undefined || stopped ? null : nodesOf(after, now);
-    const states = {
-      before: stateOf(before, old),
-      after: stopped && now !== undefined ? ("Offline" as const) : stateOf(after, now),
-    };
-    if (states.before === states.after && owner === (old === undefined ? null : nodesOf(before, old))) continue;
-    found.push({ group: now?.name ?? old?.name ?? id, ...states, ownerNode: owner });
-  }
-  return found.sort((left, right) => compareText(left.group, right.group));
-}
-
-/** People see roles, not their instances. */
-function rolesOf(before: ClusterState, after: ClusterState, ids: Iterable<GroupId>): ReadonlySet<GroupId> {
-  const found = new Set<GroupId>();
-  for (const id of ids) {
-    const group = after.tables.groups.get(id) ?? before.tables.groups.get(id);
-    found.add(group === undefined ? id : roleOf(group));
-  }
-  return found;
-}
-
-function stateOf(state: ClusterState, group: GroupRecord | undefined): PlannedState["before"] {
-  if (group === undefined) return null;
-  return hasInstances(state, group.id) ? describeRole(state, group.id).state : groupStateOf(state, group);
-}
-
-/** Where it is; null = nowhere. */
-function nodesOf(state: ClusterState, group: GroupRecord): string | null {
-  const owners = instancesOf(state, group.id).flatMap((id) => groupRow(state, id).owner ?? []);
-  return sortedText(owners.map((owner) => nodeName(state, owner))).join(", ") || null;
-}
-
-/** Groups with any change; null = so much has changed that the fork no longer keeps track of it. */
-function changedGroups(before: ClusterState, after: ClusterState): Set<string> | null {
-  const { groups, groupRuntime, resources, resourceRuntime } = after.tables;
-  const ofGroups = [groups.changedKeys(), groupRuntime.changedKeys()];
-  const ofResources = [resources.changedKeys(), resourceRuntime.changedKeys()];
-  const found = new Set<string>();
-  for (const keys of ofGroups) {
-    if (keys === null) return null;
-    for (const key of keys) found.add(key);
-  }
-  for (const keys of ofResources) {
-    if (keys === null) return null;
-    for (const key of keys) {
-      const group = resources.get(key)?.group ?? before.tables.resources.get(key)?.group;
-      if (group !== undefined) found.add(group);
-    }
-  }
-  return found;
 }

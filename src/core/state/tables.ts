@@ -18,6 +18,7 @@ import type {
   UserRecord,
 } from "../../model/objects.ts";
 import type { OperationRecord } from "../../model/operations.ts";
+import type { RoutesReport } from "../../model/routes.ts";
 import type { RevokedLogins } from "../../model/session.ts";
 import type { NodeUpdate, UpdateRun, UpdateSettings } from "../../model/updates.ts";
 import type { VolumesReport } from "../../model/volumes.ts";
@@ -150,6 +151,8 @@ export interface Rows {
   readonly volumes: VolumesReport & { readonly incarnation: number };
   /** By node. */
   readonly loads: LoadReport;
+  /** By node. */
+  readonly routes: RoutesReport;
   /** By group. */
   readonly copyChecks: CopyCheckRow;
   /** Changes by user and number, see core/commands/audit.ts. */
@@ -233,6 +236,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   auditRange: "durable",
   auditCounted: "durable",
   revokedLogins: "durable",
+  routes: "volatile",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { isIP } from "node:net";
 import { isAbsolute } from "node:path";
 import { invalid } from "../../model/errors.ts";
+import { LINK_TIMEOUT_MS } from "../../model/fault-times.ts";
 import { PROFILES, TOKEN_MS_MAX, TOKEN_MS_MIN } from "../../model/heartbeat.ts";
 import type { Profile } from "../../model/heartbeat.ts";
 import { LINKS_MAX, NODES_MAX } from "../../model/identifiers.ts";
@@ -189,7 +190,7 @@ const SEND_JOIN_MS = 80;
  * Decoupled from the token: the default (token/4 and token/2) makes links flap below a token of 300 ms, because libknet
  * checks its links about every 200 ms (reference corosync 5).
  */
-const PING_TIMEOUT_MS = 2_000;
+const PING_TIMEOUT_MS = LINK_TIMEOUT_MS;
 const PING_INTERVAL_MS = 200;
 const PING_INTERVAL_SHORT_MS = 100;
 /** The token is sent again after token / (this + 0.2), which must be more than 30 ms. */

@@ -1,22 +1,6 @@
-import type { ResourceRecord } from "../../model/objects.ts";
-import { numberPropertyOf, resourceProperties, resourceTypeProperties } from "../../model/properties.ts";
-import { UNSET } from "../../model/states.ts";
+import type { PollIntervals } from "../../model/fault-times.ts";
 import { monotonicMs, clampTimerMs } from "../../platform/clock.ts";
-import type { Failure, Health, ResourceType } from "../resource-type.ts";
-
-export interface PollIntervals {
-  readonly looksAliveMs: number;
-  readonly isAliveMs: number;
-}
-
-/** The resource's intervals, with its type's as defaults. */
-export function pollIntervals(type: ResourceType, resource: ResourceRecord): PollIntervals {
-  const interval = (name: "LooksAlivePollInterval" | "IsAlivePollInterval"): number => {
-    const own = numberPropertyOf(resourceProperties, resource.properties, name);
-    return own === UNSET ? numberPropertyOf(resourceTypeProperties, type.properties, name) : own;
-  };
-  return { looksAliveMs: interval("LooksAlivePollInterval"), isAliveMs: interval("IsAlivePollInterval") };
-}
+import type { Failure, Health } from "../resource-type.ts";
 
 export interface HealthPollsOptions {
   /** Rejects when it fails or does not answer in time: that counts as a failed check. */

@@ -1,3 +1,4 @@
+import { pollIntervals } from "../../model/fault-times.ts";
 import type { ExceededLimit, ResourceWarning } from "../../model/inputs.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
@@ -25,8 +26,7 @@ import type {
 import type { CallNotes } from "./call-record.ts";
 import { EntryCalls } from "./entry-calls.ts";
 import type { FreezeWatch } from "./freeze-watch.ts";
-import { HealthPolls, pollIntervals } from "./health-polls.ts";
-import type { PollIntervals } from "./health-polls.ts";
+import { HealthPolls } from "./health-polls.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
 import { resourceContext } from "./resource-context.ts";
 import type { ContextOptions } from "./resource-context.ts";
@@ -582,7 +582,7 @@ export class ResourceLifecycle {
     return numberPropertyOf(resourceProperties, this.#resource.properties, name);
   }
 
-  #intervals(): PollIntervals {
+  #intervals() {
     return pollIntervals(this.#options.type, this.#resource);
   }
 }

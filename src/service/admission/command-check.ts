@@ -42,6 +42,7 @@ import type { ClusterConfiguration } from "../directory/cluster-files.ts";
 import { bucketOf, proveWitness } from "../engines/witnesses.ts";
 import { checkFenceAgent } from "../fencing/fence-agent.ts";
 import { checkNewAddresses, checkUnlink } from "./link-check.ts";
+import { refuseInnerWitness } from "./route-discovery.ts";
 
 type Check<Of extends Verb> = (state: ClusterState, command: CommandOf<Of>, surroundings: Surroundings) => void;
 
@@ -346,13 +347,19 @@ function refuseSameValue(state: ClusterState, typeName: string, values: Property
 type ProvedVerb = { [Of in Verb]: (typeof commands)[Of] extends { readonly isProved: true } ? Of : never }[Verb];
 
 /** How the commands are tried out that are declared so; the compiler asks for all of them. */
-const proofs: { readonly [Of in ProvedVerb]: (command: CommandOf<Of>, clusterId: string) => Promise<void> } = {
-  "quorum.set": proveWitness,
+const proofs: {
+  readonly [Of in ProvedVerb]: (state: ClusterState, command: CommandOf<Of>, clusterId: string) => Promise<void>;
+} = {
+  "quorum.set": async (state, command, clusterId) => {
+    if (command.witness)
+      await refuseInnerWitness(state, { ...command.witness, properties: command.witness.properties ?? {} });
+    await proveWitness(command, clusterId);
+  },
 };
 
 /** null = it needs no proof. @throws MusterError what was found, when the promise is awaited */
-export function proofOf(command: Command, clusterId: string): Promise<void> | null {
+export function proofOf(state: ClusterState, command: Command, clusterId: string): Promise<void> | null {
   return command.verb in proofs
-    ? proofs[command.verb as ProvedVerb](command as CommandOf<ProvedVerb>, clusterId)
+    ? proofs[command.verb as ProvedVerb](state, command as CommandOf<ProvedVerb>, clusterId)
     : null;
 }

@@ -85,6 +85,7 @@ export class HostEngines implements EngineSource {
   readonly #heartbeat: Heartbeat;
   readonly #follower: ConfigurationFollower;
   #daemon: CorosyncDaemon;
+  readonly #onStuck: () => void;
   readonly #stuck = new StuckWatch();
   #stuckCheck: Chore | null = null;
   #aside: string | null = null;
@@ -111,7 +112,9 @@ export class HostEngines implements EngineSource {
     host: HostSettings,
     keys: NodeKeys,
     log: (line: string) => void,
+    onStuck: () => void,
   ) {
+    this.#onStuck = onStuck;
     this.#directory = directory;
     this.#configuration = configuration;
     this.#host = host;
@@ -242,6 +245,7 @@ export class HostEngines implements EngineSource {
     if (!this.#stuck.isStuck(monotonicMs(), seen, this.limits().hangMs)) return;
     this.#log("corosync runs but does not connect this node to the others, and is restarted");
     this.#restartDaemon(true);
+    this.#onStuck();
   }
 
   /** Stops corosync, and starts it again unless this node has withdrawn. */

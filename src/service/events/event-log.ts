@@ -120,6 +120,13 @@ export class EventLog {
     this.#happened(event);
   }
 
+  /** Records that this node replaces its corosync. */
+  corosyncRestarted(): void {
+    const { name } = this.#options.self();
+    const text = `corosync on ${name} was running, but did not connect the node to the others. It is being restarted.`;
+    this.own("CorosyncRestarted", text, { next: `muster why ${name}` });
+  }
+
   #happened(event: ClusterEvent): void {
     this.figures.onEvent(event, isOwnEvent(event.id) ? null : this.#state);
     this.#options.onEvent?.(event);

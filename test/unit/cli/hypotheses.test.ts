@@ -18,6 +18,12 @@ test("what may be assumed, in words", async () => {
   ]);
   assert.deepEqual(await parse("nodes n1,n2 cut"), [{ what: "networkCut", nodes: ["n1", "n2"] }]);
   assert.deepEqual(await parse("witness lost"), [{ what: "witness", state: "lost" }]);
+  assert.deepEqual(await parse("cable n1 eth0 cut then path n1 d lost then storage d lost then storage d lost on n2"), [
+    { what: "cableCut", node: "n1", network: "eth0" },
+    { what: "pathLost", node: "n1", disk: "d" },
+    { what: "storageLost", storage: "d" },
+    { what: "storageLost", storage: "d", node: "n2" },
+  ]);
   assert.deepEqual(await parse("resource r fails"), [{ what: "resourceFails", resource: "r" }]);
   const commands: readonly (readonly [string, object])[] = [
     ["group g move", { verb: "group.move", group: "g" }],

@@ -15,7 +15,7 @@ import {
 } from "../../../src/model/heartbeat.ts";
 import { NODES_MAX } from "../../../src/model/identifiers.ts";
 import { clusterProperties } from "../../../src/model/properties.ts";
-import { arbitrationMs, lossTimes } from "../../../src/model/time-limits.ts";
+import { arbitrationMs, headStartMs, lossTimes, WITNESS_MS } from "../../../src/model/time-limits.ts";
 import { CLAIM_PATIENCE_MS } from "../../../src/witness/disk/lock.ts";
 import { Bench, PARAMETERS, member, terms } from "./support.ts";
 
@@ -64,6 +64,8 @@ test("for every allowed setting, the permit outlasts the detection of a lost par
     const weights = [{ version: 1, votes: [], witness: null, tokenMs, hasLongPermit: true as const }];
     const { tickMs, leaseMs, freezeMs, permitMs, detectionMs } = lengths.acting(weights);
     const { witnessMs, formingMs } = lossTimes(tokenMs);
+    assert.ok(witnessMs - headStartMs(tokenMs) >= WITNESS_MS);
+    assert.ok(witnessMs - 2 * headStartMs(tokenMs) >= 1_500);
     const detectedMs = EVIDENCE_OLD * tickMs + Math.max(detectionMs, detectionTimeMs(tokenMs, NODES_MAX));
     const ascending = [
       [tokenMs, leaseMs, freezeMs, permitMs, lengths.waiting(weights).permitWaitMs],

@@ -24,12 +24,12 @@ test(
   () => {
     const { claim, ask, reads, outcomes } = asking();
     ask(1_000);
-    claim.tick(3_999);
+    claim.tick(3_999, false);
     assert.equal(outcomes.length, 0);
-    claim.tick(4_000);
+    claim.tick(4_000, false);
     assert.deepEqual(outcomes, [{ kind: "failed", reason: "it did not answer within 3 s" }]);
     reads[0]?.({ kind: "unreachable", reason: "no route" });
-    claim.tick(9_000);
+    claim.tick(9_000, false);
     assert.equal(outcomes.length, 1);
   },
 );
@@ -38,7 +38,7 @@ test("an answer in time is passed on once", () => {
   const { claim, ask, reads, outcomes } = asking();
   ask(1_000);
   reads[0]?.({ kind: "unreachable", reason: "no route" });
-  claim.tick(9_000);
+  claim.tick(9_000, false);
   assert.equal(outcomes.length, 1);
   assert.match(JSON.stringify(outcomes[0]), /no route/);
 });
@@ -48,8 +48,30 @@ test("a later question takes the place of an earlier one", () => {
   ask(1_000);
   ask(3_000);
   reads[0]?.({ kind: "unreachable", reason: "no route" });
-  claim.tick(4_500);
+  claim.tick(4_500, false);
   assert.equal(outcomes.length, 0);
-  claim.tick(6_000);
+  claim.tick(6_000, false);
   assert.equal(outcomes.length, 1);
+});
+
+test("a head start counts once between two views, and a view cancels the claim that waits", () => {
+  const claim = new WitnessClaim();
+  const begun: number[] = [];
+  const ask = (nowMs: number): void =>
+    claim.inTurn(
+      nowMs,
+      () => 500,
+      () => begun.push(nowMs),
+    );
+  ask(0);
+  ask(100);
+  claim.tick(499, false);
+  assert.deepEqual([begun.length, claim.dueAtMs], [0, 500]);
+  claim.tick(500, false);
+  ask(600);
+  claim.tick(700, true);
+  ask(800);
+  claim.tick(900, true);
+  claim.tick(2_000, false);
+  assert.deepEqual(begun, [100, 600]);
 });

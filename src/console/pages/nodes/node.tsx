@@ -21,6 +21,7 @@ import { nodesOf, RoleTable } from "../../parts/RoleTable.tsx";
 import { Summary } from "../../parts/Summary.tsx";
 import { Usage } from "../../parts/Usage.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
+import { OtherFailures } from "./OtherFailures.tsx";
 
 const LOG_EVERY_MS = 2_000;
 
@@ -64,7 +65,10 @@ function Overview({ node, live }: { readonly node: NodeAnswer; readonly live: Ov
             <RoleTable roles={own} empty="No roles run on this node." isPart />
           </Card>
           {live.state === "Up" ? (
-            <IfLost node={name} />
+            <>
+              <IfLost node={name} />
+              <OtherFailures node={name} />
+            </>
           ) : (
             <Card title="What would change this">
               <Sentences of={why?.whatWouldChangeIt ?? []} />

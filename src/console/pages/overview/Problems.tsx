@@ -16,12 +16,18 @@ const SHOWN_MAX = 20;
 type Line = HealthLine & Partial<Pick<RiskLine, "accept">>;
 
 /** Problems, risks and maintenance, worst first. */
-export function Problems({ health: { broken, risks, maintenance = [] } }: { readonly health: HealthView }) {
+export function Problems({ health }: { readonly health: HealthView }) {
+  const { broken, risks, maintenance = [], singlePoints = [] } = health;
   return (
     <>
       <Lines title="Problems" look="bad" lines={broken} />
       <Lines title="At risk" look="warn" lines={risks} />
       <Lines title="In maintenance" look="off" lines={maintenance} />
+      <Lines
+        title="Depends on shared storage"
+        look="off"
+        lines={singlePoints.map(({ text }) => ({ text, command: null }))}
+      />
     </>
   );
 }

@@ -1,0 +1,60 @@
+import { BRIDGE_FAILOVER_MS } from "../../model/bridges.ts";
+import { diskOf } from "../../model/disks.ts";
+import { pollIntervals, PROBE_LIMIT_MS, QEMU_SILENCE_MS, WRITE_LIMIT_MS } from "../../model/fault-times.ts";
+import { isFileServer } from "../../model/file-servers.ts";
+import { isMachine } from "../../model/machines.ts";
+import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
+import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { rbdImageOf } from "../../model/rbd.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import { STORAGE_FAILOVER_MS } from "../../model/storage-outage.ts";
+import { VOLUME_ACCESS } from "../../model/volumes.ts";
+import { resourceTypes } from "../state/resolve.ts";
+import { ClusterState } from "../state/state.ts";
+import { UNREACHABLE_MS } from "../storage/mount-steps.ts";
+import type { Unusable } from "./fault-reports.ts";
+
+/** How long the health checks take to fail a resource, at worst, in milliseconds. */
+
+/** From the moment it hangs; null = no check would notice. */
+export function hangNoticedMs(state: ClusterState, resource: ResourceRecord): number | null {
+  const limitMs = checkLimitMs(resource, typeOf(state, resource));
+  return limitMs === null ? null : failedAfterMs(state, resource, limitMs);
+}
+
+/** From the moment its node loses what it needs. */
+export function lossNoticedMs({ resource, lacks }: Unusable): number {
+  if (lacks === "bridge") return BRIDGE_FAILOVER_MS;
+  if (resource.type === VOLUME_ACCESS) return UNREACHABLE_MS;
+  const disk = diskOf(resource);
+  // The kernel does not give up a mapped image before its requests have timed out.
+  return Math.max(STORAGE_FAILOVER_MS, disk?.driver === "rbd" ? 1_000 * rbdImageOf(disk).timeoutSeconds : 0);
+}
+
+/** From the moment the owner's device below a replicated disk hangs, until the first write check has timed out. */
+export function deviceHangNoticedMs(state: ClusterState, disk: ResourceRecord): number {
+  return pollIntervals(typeOf(state, disk) ?? { properties: {} }, disk).isAliveMs + WRITE_LIMIT_MS;
+}
+
+function typeOf(state: ClusterState, { type }: ResourceRecord): ResourceTypeRecord | undefined {
+  return resourceTypes(state).find(({ name }) => name === type);
+}
+
+/** @param checkMs how long each failing check takes */
+function failedAfterMs(state: ClusterState, resource: ResourceRecord, checkMs: number): number {
+  const { looksAliveMs, isAliveMs } = pollIntervals(typeOf(state, resource) ?? { properties: {} }, resource);
+  const checks = numberPropertyOf(resourceProperties, resource.properties, "HealthCheckThreshold");
+  return isAliveMs + checks * checkMs + (checks - 1) * Math.min(looksAliveMs, isAliveMs);
+}
+
+function checkLimitMs(resource: ResourceRecord, type: ResourceTypeRecord | undefined): number | null {
+  const value = (name: string): unknown =>
+    resource.privateProperties[name] ?? type?.privateProperties.find((one) => one.name === name)?.default;
+  if (value("HealthCheckUrl") === "" && value("HealthCheckCommand") === "") return null;
+  if (value("HealthCheckTimeout") !== undefined) return Number(value("HealthCheckTimeout"));
+  if (isFileServer(resource.type)) return PROBE_LIMIT_MS;
+  if (isMachine(resource)) return QEMU_SILENCE_MS;
+  if (diskOf(resource) !== null) return WRITE_LIMIT_MS;
+  // The monitor's limit for a type that has none of its own. An address cannot hang.
+  return clientAddressOf(resource) === null ? pollIntervals(type ?? { properties: {} }, resource).isAliveMs : 0;
+}

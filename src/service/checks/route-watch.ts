@@ -1,0 +1,103 @@
+import { isDeepStrictEqual } from "node:util";
+import { allInterfaces, configuredWitness, innerHostAt, levelOf, sharedStorage } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import { ROUTE_TARGETS_MAX, ROUTES_LEVEL, WITNESS_TARGET } from "../../model/routes.ts";
+import type { Route, RoutesReport } from "../../model/routes.ts";
+import { blockDevices } from "../../storage/devices.ts";
+import { allGuestAdapters, cablesBelow, routesToStorage, routesToWitness } from "../admission/route-discovery.ts";
+
+export interface RouteWatchOptions {
+  readonly self: NodeId;
+  /** null = there is no view. */
+  readonly state: () => ClusterState | null;
+  /** It may get lost. */
+  readonly report: (report: RoutesReport) => void;
+  readonly log: (line: string) => void;
+}
+
+const CHECK_MS = 1_000;
+/** Without a change of the configuration, the machine is asked this often. */
+const READ_MS = 30_000;
+const NO_ROUTES: RoutesReport = { targets: {}, cables: {} };
+
+/** Reports how this node reaches the witness and the storage, whenever the state shows something else. */
+export class RouteWatch {
+  readonly #options: RouteWatchOptions;
+  #found: RoutesReport | null = null;
+  #configuration = "";
+  #witness: string | undefined;
+  #checkAtMs = 0;
+  #readAtMs = 0;
+  #isReading = false;
+
+  constructor(options: RouteWatchOptions) {
+    this.#options = options;
+  }
+
+  tick(nowMs: number): void {
+    const state = this.#options.state();
+    if (state === null || this.#isReading) return;
+    const witness = configuredWitness(state)?.id;
+    if (witness !== this.#witness) this.#found = null;
+    else if (nowMs < this.#checkAtMs) return;
+    this.#witness = witness;
+    this.#checkAtMs = nowMs + CHECK_MS;
+    if (levelOf(state) < ROUTES_LEVEL) return;
+    const configuration = [witness, state.readinessDigest, state.tables.networkInterfaces.size].join();
+    if (configuration === this.#configuration && nowMs < this.#readAtMs) return this.#report();
+    this.#configuration = configuration;
+    this.#readAtMs = nowMs + READ_MS;
+    this.#isReading = true;
+    void this.#read(state)
+      .catch((error: unknown) => this.#options.log(`the routes to witness and storage are not known: ${String(error)}`))
+      .finally(() => (this.#isReading = false));
+  }
+
+  async #read(state: ClusterState): Promise<void> {
+    const [witness, storage] = [configuredWitness(state), sharedStorage(state).slice(0, ROUTE_TARGETS_MAX)];
+    const devices = storage.length === 0 ? [] : blockDevices();
+    const targets: [string, readonly Route[]][] = [];
+    const note = (target: string, found: readonly Route[]): void => {
+      const routes = keptRoutes(this.#found?.targets[target] ?? [], found);
+      if (routes.length > 0) targets.push([target, routes]);
+    };
+    if (witness !== null) {
+      const routes = await routesToWitness(state, witness);
+      note(WITNESS_TARGET, witness.kind === "cloud" ? withoutOuterAddresses(state, routes) : routes);
+    }
+    for (const { target } of storage) note(target, await routesToStorage(state, target, devices));
+    const own = allInterfaces(state).filter(({ node, isLocal }) => node === this.#options.self && isLocal !== true);
+    const adapters = new Set([
+      ...own.map(({ adapter }) => adapter),
+      ...allGuestAdapters(state).map(({ bridge }) => bridge),
+    ]);
+    const cables = [...adapters].slice(0, ROUTE_TARGETS_MAX).map((one) => [one, cablesBelow(one)] as const);
+    this.#found = {
+      targets: Object.fromEntries(targets),
+      cables: Object.fromEntries(cables.filter(([, below]) => below.length > 0)),
+    };
+    this.#report();
+  }
+
+  #report(): void {
+    const state = this.#options.state();
+    if (state === null || this.#found === null) return;
+    const shown = state.tables.routes.get(String(this.#options.self)) ?? NO_ROUTES;
+    if (!isDeepStrictEqual(shown, this.#found)) this.#options.report(this.#found);
+  }
+}
+
+/** An adapter that is down has no routes, but it is still the way to the target. */
+function keptRoutes(before: readonly Route[], found: readonly Route[]): readonly Route[] {
+  return found.map((one) =>
+    one.adapter === null ? (before.find(({ address }) => address === one.address) ?? one) : one,
+  );
+}
+
+/** A public object store has other addresses at each lookup, and each change would be an entry in the log. */
+function withoutOuterAddresses(state: ClusterState, routes: readonly Route[]): Route[] {
+  const inner = routes.filter((route) => innerHostAt(state, route) !== null);
+  const adapters = [...new Set(routes.flatMap(({ adapter }) => adapter ?? []))].sort();
+  return inner.length > 0 ? inner : adapters.map((adapter) => ({ address: null, adapter }));
+}
