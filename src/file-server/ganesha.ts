@@ -31,6 +31,7 @@ export class Ganesha {
   readonly #site: GaneshaSite;
   #daemon: Daemon | null = null;
   #written = "";
+  #served: readonly Share[] = [];
 
   constructor(context: ResourceContext, layout: Layout, site: GaneshaSite) {
     this.#context = context;
@@ -44,7 +45,7 @@ export class Ganesha {
     if (text === this.#written || (this.#daemon === null && shares.length === 0)) return;
     const { ganeshaConf: file, run } = this.#layout;
     writeWhole(file, text);
-    this.#written = text;
+    [this.#written, this.#served] = [text, shares];
     if (this.#daemon !== null) {
       this.#daemon.signal("SIGHUP");
       // It reloads in the background, and does not report when that is done.
@@ -58,6 +59,13 @@ export class Ganesha {
     const daemon = new Daemon(this.#context, PROGRAM, [PROGRAM, words]);
     await daemon.untilReady(() => probeNfs(this.#site.address));
     this.#daemon = daemon;
+  }
+
+  /** Stops exporting a share. The next {@link serve} opens its directory again. */
+  async withdraw({ id, name }: Share): Promise<void> {
+    await this.serve(this.#served.filter((share) => share.id !== id));
+    const limit = new PollLimit(RELOAD_LIMIT_MS);
+    while ((await hasExport(this.#site.address, name)) && !limit.isOver) await sleepMs(RELOAD_POLL_MS);
   }
 
   /** The server keeps running without an export that it has refused, so each is looked up as a client would. */

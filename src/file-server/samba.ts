@@ -129,6 +129,11 @@ export class Samba {
     return probeSmb(this.#site.addresses[0]!);
   }
 
+  /** Disconnects its clients. */
+  async closeShare({ name }: Share): Promise<void> {
+    await this.#control("smbd", "close-share", name);
+  }
+
   /** Whether a client has a file open, with CTDB on any node. */
   async hasOpenFiles(): Promise<boolean> {
     try {

@@ -13,7 +13,7 @@ import { whyNoGanesha } from "./ganesha.ts";
 import type { Ganesha } from "./ganesha.ts";
 import type { IdRecord } from "./id-record.ts";
 import type { Samba } from "./samba.ts";
-import { checkSharePaths } from "./share-paths.ts";
+import { checkSharePaths, openingCommand } from "./share-paths.ts";
 import type { Warnings } from "./warnings.ts";
 
 export interface ShareServers {
@@ -37,6 +37,7 @@ export class ShareKeeper {
   readonly #servers: ShareServers;
   /** The values that the servers have, and as text the shares that were left out and the modes of the others. */
   #applied: { readonly values: PrivateValues; readonly found: string } | null = null;
+  #identities: ReadonlyMap<number, string> = new Map();
   #confirmed = "";
   #lastId: number;
   #isBusy = false;
@@ -87,7 +88,11 @@ export class ShareKeeper {
     const configuration = readShareConfiguration(values);
     const { shares, users, groups } = configuration;
     this.#lastId = (await applied?.raise(this.#lastId)) ?? this.#lastId;
-    const { problems, modes } = await checkSharePaths(shares, roots(), ({ id }) => id > this.#lastId);
+    const { problems, modes, identities, closed } = await checkSharePaths(
+      shares,
+      roots(),
+      ({ id }) => id > this.#lastId,
+    );
     const lastId = Math.max(this.#lastId, ...[...shares, ...users, ...groups].map(({ id }) => id));
     this.#lastId = await ids.raise(lastId);
     await applied?.raise(this.#lastId);
@@ -97,6 +102,7 @@ export class ShareKeeper {
     if (this.#isClosed) return;
     const served = (wanted: ShareProtocol): Share[] =>
       shares.filter(({ id, protocol }) => protocol === wanted && !problems.has(id));
+    await this.#dropReplaced(shares, identities);
     const found = JSON.stringify([[...problems.keys()], [...modes]]);
     if (this.#applied?.values !== values || this.#applied.found !== found || samba.isChangedByHand) {
       await samba.configure(
@@ -111,7 +117,37 @@ export class ShareKeeper {
     const confirmation = writeConfirmation({ digest: digestOf(values), lastId: this.#lastId, problems });
     if (confirmation !== this.#confirmed) this.#context.setMemo((this.#confirmed = confirmation));
     warnings.set("shares", describeProblems(shares, problems));
+    warnings.set(
+      "access",
+      describeClosed(
+        shares.filter(({ id }) => closed.has(id)),
+        values,
+      ),
+    );
   }
+
+  /** nfs-ganesha and the connected SMB clients would keep using the directory that was removed. */
+  async #dropReplaced(shares: readonly Share[], identities: ReadonlyMap<number, string>): Promise<void> {
+    const { samba, ganesha } = this.#servers;
+    for (const share of shares) {
+      const [before, now] = [this.#identities.get(share.id), identities.get(share.id)];
+      if (before === undefined || now === undefined || before === now) continue;
+      this.#applied = null;
+      await (share.protocol === "smb" ? samba.closeShare(share) : ganesha?.withdraw(share));
+      this.#context.warn(`share '${share.name}' has a new directory, so its clients must connect again`);
+    }
+    this.#identities = identities;
+  }
+}
+
+/** @param closed shares with an empty directory that only root can write to */
+function describeClosed(closed: readonly Share[], values: PrivateValues): string | null {
+  const hasSmbRoot =
+    String(values["Administrators"]) !== "" || /force *user|admin *users/i.test(String(values["SambaOptions"]));
+  const share = closed.find((one) => one.write.length > 0 && !(one.protocol === "smb" ? hasSmbRoot : one.rootAccess));
+  if (share === undefined) return null;
+  const why = `no client can write to share '${share.name}', because its directory belongs to root`;
+  return `${why}. Run on its node: ${openingCommand(share)}`;
 }
 
 function describeProblems(shares: readonly Share[], problems: ReadonlyMap<number, ShareProblem>): string | null {

@@ -1,5 +1,6 @@
 import { isBelow, SHARE_GROUP_ID } from "../model/file-servers.ts";
 import type { Share, ShareProblem } from "../model/file-servers.ts";
+import { quoteWord } from "../model/quote.ts";
 import { runScript } from "../storage/tools.ts";
 
 /** A paused volume would block a thread of the monitor, so a program checks the directories. */
@@ -7,14 +8,15 @@ const LIMIT_MS = 20_000;
 
 /**
  * Prints one line for each group of four arguments: the root, the path below it, a mode and a group. With a mode, a
- * missing directory is created. An existing one is never changed. After "ok" comes the mode that it has.
+ * missing directory is created. An existing one is never changed. After "ok" come its mode and its identity. If it
+ * is empty, its owner and its permissions follow, which end in "+" if it has an ACL.
  */
-const SCRIPT = `umask 022
+const SCRIPT = `umask 022; set -f
 while [ $# -gt 0 ]; do
   path=$(realpath -m -- "$1")$2
   if [ "$(realpath -m -- "$path" 2>/dev/null)" != "$path" ]; then echo link
   elif [ -d "$path" ] || { [ -n "$3" ] && install -d -m "$3" -g "$4" -- "$path"; }; then
-    echo "ok $(stat -c %a -- "$path")"
+    echo ok $(stat -c '%a %i/%.9W' -- "$path") $(find "$path" -maxdepth 0 -empty -printf '%U:%G ' -exec ls -ldnq {} +)
   else echo directory
   fi
   shift 4
@@ -23,18 +25,33 @@ done`;
 /** NFS clients bring their own user numbers, so each of them may create files, as in /tmp. */
 const NEW_DIRECTORY = { smb: ["2770", String(SHARE_GROUP_ID)], nfs: ["1777", "0"] } as const;
 
+/** The directories of shares, each by the id of its share. */
+export interface SharePaths {
+  readonly problems: Map<number, ShareProblem>;
+  readonly modes: Map<number, number>;
+  /** Differs for a directory that was created again. File systems reuse inodes, so the time of birth is in it. */
+  readonly identities: Map<number, string>;
+  /** Those that are empty, and in which only root can create anything: as `mkdir` leaves them. */
+  readonly closed: Set<number>;
+}
+
+/** The command that gives a directory the permissions of a new share. */
+export function openingCommand({ protocol, path }: Share): string {
+  const [mode, group] = NEW_DIRECTORY[protocol];
+  return `install -d -m ${mode} -g ${group} ${quoteWord(path)}`;
+}
+
 /**
  * Checks that the directory of each share is inside one of the roots.
  *
  * @param isNew whether its directory is created. One that has been served is not replaced by an empty one
- * @returns the problems, and the modes of the other directories, by the id of the share
  * @throws Error if the file system does not answer
  */
 export async function checkSharePaths(
   shares: readonly Share[],
   roots: readonly string[],
   isNew: (share: Share) => boolean,
-): Promise<{ readonly problems: Map<number, ShareProblem>; readonly modes: Map<number, number> }> {
+): Promise<SharePaths> {
   const rootOf = ({ path }: Share): string | undefined => roots.find((root) => isBelow(path, root));
   const inside = shares.filter((share) => rootOf(share) !== undefined);
   const words = inside.flatMap((share) => {
@@ -43,11 +60,14 @@ export async function checkSharePaths(
   });
   const output = words.length === 0 ? "" : await runScript("its shares cannot be read", SCRIPT, words, LIMIT_MS);
   const answers = output.split("\n");
-  const [problems, modes] = [new Map<number, ShareProblem>(), new Map<number, number>()];
+  const found: SharePaths = { problems: new Map(), modes: new Map(), identities: new Map(), closed: new Set() };
   for (const share of shares) {
-    const [answer, mode] = inside.includes(share) ? answers[inside.indexOf(share)]!.split(" ") : ["outside"];
-    if (answer !== "ok") problems.set(share.id, answer as ShareProblem);
-    else if (mode) modes.set(share.id, Number.parseInt(mode, 8));
+    const line = inside.includes(share) ? answers[inside.indexOf(share)]! : "outside";
+    const [answer, mode, identity, owner, permissions = ""] = line.split(" ");
+    if (answer !== "ok") found.problems.set(share.id, answer as ShareProblem);
+    if (mode) found.modes.set(share.id, Number.parseInt(mode, 8));
+    if (identity) found.identities.set(share.id, identity);
+    if (owner === "0:0" && /^d.{7}-.\.?$/.test(permissions)) found.closed.add(share.id);
   }
-  return { problems, modes };
+  return found;
 }

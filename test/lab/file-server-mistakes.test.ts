@@ -41,6 +41,35 @@ const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
     await sh(site.cluster.lab.client, `nfs-ls 'nfs://${ADDRESS}/all?version=4'`);
   },
 
+  async "an NFS share whose directory was created again serves the new one"(site) {
+    const path = "/var/lib/data/all";
+    for (const removal of [`rm -r ${path}`, `mv ${path} ${path}.old`]) {
+      const file = `after-${removal.slice(0, 2)}`;
+      await sh(site.cluster.host("n1"), `${removal}; mkdir ${path}; touch ${path}/${file}`);
+      const list = (): Promise<string> => onClient(site, `nfs-ls 'nfs://${ADDRESS}/all?version=4'`);
+      await site.cluster.until(`${file} is listed`, async () => (await list()).includes(file));
+    }
+  },
+
+  async "a directory that was created again for root alone is reported, with a command that helps"(site) {
+    await sh(site.cluster.host("n1"), "rm -r /var/lib/data/docs; mkdir /var/lib/data/docs");
+    await untilStatus(site, /no\s+client\s+can\s+write/);
+    assert.equal(await as(site, "alice", "docs", "put /etc/hostname file"), "ACCESS_DENIED");
+    const status = (await site.cluster.try("n1", "status")).stdout.replaceAll(/\s+/g, " ");
+    await sh(site.cluster.host("n1"), /install -d .*?docs/.exec(status)![0]);
+    await untilStatus(site, /no\s+client\s+can\s+write/, false);
+    assert.equal(await as(site, "alice", "docs", "put /etc/hostname file"), "ok");
+  },
+
+  async "a hung NFS server is reported"(site) {
+    const signal = (name: string) =>
+      sh(site.cluster.host("n1"), `kill -${name} $(cat /run/muster-files/*/ganesha.pid)`);
+    await signal("STOP");
+    await untilStatus(site, /2049|share\s+'all'/);
+    await signal("CONT");
+    await untilStatus(site, /2049|share\s+'all'/, false);
+  },
+
   async "a Samba option with a typing error is refused"({ cluster }) {
     const set = ["resource", "set", "files server"];
     for (const option of ["smb encrpyt=required", "server smb encrypt=requird"])
