@@ -16,6 +16,7 @@ import { functions } from "./cluster-api/functions.ts";
 import type { Family } from "./cluster-api/table.ts";
 import { cataloguePages } from "./docs/catalogues.ts";
 import { commandPages } from "./docs/commands.ts";
+import { faultMatrixPage } from "./docs/fault-matrix.ts";
 import { code, table } from "./docs/markdown.ts";
 import { propertyPages } from "./docs/properties.ts";
 import { layers } from "./layers.ts";
@@ -29,7 +30,7 @@ import { layers } from "./layers.ts";
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const isCheck = process.argv.includes("--check");
 const problems: string[] = [];
-const reference = { ...commandPages(), ...propertyPages(), ...(await cataloguePages()) };
+const reference = { ...commandPages(), ...propertyPages(), ...faultMatrixPage(), ...(await cataloguePages()) };
 for (const [path, text] of Object.entries(reference)) publish(`docs/reference/${path}`, text);
 // With --check, an obsolete page is reported because the sidebar lacks it.
 for (const path of globSync("{commands,properties}/*.md", { cwd: join(root, "docs/reference") }))

@@ -56,7 +56,7 @@ function choose(): readonly Suite[] {
 /** Suites that mostly wait leave processor time to those that only compute. Second attempts run last, alone. */
 async function playAll(): Promise<readonly Result[]> {
   const computing = play(suites.filter(({ isComputing }) => isComputing === true));
-  const others = suites.filter(({ isComputing }) => isComputing !== true);
+  const others = suites.filter(({ isComputing, isAlone }) => isComputing !== true && isAlone !== true);
   const isLast = ({ name, isBesideLab }: Suite): boolean => name === "lab" || isBesideLab === true;
   const quick = await play(others.filter((suite) => QUICK.includes(suite)));
   const between = others.filter((suite) => !QUICK.includes(suite) && !isLast(suite));
@@ -69,6 +69,7 @@ async function playAll(): Promise<readonly Result[]> {
     play(others.filter(({ isBesideLab }) => isBesideLab === true)),
   ]);
   const all = [...quick, ...middle.flat(), ...last.flat(), ...(await computing)];
+  all.push(...(await play(suites.filter(({ isAlone }) => isAlone === true))));
   for (const [place, result] of all.entries()) all[place] = await retryIfAllowed(result, options);
   return all;
 }

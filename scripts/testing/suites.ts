@@ -19,6 +19,8 @@ export interface Suite {
   readonly isBesideLab?: true;
   /** It is long and often waits, so it runs beside the suites between the quick ones and the lab. */
   readonly isSecondLane?: boolean;
+  /** It judges times, so it runs after all others. */
+  readonly isAlone?: true;
   /** It starts Muster as it is installed: from dist/. */
   readonly isBuilt?: true;
 }
@@ -89,7 +91,12 @@ const LAB_PROGRAMS = [
 const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dist-packages/${name}`);
 export const WIRE = ["ip", "nft", "openssl", "ping"];
 export const UPDATING = ["apt-ftparchive", "dbus-daemon", "ip", "python3", "systemctl"];
-const QEMU_PROGRAMS = ["qemu-system-x86_64", "qemu-img", "../lib/x86_64-linux-gnu/qemu/block-rbd.so", "../share/OVMF"];
+export const QEMU_PROGRAMS = [
+  "qemu-system-x86_64",
+  "qemu-img",
+  "../lib/x86_64-linux-gnu/qemu/block-rbd.so",
+  "../share/OVMF",
+];
 /** What the errands in the browser set up. */
 const CONSOLE_PROGRAMS = [
   ...QEMU_PROGRAMS,
@@ -97,6 +104,10 @@ const CONSOLE_PROGRAMS = [
   ...UPDATING,
   ..."nginx psql mkfs.ext4 ceph-mon ceph-osd ceph-mds ceph-fuse".split(" "),
 ];
+/** Its hosts are namespaces, so it also runs where user-mode Linux does not. */
+const MATRIX_SAMPLE = ["owner/power-off", "coordinator/pause", "bridge/recreate", "uplink/unplug"].map(
+  (cell) => `ceph/${cell}`,
+);
 const SIMULATION = "test/simulation";
 
 /** `npm test`. */
@@ -123,7 +134,7 @@ export const QUICK: readonly Suite[] = [
       "test/unit/providers/*.test.ts",
       "test/unit/{checkpoints,platform,qemu,storage,support,validation}/*.test.ts",
       "test/unit/witness/witness.test.ts",
-      "test/{conformance,recorded}/*.test.ts",
+      "test/{conformance,matrix,recorded}/*.test.ts",
     ),
     processorSecondsMax: 900,
     isBuilt: true,
@@ -406,6 +417,14 @@ export const SUITES: readonly Suite[] = [
     needs: [...MACHINES, "mkfs.ext4", "curl", "python3", "ceph-mon", "ceph-osd", "ceph-mds", "ceph-fuse"],
     isBuilt: true,
     isSecondLane: true,
+  },
+  {
+    name: "matrix",
+    covers: "some cells of the fault matrix; `npm run matrix` runs all",
+    command: ["node", "--disable-warning=ExperimentalWarning", "test/matrix/main.ts", ...MATRIX_SAMPLE],
+    needs: MACHINES,
+    isBuilt: true,
+    isAlone: true,
   },
   {
     name: "lab",

@@ -10,7 +10,7 @@ import { faultInPhase, frozenOwner, migrateUnderLoad } from "./migrations.ts";
 import { MachineSite } from "./support/site.ts";
 import { nextHost, Trial } from "./support/trial.ts";
 
-/** Real QEMU on hosts that are namespaces. `npm run rounds:machines` has the long runs and all faults. */
+/** Real QEMU on hosts that are namespaces. `npm run matrix -- stories/migration` has the long runs. */
 
 interface Scenario extends Sampled {
   readonly name: string;

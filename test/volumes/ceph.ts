@@ -6,7 +6,7 @@ import { VOLUMES_ROOT } from "../../src/model/volumes.ts";
 import { rightsOf } from "../../src/storage/ceph/programs.ts";
 import { sh } from "../storage/rounds/commands.ts";
 
-/** A Ceph with a file system on the client host of a lab whose hosts are namespaces. */
+/** A Ceph with a file system on one host of a lab whose hosts are namespaces. */
 
 export const FILE_SYSTEM = "tank";
 
@@ -27,9 +27,9 @@ export async function prepareHost(host: LabHost): Promise<void> {
 }
 
 /** The user `muster` has the rights that Muster's messages and docs/how-to/volumes.md name. */
-export async function startCeph(lab: Lab): Promise<void> {
-  const plan = { id: randomBytes(12).toString("hex"), address: lab.client.addresses[0]!.ipv4 };
-  for (const host of lab.hosts) await sh(host, clientScript(plan));
+export async function startCeph(lab: Lab, server = lab.client): Promise<void> {
+  const plan = { id: randomBytes(12).toString("hex"), address: server.addresses[0]!.ipv4 };
+  for (const host of lab.everyHost) await sh(host, clientScript(plan));
   const script = `${clientScript(plan)}${serverScript(plan)}
     ceph <<'END'
 osd pool create metadata 4
@@ -37,8 +37,8 @@ osd pool create data 8
 fs new ${FILE_SYSTEM} metadata data
 auth caps ${rightsOf({ fileSystem: FILE_SYSTEM, user: CEPH_USER, configuration: null })}
 END`;
-  await sh(lab.client, script);
-  await startMds(lab.client, "storage");
+  await sh(server, script);
+  await startMds(server, "storage");
   await untilMds(lab, "storage=up:active");
 }
 

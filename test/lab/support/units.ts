@@ -8,9 +8,9 @@ import { reportViolation } from "../../support/safety.ts";
 const HERE = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const LOOK_MS = 10;
 
-/** Muster runs as it is installed: by its own unit. */
-export function installUnit(host: LabHost): void {
-  const command = `${process.execPath} --disable-warning=ExperimentalWarning ${HERE("../../../bin/muster.js")}`;
+/** Muster runs as it is installed: by its own unit. @param root the directory of its build */
+export function installUnit(host: LabHost, root = HERE("../../..")): void {
+  const command = `${process.execPath} --disable-warning=ExperimentalWarning ${join(root, "bin/muster.js")}`;
   const built = process.env["MUSTER_BUILT"];
   const text = readFileSync(HERE("../../../packaging/muster.service"), "utf8")
     .replaceAll("/usr/bin/muster", command)

@@ -21,7 +21,7 @@ import { GUEST_MEMORY, guestArguments, testGuest } from "./guest.ts";
 
 export const BRIDGE = "br0";
 /** Ceph and the administrator use net0, and only the cluster uses net1. net2 is the guests', behind each bridge. */
-const NETWORKS = standardNetworks(3).map((network, at) => ({ ...network, clients: at !== 1 }));
+export const NETWORKS = standardNetworks(3).map((network, at) => ({ ...network, clients: at !== 1 }));
 const GUEST_SUBNET = "10.79.0";
 const FIRST_GUEST = 100;
 const DISK_SIZE = "256M";
@@ -82,7 +82,7 @@ export class MachineSite {
         { hosts: HOSTS, networks: NETWORKS, visible: [shared], hasSystemd, logs: LOGS },
         async (lab) => {
           const site = new MachineSite(lab, shared);
-          for (const host of lab.hosts) await prepare(host);
+          for (const host of lab.hosts) await prepareHypervisor(host);
           if (hasSystemd) for (const host of lab.hosts) installUnit(host);
           await Promise.all([testGuest(), hasCeph ? startCephWithPool(lab) : null, formCluster(lab, profile)]);
           // The same node is lost again and again on purpose.
@@ -161,7 +161,7 @@ export class MachineSite {
   /** Switches a host on, without starting Muster. */
   async boot(name: string): Promise<void> {
     await this.lab.powerOn(name);
-    await prepare(this.lab.host(name));
+    await prepareHypervisor(this.lab.host(name));
   }
 
   /** Switches a host on, and waits until it is a node again. */
@@ -186,7 +186,7 @@ export class MachineSite {
 }
 
 /** After each power-on. */
-async function prepare(host: LabHost): Promise<void> {
+export async function prepareHypervisor(host: LabHost): Promise<void> {
   await prepareHost(host);
   await sh(
     host,
@@ -199,10 +199,10 @@ async function prepare(host: LabHost): Promise<void> {
 }
 
 /** One user serves the volume and the images, so it needs the rights of both. */
-async function startCephWithPool(lab: Lab): Promise<void> {
-  await startCeph(lab);
+export async function startCephWithPool(lab: Lab, server = lab.client): Promise<void> {
+  await startCeph(lab, server);
   await sh(
-    lab.client,
+    server,
     `caps() { ceph auth get client.muster 2>/dev/null | sed -n "s/.*caps $1 = \\"\\(.*\\)\\"/\\1/p" | tr -d '\\\\'; }
     ceph auth caps client.muster mds 'allow *' mon "profile rbd, $(caps mon)" \\
       osd "profile rbd pool=${CEPH_POOL}, $(caps osd)"`,

@@ -43,12 +43,17 @@ export async function setUp(
   const words = ["db", "--template", "postgresql", "--disk", DISK, "--address", ADDRESS, "--no-wait"];
   await cluster.muster("n1", "role", "create", ...words);
   const owner = await settledOwner(lab.host("n1"));
+  await createTable(lab, owner);
+  return { owner, disk };
+}
+
+/** Creates the table `ledger`, and lets the lab's client log in. */
+export async function createTable(lab: Lab, owner: string): Promise<void> {
   await sh(
     lab.host(owner),
     `sed -i '1i host all all ${lab.client.addresses[0]!.ipv4}/32 trust' ${DATA}/pg_hba.conf; sync -f ${DATA}
      runuser -u postgres -- psql -h ${DATA} -c 'create table ledger (id int primary key)' -c 'select pg_reload_conf()'`,
   );
-  return { owner, disk };
 }
 
 export async function checkCommits(lab: Lab, { commits }: Committer): Promise<void> {

@@ -9,12 +9,12 @@ import type { ValidationReport } from "../../../src/model/validation.ts";
 import type { GroupView, NetworkView } from "../../../src/model/views.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
+import { ASK_MS, ask, sh, until } from "../../storage/rounds/commands.ts";
+import { PROFILE } from "../../storage/rounds/database.ts";
+import { HOSTS } from "../../storage/rounds/rig.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { ASK_MS, ask, sh, until } from "./commands.ts";
-import { PROFILE } from "./database.ts";
-import { HOSTS } from "./rig.ts";
 
-/** `npm run stories:storage -- drbd|scsi`: the commands of docs/how-to/{drbd,disks}.md in a whole cluster. */
+/** The commands of docs/how-to/{drbd,disks}.md in a whole cluster. */
 
 const MIB = 1024 ** 2;
 type Muster = (line: string) => Promise<string>;
@@ -124,7 +124,7 @@ const STORIES: Readonly<Record<string, readonly [KernelOptions, typeof reserved]
 
 const [kernel, story] = STORIES[process.argv[2] ?? ""] ?? [];
 if (story === undefined) {
-  console.log(`Usage: npm run stories:storage -- ${Object.keys(STORIES).join("|")}`);
+  console.log(`Usage: disk-commands.ts ${Object.keys(STORIES).join("|")}`);
   process.exit(2);
 }
 const logs = { logs: ["/var/lib/muster/nodes/*/*.log"], logsTo: join(tmpdir(), `muster-rounds-${process.pid}`) };

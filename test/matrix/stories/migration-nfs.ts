@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
-import type { Lab, LabHost } from "../../src/lab/lab.ts";
-import { machineSpecOf } from "../../src/model/machines.ts";
-import type { ResourceView } from "../../src/model/views.ts";
-import { withLab } from "../lab/support/with-lab.ts";
-import { ask, sh } from "../storage/rounds/commands.ts";
-import { checkSafety } from "../support/safety.ts";
-import { VOLUME } from "../volumes/rig.ts";
-import { Copy, Patterns } from "./support/patterns.ts";
+import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import { machineSpecOf } from "../../../src/model/machines.ts";
+import type { ResourceView } from "../../../src/model/views.ts";
+import { withLab } from "../../lab/support/with-lab.ts";
+import { Copy, Patterns } from "../../machines/support/patterns.ts";
+import { ask, sh } from "../../storage/rounds/commands.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { VOLUME } from "../../volumes/rig.ts";
 
 /**
- * `npm run rounds:machines-nfs`: a machine without an operating system migrates between two hosts with their own
+ * A machine without an operating system migrates between two hosts with their own
  * kernel. Its qcow2 image is on a Shared Volume with the NFS engine, and grows after the target has opened it. A target
  * that trusts a cached size or cached data would lose those writes.
  */
@@ -115,7 +115,7 @@ async function play(lab: Lab, count: number): Promise<void> {
 
 const { values } = parseArgs({ options: { migrations: { type: "string", default: "10" } } });
 if (!/^[1-9]\d?$/.test(values.migrations)) {
-  console.log("Usage: npm run rounds:machines-nfs -- [--migrations 10]");
+  console.log("Usage: migration-nfs.ts [--migrations 10]");
   process.exit(2);
 }
 const kernel = { storage: "iscsi", disks: [1024 ** 3], memoryMb: 2_048, needsGate: true } as const;

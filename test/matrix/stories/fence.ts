@@ -7,17 +7,17 @@ import type { Lab } from "../../../src/lab/lab.ts";
 import { SYSTEM_PATH } from "../../../src/lab/requirements.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
+import { ask, until } from "../../storage/rounds/commands.ts";
+import { ADDRESS, checkCommits, setUp, settledOwner } from "../../storage/rounds/database.ts";
+import { HOSTS } from "../../storage/rounds/rig.ts";
+import type { Rig, RigDisk } from "../../storage/rounds/rig.ts";
+import { RIGS } from "../../storage/rounds/rigs/index.ts";
+import { Committer } from "../../storage/rounds/watchers.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { ask, until } from "./commands.ts";
-import { ADDRESS, checkCommits, setUp, settledOwner } from "./database.ts";
-import { HOSTS } from "./rig.ts";
-import type { Rig, RigDisk } from "./rig.ts";
-import { RIGS } from "./rigs/index.ts";
-import { Committer } from "./watchers.ts";
 
 /**
- * `npm run rounds:storage`: a client commits to PostgreSQL on a cluster disk while the owner suffers one fault in each
- * round. The hosts have their own kernels. What differs between the drivers is in `rigs/`.
+ * A client commits to PostgreSQL on a cluster disk while the owner suffers one fault in each
+ * round. The hosts have their own kernels. What differs between the drivers is in test/storage/rounds/rigs.
  */
 
 /** The first attempts after a takeover only collect unit attentions. */
@@ -157,9 +157,7 @@ if (
   !kinds.every((kind) => kind in FAULTS)
 ) {
   const drivers = Object.keys(RIGS).join("|");
-  print(
-    `Usage: npm run rounds:storage -- --driver ${drivers} [--rounds 12] [--faults ${Object.keys(FAULTS).join(",")}]`,
-  );
+  print(`Usage: fence.ts --driver ${drivers} [--rounds 12] [--faults ${Object.keys(FAULTS).join(",")}]`);
   process.exit(2);
 }
 const logsTo = join(tmpdir(), `muster-rounds-${process.pid}`);

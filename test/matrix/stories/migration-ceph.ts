@@ -1,11 +1,11 @@
 import { parseArgs } from "node:util";
-import { sh } from "../storage/rounds/commands.ts";
-import { FAULTS, faultInPhase, frozenOwner, migrateUnderLoad, PHASES } from "./migrations.ts";
-import { MachineSite } from "./support/site.ts";
-import { Trial } from "./support/trial.ts";
+import { FAULTS, faultInPhase, frozenOwner, migrateUnderLoad, PHASES } from "../../machines/migrations.ts";
+import { MachineSite } from "../../machines/support/site.ts";
+import { Trial } from "../../machines/support/trial.ts";
+import { sh } from "../../storage/rounds/commands.ts";
 
 /**
- * `npm run rounds:machines`: on RBD and on a Shared Volume, a guest that writes is migrated many times, suffers each
+ * On RBD and on a Shared Volume, a guest that writes is migrated many times, suffers each
  * fault in each phase of a migration, and has its host frozen.
  */
 
@@ -20,7 +20,7 @@ const { values } = parseArgs({
 });
 const disks = DISKS.filter((disk) => disk === (values.disk ?? disk));
 if (disks.length === 0 || !/^\d{1,3}$/.test(values.migrations)) {
-  console.log("Usage: npm run rounds:machines -- [--disk rbd|volume] [--migrations 50] [--faults PATTERN]");
+  console.log("Usage: migration-ceph.ts [--disk rbd|volume] [--migrations 50] [--faults PATTERN]");
   process.exit(2);
 }
 const [count, chosen] = [Number(values.migrations), new RegExp(values.faults)];

@@ -8,13 +8,13 @@ import type { IscsiTargetView } from "../../../src/model/iscsi.ts";
 import type { GroupView } from "../../../src/model/views.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
+import { ASK_MS, ask, sh, until } from "../../storage/rounds/commands.ts";
+import { PROFILE } from "../../storage/rounds/database.ts";
+import { HOSTS } from "../../storage/rounds/rig.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { ASK_MS, ask, sh, until } from "./commands.ts";
-import { PROFILE } from "./database.ts";
-import { HOSTS } from "./rig.ts";
 
 /**
- * `npm run stories:iscsi`: the commands of docs/how-to/iscsi-target.md in a whole cluster. n1 and n2 serve a LUN from a
+ * The commands of docs/how-to/iscsi-target.md in a whole cluster. n1 and n2 serve a LUN from a
  * replicated disk. The kernel of n3 holds a reservation on it and copies 1,000 files, a part of them during each fault.
  */
 

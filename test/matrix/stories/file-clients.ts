@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
-import { formCluster } from "../../src/cli/lab-cluster.ts";
-import { LAB_DOMAIN } from "../../src/lab/domain.ts";
-import type { Lab, LabHost } from "../../src/lab/lab.ts";
-import type { GroupView, NodeView } from "../../src/model/views.ts";
-import { LabCluster } from "../lab/support/cluster.ts";
-import { BASE, CREATE_COMPUTERS, LabDomain } from "../lab/support/domain.ts";
-import { withLab } from "../lab/support/with-lab.ts";
-import { ASK_MS, ask, sh, until } from "../storage/rounds/commands.ts";
-import { PROFILE } from "../storage/rounds/database.ts";
-import { checkSafety } from "../support/safety.ts";
-import { LOCKS, openIn } from "../volumes/python.ts";
-import { PASSWORD, withPassword } from "./smb.ts";
+import { formCluster } from "../../../src/cli/lab-cluster.ts";
+import { LAB_DOMAIN } from "../../../src/lab/domain.ts";
+import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import type { GroupView, NodeView } from "../../../src/model/views.ts";
+import { PASSWORD, withPassword } from "../../files/smb.ts";
+import { LabCluster } from "../../lab/support/cluster.ts";
+import { BASE, CREATE_COMPUTERS, LabDomain } from "../../lab/support/domain.ts";
+import { withLab } from "../../lab/support/with-lab.ts";
+import { ASK_MS, ask, sh, until } from "../../storage/rounds/commands.ts";
+import { PROFILE } from "../../storage/rounds/database.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { LOCKS, openIn } from "../../volumes/python.ts";
 
 /**
- * `npm run rounds:files`: the kernel's CIFS and NFS clients on n3 each copy 1,000 files to a file server on an iSCSI
+ * The kernel's CIFS and NFS clients on n3 each copy 1,000 files to a file server on an iSCSI
  * disk, while it is moved, powered off and cut off. After each fault, domain users log on with Kerberos.
  */
 

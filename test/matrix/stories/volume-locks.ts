@@ -3,21 +3,21 @@ import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import type { Lab } from "../../src/lab/lab.ts";
-import type { DiskFault } from "../../src/lab/record.ts";
-import type { GroupView } from "../../src/model/views.ts";
-import { LabCluster } from "../lab/support/cluster.ts";
-import { withLab } from "../lab/support/with-lab.ts";
-import { ASK_MS, ask, sh, until } from "../storage/rounds/commands.ts";
-import { checkSafety } from "../support/safety.ts";
-import { cephfsRig } from "./cephfs.ts";
-import { nfs } from "./nfs.ts";
-import { HOSTS, PATH, untilActive, VOLUME } from "./rig.ts";
-import type { VolumeRig } from "./rig.ts";
-import { Workload } from "./workload.ts";
+import type { Lab } from "../../../src/lab/lab.ts";
+import type { DiskFault } from "../../../src/lab/record.ts";
+import type { GroupView } from "../../../src/model/views.ts";
+import { LabCluster } from "../../lab/support/cluster.ts";
+import { withLab } from "../../lab/support/with-lab.ts";
+import { ASK_MS, ask, sh, until } from "../../storage/rounds/commands.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { cephfsRig } from "../../volumes/cephfs.ts";
+import { nfs } from "../../volumes/nfs.ts";
+import { HOSTS, PATH, untilActive, VOLUME } from "../../volumes/rig.ts";
+import type { VolumeRig } from "../../volumes/rig.ts";
+import { Workload } from "../../volumes/workload.ts";
 
 /**
- * `npm run rounds:volumes`: three nodes use a volume, while its coordinator or a client suffers one fault in each
+ * Three nodes use a volume, while its coordinator or a client suffers one fault in each
  * round.
  */
 
@@ -180,7 +180,7 @@ const { values } = parseArgs({
   options: { engine: { type: "string", default: "nfs" }, rounds: { type: "string", default: "12" } },
 });
 if (!Object.hasOwn(RIGS, values.engine) || !/^\d{1,4}$/.test(values.rounds)) {
-  console.log(`Usage: npm run rounds:volumes -- --engine ${Object.keys(RIGS).join("|")} [--rounds 12]`);
+  console.log(`Usage: volume-locks.ts --engine ${Object.keys(RIGS).join("|")} [--rounds 12]`);
   process.exit(2);
 }
 const rig = RIGS[values.engine]!;

@@ -1,0 +1,35 @@
+import { ceph } from "./deployments/ceph.ts";
+import { drbd } from "./deployments/drbd.ts";
+import { iscsi } from "./deployments/iscsi.ts";
+import { FAULTS } from "./faults.ts";
+import type { Fault } from "./faults.ts";
+import type { Deployment } from "./site.ts";
+import type { Victim } from "./victims.ts";
+
+export const DEPLOYMENTS: readonly Deployment[] = [drbd, iscsi, ceph];
+
+export interface Cell {
+  /** DEPLOYMENT/VICTIM/FAULT */
+  readonly name: string;
+  readonly deployment: Deployment;
+  readonly victim: Victim;
+  readonly fault: Fault;
+}
+
+/** Every fault that applies, on every victim of every deployment. */
+export const CELLS: readonly Cell[] = DEPLOYMENTS.flatMap((deployment) =>
+  deployment.victims.flatMap((victim) =>
+    FAULTS.filter(({ name, on }) => victim.part.kind in on && victim.except?.includes(name) !== true).map((fault) => ({
+      name: `${deployment.name}/${victim.name}/${fault.name}`,
+      deployment,
+      victim,
+      fault,
+    })),
+  ),
+);
+
+/** Whether a name begins with the parts of a pattern, in which `*` stands for any text without a slash. */
+export function matches(name: string, pattern: string): boolean {
+  const source = pattern.replaceAll(/[^\w*/-]/g, "\\$&").replaceAll("*", "[^/]*");
+  return new RegExp(`^${source}(/|$)`).test(name);
+}

@@ -1,0 +1,64 @@
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import type { LabHost } from "../../src/lab/lab.ts";
+import { PASSWORD } from "../files/smb.ts";
+import { ASK_MS, until } from "../storage/rounds/commands.ts";
+import { gapsOf } from "./judge.ts";
+import type { Write } from "./judge.ts";
+
+const PROGRAM = fileURLToPath(new URL("programs/client.py", import.meta.url));
+const READ_LIMIT_MS = 60_000;
+
+export interface Endpoint {
+  readonly protocol: "ledger" | "guest" | "postgresql" | "smb";
+  /** Several are separated by commas. */
+  readonly address: string;
+}
+
+/** Writes numbers to one role from outside the cluster, until its host is powered off. */
+export class Client {
+  /** The acknowledged ones, in order. */
+  readonly writes: Write[] = [];
+  lastError = "";
+  readonly #host: LabHost;
+  readonly #endpoint: Endpoint;
+
+  constructor(host: LabHost, endpoint: Endpoint) {
+    this.#host = host;
+    this.#endpoint = endpoint;
+    const child = host.spawn(this.#command("write"), { stdio: ["ignore", "pipe", "pipe"] });
+    createInterface(child.stderr!).on("line", (line) => (this.lastError = line));
+    createInterface(child.stdout!).on("line", (line) => {
+      const [number, atMs, server = ""] = line.split(" ");
+      this.writes.push({ number: Number(number), atMs: Number(atMs), server });
+    });
+  }
+
+  /** The time since the last acknowledgement. */
+  get waitingMs(): number {
+    return Date.now() - (this.writes.at(-1)?.atMs ?? 0);
+  }
+
+  /** Whether it has been served without a gap for this long. */
+  isServedFor(ms: number): boolean {
+    const nowMs = Date.now();
+    return this.waitingMs < ms && gapsOf(this.writes, { fromMs: nowMs - ms, toMs: nowMs }).length === 0;
+  }
+
+  /** Reads everything back. @returns the acknowledged numbers that are missing @throws if the role does not answer */
+  async lostWrites(): Promise<number[]> {
+    const acknowledged = this.writes.map(({ number }) => number);
+    let stored = new Set<number>();
+    const read = async (): Promise<boolean> => {
+      const { code, stdout } = await this.#host.run(this.#command("read"), { timeoutMs: READ_LIMIT_MS });
+      stored = new Set(stdout.split(/\s+/).map(Number));
+      return code === 0;
+    };
+    await until(`${this.#endpoint.address} returns its data`, read, ASK_MS);
+    return acknowledged.filter((number) => !stored.has(number));
+  }
+
+  #command(verb: "read" | "write"): string[] {
+    return ["/usr/bin/python3", PROGRAM, verb, this.#endpoint.protocol, this.#endpoint.address, PASSWORD];
+  }
+}

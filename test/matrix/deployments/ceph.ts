@@ -1,0 +1,141 @@
+import { FILE_SERVER_PROGRAMS, MACHINES, QEMU_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
+import type { ResourceView } from "../../../src/model/views.ts";
+import { withPassword } from "../../files/smb.ts";
+import { installUnit, writeUnit } from "../../lab/support/units.ts";
+import { CopyWatch } from "../../machines/support/copy-watch.ts";
+import { GUEST_MEMORY, guestArguments, testGuest } from "../../machines/support/guest.ts";
+import { BRIDGE, NETWORKS, prepareHypervisor, startCephWithPool } from "../../machines/support/site.ts";
+import { sh } from "../../storage/rounds/commands.ts";
+import { FILE_SYSTEM } from "../../volumes/ceph.ts";
+import { PATH, VOLUME } from "../../volumes/rig.ts";
+import { ledger, ledgerCommand, ledgerOptions, ledgerPattern } from "../ledger.ts";
+import type { Deployment, Site, Workload } from "../site.ts";
+import { cable, clusterDaemons, daemon, localStorage, monitor, node, program, sharedStorage } from "../victims.ts";
+import type { Victim } from "../victims.ts";
+
+const watches = new WeakMap<Site, CopyWatch>();
+
+const APP = ledger("app", "10.77.0.60", 5_000);
+const UNIT = ledger("unit", "10.77.0.62", 5_000);
+const FILES: Workload = {
+  role: "files",
+  protocol: "smb",
+  address: "10.77.0.1,10.77.0.2,10.77.0.3",
+  startAllowanceMs: 10_000,
+  instance: /^\S*smbd /,
+};
+const GUEST: Workload = {
+  role: "guest",
+  protocol: "guest",
+  address: "10.79.0.100",
+  startAllowanceMs: 25_000,
+  bootMs: 20_000,
+  runs: (site) => watches.get(site)!.runs,
+};
+const ON_CEPH = [GUEST.role, APP.role, FILES.role];
+const STORAGE_NAMES = new RegExp(`Ceph|rbd:|'${VOLUME}'`);
+
+const UPLINK: Victim = {
+  ...cable("owner", 2),
+  name: "uplink",
+  title: "The uplink of the guest's bridge",
+  hypothesis: (node) => ({ what: "cableCut", node, network: BRIDGE }),
+  cause: new RegExp(BRIDGE),
+};
+
+export const ceph: Deployment = {
+  name: "ceph",
+  title: "Three nodes with systemd and Ceph",
+  description:
+    "`guest` is a virtual machine on RBD, with a bridge to a network of its own. `app` is a program and `files` a " +
+    "Scale-Out File Server, both on a CephFS volume. `unit` is a systemd service that does not use Ceph. " +
+    "The clients and Ceph use the first of two cluster networks.",
+  lab: { hosts: ["n1", "n2", "n3", "storage"], networks: NETWORKS, hasSystemd: true, stateBytesMax: 256 * 1024 ** 2 },
+  needs: [
+    ...MACHINES,
+    ...QEMU_PROGRAMS,
+    ...FILE_SERVER_PROGRAMS,
+    ..."curl python3 mkfs.ext4 modprobe systemctl dbus-daemon ceph-mon ceph-osd ceph-mds ceph-fuse ctdbd".split(" "),
+  ],
+  workloads: [GUEST, APP, UNIT, FILES],
+  volumeRole: `${VOLUME} volume`,
+  victims: [
+    ...(["owner", "coordinator", "standby", "orderer"] as const).map(node),
+    cable("owner", 0),
+    cable("owner", 1),
+    UPLINK,
+    {
+      ...UPLINK,
+      name: "bridge",
+      title: "The guest's bridge",
+      part: { kind: "bridge", bridge: BRIDGE, uplink: "eth2" },
+    },
+    ...clusterDaemons("owner"),
+    ...clusterDaemons("standby"),
+    monitor("owner"),
+    {
+      ...node("owner"),
+      name: "system-disk",
+      title: "The owner's system disk",
+      part: { kind: "fileSystem", path: "/var/lib/muster" },
+    },
+    // The lab's Ceph keeps its data in memory.
+    { ...sharedStorage("Ceph", ON_CEPH), cause: STORAGE_NAMES, except: ["power-off", "reboot"] },
+    {
+      ...localStorage("Ceph"),
+      cause: STORAGE_NAMES,
+      name: "path",
+      title: "The network between the owner and Ceph",
+      at: "owner",
+      part: { kind: "link", to: "storage" },
+      touches: ON_CEPH,
+    },
+    { ...daemon("owner", "ceph-fuse", /^\S*ceph-fuse /), ...localStorage(VOLUME), touches: ON_CEPH },
+    { ...daemon("owner", "dbus", /^\S*dbus-daemon /), hypothesis: undefined, touches: [] },
+    program("program", ledgerPattern(APP), "app program"),
+    program("unit", ledgerPattern(UNIT), "unit service"),
+    program("ctdbd", /^\S*ctdbd /, "files server"),
+    program("qemu", /^\S*qemu-system/, "guest machine"),
+    program("smbd", FILES.instance!, "files server"),
+    {
+      ...program("smbd", FILES.instance!, "files server"),
+      name: "share",
+      title: "The share's directory",
+      part: { kind: "directory", path: `${PATH}/docs` },
+      cause: /docs/,
+    },
+  ],
+
+  async prepare(host, site) {
+    if (!site.nodes.includes(host.name)) return;
+    await prepareHypervisor(host);
+    installUnit(host, site.build.root);
+    writeUnit(host, "ledger.service", `ExecStart=${ledgerCommand(site, UNIT, site.shared)}`);
+  },
+
+  async setUp(site) {
+    await startCephWithPool(site.lab, site.lab.host("storage"));
+    await site.muster(`volume add --cephfs ${FILE_SYSTEM} --name ${VOLUME}`);
+    await createGuest(site);
+    await site.muster(`role create ${ledgerOptions(APP)} -- ${ledgerCommand(site, APP, PATH)}`);
+    await site.muster(`role create ${ledgerOptions(UNIT)} --unit ledger`);
+    await site.muster(`role create files --template scale-out-file-server --volume ${VOLUME}`);
+    await withPassword(site.cluster, ["share", "user", "add", "alice"]);
+    await site.muster("share add docs");
+  },
+};
+
+async function createGuest(site: Site): Promise<void> {
+  const { kernel, initrd } = await testGuest();
+  const image = `${site.shared}/guest.raw`;
+  await sh(site.lab.client, `mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 ${image} 32M`);
+  await site.muster(
+    `vm create guest --rbd ${CEPH_POOL} --image ${image} --bridge ${BRIDGE} --memory ${GUEST_MEMORY}M ` +
+      `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${GUEST.address}/24`)}'`,
+  );
+  const { privateProperties } = (await site.ask<ResourceView>("/resources/guest%20machine"))!;
+  const watch = new CopyWatch(site.lab, String(privateProperties["Uuid"]));
+  watches.set(site, watch);
+  site.cleanups.push(() => watch.close());
+}

@@ -1,0 +1,76 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { MACHINES } from "../../../scripts/testing/suites.ts";
+import { sh, until } from "../../storage/rounds/commands.ts";
+import { ADDRESS, createTable } from "../../storage/rounds/database.ts";
+import type { Deployment } from "../site.ts";
+import { cable, clusterDaemons, daemon, linkToOwner, localStorage, monitor, node, program } from "../victims.ts";
+import type { Position, Victim } from "../victims.ts";
+
+const DISK_BYTES = 256 * 1024 ** 2;
+/** Like a logical volume. Its table makes the faults of the disk. */
+const COPY = { kind: "device", mapping: "copy", table: `0 ${DISK_BYTES / 512} linear /dev/ubdb 0` } as const;
+const WITNESS_LOG = "witness.log";
+const START_WITNESS = `setsid --fork sh /run/witness < /dev/null >> /var/lib/muster/${WITNESS_LOG} 2>&1`;
+const OF_WITNESS = { hypothesis: () => ({ what: "witness", state: "lost" }) as const, touches: [], cause: /witness/ };
+
+function disk(at: Position): Victim {
+  return { ...localStorage("data"), name: `${at}-disk`, title: `The ${at}'s disk`, at, part: COPY };
+}
+
+export const drbd: Deployment = {
+  name: "drbd",
+  title: "Two nodes and a witness, with PostgreSQL on DRBD",
+  description: "`db` is PostgreSQL on a replicated disk. The clients and the witness use the first of two networks.",
+  lab: { hosts: ["n1", "n2", "witness"], kernel: { storage: "drbd", disks: [DISK_BYTES], needsGate: true } },
+  needs: [...MACHINES, "curl", "python3", "mkfs.ext4", "pg_createcluster"],
+  workloads: [{ role: "db", protocol: "postgresql", address: ADDRESS, startAllowanceMs: 15_000 }],
+  victims: [
+    ...(["owner", "standby"] as const).flatMap((at) => [
+      node(at),
+      cable(at, 0),
+      cable(at, 1),
+      ...clusterDaemons(at),
+      disk(at),
+    ]),
+    { ...node("witness"), ...OF_WITNESS },
+    { ...daemon("witness", "daemon", "witness serve", START_WITNESS), ...OF_WITNESS },
+    linkToOwner("standby", 0),
+    {
+      name: "standby-links",
+      title: "Each network between the two nodes",
+      at: "standby",
+      part: { kind: "link", to: "owner" },
+      hypothesis: (node) => ({ what: "networkCut", nodes: [node] }),
+      touches: [],
+    },
+    monitor("owner"),
+    program("postgres", /bin\/postgres /, "db database"),
+    {
+      ...disk("owner"),
+      name: "file-system",
+      title: "The database's file system",
+      part: { kind: "fileSystem", path: "/srv/data" },
+      hypothesis: () => ({ what: "storageLost", storage: "data" }),
+    },
+  ],
+
+  prepare(host, { build }) {
+    const serve = `node ${build.root}/bin/muster.js witness serve --listen 3345 --directory /var/lib/muster/witness`;
+    if (host.name === "witness") return sh(host, `cat > /run/witness; ${START_WITNESS}`, `exec ${serve}`);
+    const create = `dmsetup create ${COPY.mapping} --uuid LVM-${host.name} --table '${COPY.table}'`;
+    return sh(host, `modprobe dm-mod; DM_DISABLE_UDEV=1 ${create}`);
+  },
+
+  async setUp(site) {
+    const witness = site.lab.host("witness");
+    const credentials = (): string | undefined =>
+      /Fingerprint=\S+ AdmissionCode=\S+/.exec(readFileSync(join(witness.stateDirectory, WITNESS_LOG), "utf8"))?.[0];
+    await until("the witness listens", () => credentials() !== undefined);
+    await site.muster(`witness set daemon Address=${witness.addresses[0]!.ipv4}:3345 ${credentials()}`);
+    const copies = site.nodes.map((name) => `--copy ${name}:LVM-${name}`);
+    await site.muster(`disk create data ${copies.join(" ")}`);
+    await site.muster(`role create db --template postgresql --disk data --address ${ADDRESS}`);
+    await createTable(site.lab, (await site.placement()).hosts.owner);
+  },
+};

@@ -1,0 +1,161 @@
+import type { CutSelection } from "../../src/lab/lab.ts";
+import { expectExit, SERVICE_PATTERN } from "../lab/support/exits.ts";
+import { sh } from "../storage/rounds/commands.ts";
+import type { Hosts, Site } from "./site.ts";
+import type { Parts } from "./victims.ts";
+
+/** What can happen to each kind of part. */
+
+export interface Target {
+  readonly site: Site;
+  readonly host: string;
+  readonly hosts: Hosts;
+}
+
+/** It must also work if a second fault has rebooted the host meanwhile. */
+export type Repair = () => Promise<unknown>;
+export type Injection<Part> = (target: Target, part: Part) => Promise<Repair>;
+
+export interface Fault {
+  readonly name: string;
+  /** The predicate of a sentence about the victim. */
+  readonly words: string;
+  /** I/O only waits. If that happens to the storage of all nodes, no role may lose its process. */
+  readonly isPause?: true;
+  /** The cluster may need the command that `status` offers to become healthy again. */
+  readonly erases?: true;
+  readonly on: { readonly [Kind in keyof Parts]?: Injection<Parts[Kind]> };
+}
+
+const NOTHING: Repair = () => Promise.resolve();
+const DEVICE_MAPPER = "export DM_DISABLE_UDEV=1";
+
+export const FAULTS: readonly Fault[] = [
+  { name: "power-off", words: "loses power", on: { host: powerOff } },
+  { name: "reboot", words: "is rebooted", on: { host: reboot } },
+  { name: "pause", words: "is paused", isPause: true, on: { host: pause } },
+  {
+    name: "unplug",
+    words: "is unplugged",
+    on: {
+      host: (target) => cut(target, { unplug: true }),
+      cable: (target, { network }) => cut(target, { network, unplug: true }),
+    },
+  },
+  {
+    name: "cut",
+    words: "drops all packets",
+    on: {
+      cable: (target, { network }) => cut(target, { network }),
+      link: (target, { to, network }) => cut(target, { network, from: target.hosts[to] }),
+    },
+  },
+  {
+    name: "one-way",
+    words: "drops packets in one direction",
+    on: {
+      host: (target) => cut(target, { direction: "in" }),
+      cable: (target, { network }) => cut(target, { network, direction: "out" }),
+      link: (target, { to, network }) => cut(target, { network, from: target.hosts[to], direction: "in" }),
+    },
+  },
+  { name: "kill", words: "is killed", on: { daemon: kill } },
+  {
+    name: "hang",
+    words: "hangs",
+    isPause: true,
+    on: { daemon: suspend, lun: (target) => breakLun(target, "hang"), device: hangDevice },
+  },
+  {
+    name: "errors",
+    words: "returns errors",
+    erases: true,
+    on: {
+      lun: (target) => breakLun(target, "error"),
+      device: (target, { mapping, table }) => {
+        const load = (text: string): string =>
+          `${DEVICE_MAPPER}; dmsetup load ${mapping} --table "${text}"; dmsetup resume --nolockfs ${mapping}`;
+        return script(target, load(table.replace(/linear.*/, "error")), load(table));
+      },
+    },
+  },
+  { name: "full", words: "is full", on: { fileSystem: fill } },
+  {
+    name: "recreate",
+    words: "is removed and created again",
+    erases: true,
+    on: {
+      bridge: (target, { bridge, uplink }) =>
+        script(
+          target,
+          `ip link delete ${bridge}; ip link add ${bridge} type bridge
+          ip link set ${uplink} master ${bridge}; ip link set ${bridge} up`,
+        ),
+      // The files are linked, not copied, so that the fault itself loses no write.
+      directory: (target, { path }) =>
+        script(target, `cp -al ${path} ${path}.new; mv ${path} ${path}.old; mv ${path}.new ${path}; rm -r ${path}.old`),
+    },
+  },
+];
+
+async function powerOff({ site, host }: Target): Promise<Repair> {
+  await site.lab.powerOff(host);
+  return () => site.boot(host);
+}
+
+async function reboot({ site, host }: Target): Promise<Repair> {
+  await site.shutDown(host);
+  await site.boot(host);
+  return NOTHING;
+}
+
+async function pause({ site, host }: Target): Promise<Repair> {
+  await site.pause(host);
+  return () => site.resume(host);
+}
+
+async function cut({ site, host }: Target, selection: CutSelection): Promise<Repair> {
+  await site.lab.cut(host, selection);
+  return () => site.lab.heal(host, selection);
+}
+
+async function kill({ site, host }: Target, { pattern, restart }: Parts["daemon"]): Promise<Repair> {
+  await site.lab.kill(host, pattern);
+  if (restart !== undefined) await sh(site.lab.host(host), restart);
+  return pattern === SERVICE_PATTERN ? () => site.startService(host) : NOTHING;
+}
+
+async function suspend({ site, host }: Target, { pattern }: Parts["daemon"]): Promise<Repair> {
+  // The watchdog of its unit kills it.
+  if (pattern === SERVICE_PATTERN && site.lab.hasSystemd) expectExit(site.lab.host(host));
+  await site.lab.kill(host, pattern, "SIGSTOP");
+  // It may have been killed meanwhile.
+  return () => site.lab.kill(host, pattern, "SIGCONT").catch(NOTHING);
+}
+
+async function breakLun({ site: { lab } }: Target, fault: "hang" | "error"): Promise<Repair> {
+  await lab.breakDisk(lab.storage!.disks[0]!.name, fault);
+  return () => lab.storage!.healDisks();
+}
+
+/** A hung controller needs a reset of its machine. */
+async function hangDevice(target: Target, { mapping }: Parts["device"]): Promise<Repair> {
+  await script(target, `${DEVICE_MAPPER}; dmsetup suspend --noflush --nolockfs ${mapping}`);
+  return async () => (await powerOff(target))();
+}
+
+async function fill(target: Target, { path }: Parts["fileSystem"]): Promise<Repair> {
+  const { site } = target;
+  await script(
+    target,
+    `fallocate -l $(df --output=avail -B1 ${path} | tail -n 1) ${path}/filler || :; cat /dev/zero >> ${path}/filler || :
+    test $(df --output=avail -k ${path} | tail -n 1) -lt 64`,
+  );
+  // The disk may have moved.
+  return () => Promise.all(site.runningNodes.map((node) => site.lab.host(node).run(["rm", "-f", `${path}/filler`])));
+}
+
+async function script({ site, host }: Target, breaks: string, repairs?: string): Promise<Repair> {
+  await sh(site.lab.host(host), breaks);
+  return repairs === undefined ? NOTHING : () => sh(site.lab.host(host), repairs);
+}

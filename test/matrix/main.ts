@@ -1,0 +1,125 @@
+import { execFileSync } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { rmSync } from "node:fs";
+import { availableParallelism, loadavg } from "node:os";
+import { join } from "node:path";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { earlierBuild, THIS_BUILD } from "../../bench/support/builds.ts";
+import { install } from "../../scripts/testing/packages.ts";
+import { DOMAIN } from "../../scripts/testing/suites.ts";
+import { Random } from "../simulation/random.ts";
+import { reportViolation } from "../support/safety.ts";
+import { CELLS, DEPLOYMENTS, matches } from "./cells.ts";
+import type { Cell } from "./cells.ts";
+import { isOverestimated, SAFETY_RULES } from "./judge.ts";
+import type { Verdict } from "./judge.ts";
+import { appendResult, PUBLISHED, readResults, resultText } from "./results.ts";
+import type { Result } from "./results.ts";
+import { runRounds } from "./runner.ts";
+import type { Round } from "./runner.ts";
+import { runStory, STORIES } from "./stories/index.ts";
+
+/** `npm run matrix`: docs/testing.md, "The fault matrix". */
+
+const program = new Command("npm run matrix --")
+  .description("Breaks each part of three deployments, and holds Muster to what it had predicted.")
+  .argument("[patterns...]", "drbd, 'ceph/*/kill', stories, or CELL+CELL for a double fault; default: all")
+  .option("--list", "print the names, and run nothing")
+  .option("--resume", "keep the results in the directory, and run what is missing")
+  .option("--double <minutes>", "draw pairs of the cells for this long", wholeNumber)
+  .option("--seed <number>", "for --double; default: a fresh one", wholeNumber)
+  .option("--against <commit>", "run the cells on the build of an earlier commit")
+  .option("--directory <path>", "for results and logs", join(THIS_BUILD.root, ".lab-cache", "matrix"))
+  .addOption(new Option("--publish", "keep the results for `npm run docs`").conflicts(["against", "double"]))
+  .option("--json", "print a line of JSON for each result")
+  .parse();
+const options = program.opts<
+  Partial<Record<"list" | "resume" | "publish" | "json", true> & Record<"double" | "seed", number>> & {
+    readonly against?: string;
+    readonly directory: string;
+  }
+>();
+
+const names = [...new Set((program.args.length === 0 ? ["*"] : program.args).flatMap(namesOf))];
+if (options.list) {
+  console.log(names.join("\n"));
+  process.exit();
+}
+const build = options.against === undefined ? THIS_BUILD : earlierBuild(options.against);
+const commit = execFileSync("git", ["-C", build.root, "describe", "--always", "--dirty"], { encoding: "utf8" }).trim();
+const file = join(options.directory, "results.jsonl");
+if (!options.resume) rmSync(file, { force: true });
+const results = [...readResults(file).values()].filter(({ name }) => names.includes(name));
+const missing = names.filter((name) => !results.some((result) => result.name === name));
+
+await runCells();
+if (options.double === undefined && options.against === undefined) await runStories();
+if (options.publish) publish();
+const failed = results.filter(({ problems }) => problems.length > 0).length;
+const tooHigh = results.filter(({ roles }) => roles.some(isOverestimated)).length;
+console.error(`${results.length} ran, ${failed} failed, ${tooHigh} had an estimate above twice the measured time.`);
+console.error(`Results and logs: ${options.directory}`);
+if (failed > 0) process.exitCode = 1;
+
+function wholeNumber(text: string): number {
+  if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError("It must be a whole number from 1.");
+  return Number(text);
+}
+
+function cellsOf(name: string): Cell[] {
+  return name.split("+").flatMap((part) => CELLS.filter((cell) => cell.name === part));
+}
+
+function namesOf(pattern: string): string[] {
+  const [first, second] = cellsOf(pattern);
+  if (second !== undefined && second.deployment === first!.deployment) return [pattern];
+  const found = [...CELLS.map(({ name }) => name), ...Object.keys(STORIES)].filter((name) => matches(name, pattern));
+  return found.length > 0 ? found : program.error(`No cell matches '${pattern}'. See: npm run matrix -- --list`);
+}
+
+async function runCells(): Promise<void> {
+  const rounds = missing.filter((name) => !(name in STORIES)).map((name) => cellsOf(name) as [Cell, ...Cell[]]);
+  const byDeployment = Map.groupBy(rounds, ([cell]) => cell.deployment);
+  const seed = options.seed ?? randomInt(1, 1e9);
+  if (options.double !== undefined) console.error(`Seed ${seed}`);
+  for (const [deployment, own] of byDeployment) {
+    install(deployment.needs);
+    console.error(`Building '${deployment.name}' ...`);
+    const drawn = options.double && pairsOf(own.flat(), seed, (options.double * 60_000) / byDeployment.size);
+    await runRounds(deployment, drawn || own.values(), { build, logsTo: options.directory, report });
+  }
+}
+
+function* pairsOf(cells: readonly Cell[], seed: number, durationMs: number): Generator<Round> {
+  const random = new Random(seed);
+  for (const untilMs = Date.now() + durationMs; Date.now() < untilMs;) {
+    const [first, ...others] = random.shuffle([...cells]);
+    yield [first!, ...others];
+  }
+}
+
+async function runStories(): Promise<void> {
+  for (const name of missing.filter((one) => one in STORIES)) {
+    install([...DEPLOYMENTS.flatMap(({ needs }) => needs), ...DOMAIN]);
+    const startMs = Date.now();
+    report(name, await runStory(name), Date.now() - startMs);
+  }
+}
+
+function report(name: string, verdict: Verdict, durationMs: number): void {
+  const date = new Date().toISOString().slice(0, 10);
+  const machine = { processors: availableParallelism(), load: Math.round(loadavg()[0]!) };
+  const result: Result = { name, ...verdict, commit, date, ...machine, durationMs };
+  results.push(result);
+  appendResult(file, result);
+  console.log(options.json ? JSON.stringify(result) : resultText(result));
+  for (const kind of SAFETY_RULES)
+    for (const { rule, text } of verdict.problems) if (rule === kind) reportViolation(kind, `${name}: ${text}`);
+}
+
+/** The cells that did not run keep their earlier results. */
+function publish(): void {
+  const all = new Map([...readResults(PUBLISHED), ...readResults(file)]);
+  rmSync(PUBLISHED, { force: true });
+  for (const { name } of CELLS) if (all.has(name)) appendResult(PUBLISHED, all.get(name)!);
+}

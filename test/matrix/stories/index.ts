@@ -1,0 +1,33 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { fileURLToPath } from "node:url";
+import type { Verdict } from "../judge.ts";
+
+/** Fixed sequences of faults, with checks that only one engine has. Each is a program that builds its own lab. */
+export const STORIES: Readonly<Record<string, string>> = {
+  "stories/fence/scsi": "fence.ts --driver scsi --rounds 4",
+  "stories/fence/drbd": "fence.ts --driver drbd --rounds 4",
+  "stories/fence/rbd": "fence.ts --driver rbd --rounds 4",
+  "stories/fence/plain": "fence.ts --driver plain --rounds 4",
+  "stories/disk-commands/scsi": "disk-commands.ts scsi",
+  "stories/disk-commands/drbd": "disk-commands.ts drbd",
+  "stories/iscsi-target": "iscsi-target.ts",
+  "stories/volume-locks/nfs": "volume-locks.ts --engine nfs --rounds 7",
+  "stories/volume-locks/cephfs": "volume-locks.ts --engine cephfs --rounds 7",
+  "stories/file-clients": "file-clients.ts",
+  "stories/migration/ceph": "migration-ceph.ts",
+  "stories/migration/nfs": "migration-nfs.ts",
+};
+
+const STORY_LIMIT_MS = 3_600_000;
+
+/** Its output goes to standard error. */
+export async function runStory(name: string): Promise<Verdict> {
+  const child = spawn(process.execPath, [...process.execArgv, ...STORIES[name]!.split(" ")], {
+    cwd: fileURLToPath(new URL(".", import.meta.url)),
+    stdio: ["ignore", process.stderr, process.stderr],
+    timeout: STORY_LIMIT_MS,
+  });
+  const [code, signal] = await once(child, "exit");
+  return { roles: [], problems: code === 0 ? [] : [{ rule: "story", text: `it exited with ${code ?? signal}` }] };
+}
