@@ -9,6 +9,7 @@ import { isServing } from "../placement/readiness.ts";
 import { isReturnPending, putOffReturn } from "../roles/failback.ts";
 import { whyFollowerStays } from "../roles/following.ts";
 import { endInstance } from "../roles/instances.ts";
+import { copiesOn, leftoverOf } from "../roles/leftovers.ts";
 import { cancelFailbackForCopy, companionsOf, move } from "../roles/moving.ts";
 import { restartWaitMs } from "../roles/owner-wait.ts";
 import { awaitedVolume } from "../roles/volumes.ts";
@@ -107,6 +108,11 @@ export function settleDrains(context: StepContext): void {
   for (const id of [...nodes].sort((left, right) => left - right)) settleDrain(context, id);
 }
 
+/** The source of a migration releases its images when it exits. If it is killed, the guest waits 30 s for them. */
+function hasMigratedCopy(context: StepContext, node: NodeId): boolean {
+  return copiesOn(context, node).some((id) => context.state.tables.migrations.has(leftoverOf(context, id)!.group));
+}
+
 function settleDrain(context: StepContext, id: NodeId): void {
   const row = context.node(id);
   if (row.drainStatus !== "InProgress" && row.drainStatus !== "Failed") {
@@ -115,6 +121,7 @@ function settleDrain(context: StepContext, id: NodeId): void {
   }
   const owned = context.groupsByName(context.state.groupIdsOwnedBy(id));
   if (owned.some((group) => context.group(group.id).movingTo !== null || isEnding(context, group.id))) return;
+  if (hasMigratedCopy(context, id)) return;
   const groups = owned.filter((group) => !waitsForRestart(context, group, id));
   // A service that is about to stop does not wait for starts on other nodes.
   const down = row.leaving ? [] : notBackYet(context, id);

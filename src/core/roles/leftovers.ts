@@ -98,6 +98,7 @@ function copyEnded(context: StepContext, resource: ResourceId, node: NodeId): bo
   const places = found.places.filter((place) => place.node !== node);
   if (places.length === 0) leftovers.remove(resource);
   else leftovers.put(resource, { ...found, places });
+  context.relieved.add(node);
   const group = resources.get(resource)?.group;
   if (group !== undefined) context.touched.add(group);
   // Another instance of the role may have waited for its node.

@@ -214,6 +214,17 @@ test("a drain migrates no more machines at a time than a node may", () => {
   );
 });
 
+test("a node that shuts down waits until the source of a migration has exited", () => {
+  const cluster = withMachine();
+  cluster.command({ verb: "node.shutdown", node: "node1" });
+  cluster.report(cluster.orders.shift()!);
+  cluster.sending(cluster.orders.shift()!, "sent");
+  cluster.report(cluster.orders.shift()!);
+  assert.equal(core.describeNode(cluster.state, "node1").drainStatus, "InProgress");
+  cluster.settle();
+  assert.equal(core.describeNode(cluster.state, "node1").drainStatus, "Completed");
+});
+
 test("a failed migration fails a drain, but a node that shuts down stops the guest", () => {
   for (const isShutdown of [false, true]) {
     const cluster = withMachine();
