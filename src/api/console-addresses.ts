@@ -14,8 +14,7 @@ export function consoleAddresses(facade: ServiceFacade): ConsoleAddress[] {
       const url = urlOnThisMachine(facade.directory, name);
       return url === null ? [] : [{ node: name, url }];
     });
-  const urlOf = (address: string): string =>
-    `https://${address.includes(":") ? `[${address}]` : address}:${host.apiPort}`;
+  const urlOf = (address: string): string => apiUrl(address, host.apiPort);
   const own = ownAddressOf(state);
   return [
     ...(own === null ? [] : [{ node: null, url: urlOf(own) }]),
@@ -23,6 +22,11 @@ export function consoleAddresses(facade: ServiceFacade): ConsoleAddress[] {
       first === undefined ? [] : [{ node: name, url: urlOf(first) }],
     ),
   ];
+}
+
+/** The URL of the API at an address of either IP version. */
+export function apiUrl(address: string, port: number): string {
+  return `https://${address.includes(":") ? `[${address}]` : address}:${port}`;
 }
 
 /** Each process of a cluster on one machine has a port of its own, and writes it down. */

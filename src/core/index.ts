@@ -83,6 +83,8 @@ export { holderText, resourceWithAddress } from "./networks/address-holders.ts";
 export { allInterfaces, interfaceId } from "./networks/networks.ts";
 export {
   addressesInNetwork,
+  FALLBACK_LEVEL,
+  findNetworks,
   networkAt,
   replicationAddresses,
   replicationPath,
@@ -93,7 +95,7 @@ export {
 } from "./networks/traffic.ts";
 export type { DataPath, NodeAddress } from "./networks/traffic.ts";
 export { migrationPath } from "./networks/migration-path.ts";
-export { chooseRoute, pairIn } from "./networks/routes.ts";
+export { chooseRoute, pairIn, reachableAddress } from "./networks/routes.ts";
 export { whyNowhere } from "./placement/nowhere.ts";
 export type { ExaminationResult } from "./placement/nowhere.ts";
 export { describeGroupSet, describeGroupSets } from "./answers/group-sets.ts";

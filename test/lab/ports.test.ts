@@ -73,6 +73,24 @@ s.send(bytes([2, 0, 0, 0, 0, 1, 2, 0, 0, 0, 0, 2, 0x88, 0xb5]) + bytes(46))"
   return hasArrived();
 }
 
+/** The second network carries the volume, and is open for it, only while the first is cut. */
+async function fallbackOfVolume(cluster: LabCluster): Promise<void> {
+  const { lab } = cluster;
+  const untilRerouted = async (is: boolean): Promise<void> => {
+    for (const host of lab.hosts)
+      await cluster.until(`${host.name} ${is ? "uses" : "has left"} the second network`, async () => {
+        const hasRule = (await sh(host, "ip rule")).includes(`dport ${VOLUME_PORT}`);
+        return hasRule === is && (await rulesOf(host)).includes("eth1") === is;
+      });
+  };
+  await lab.cut("n2", { from: "n1", network: "net0", direction: "out" });
+  await untilRerouted(true);
+  assert.equal(await reachesVolume(cluster, lab.host("n2"), 0), true);
+  assert.match((await cluster.try("n1", "status")).stdout, /Volume data uses the fallback network 'Network 2'/);
+  await lab.heal();
+  await untilRerouted(false);
+}
+
 /** These hosts have no NFS server in their kernel, but each node connects the network of a volume that is offline. */
 async function filterOfVolume(cluster: LabCluster): Promise<void> {
   const [n1, n2] = cluster.lab.hosts as [LabHost, LabHost];
@@ -92,6 +110,7 @@ async function filterOfVolume(cluster: LabCluster): Promise<void> {
   await cluster.until("the filter is back", async () => (await rulesOf(n1)) !== "");
   assert.equal(await reachesVolume(cluster, cluster.lab.client, 0), false);
 
+  await fallbackOfVolume(cluster);
   await cluster.muster("n1", "network", "set", "Network 1", "Role=3");
   const { checks } = JSON.parse((await cluster.try("n1", "validate", "--json")).stdout) as ValidationReport;
   assert.match(JSON.stringify(checks.find(({ id }) => id === "volume-networks")), /shares 'Network 1' with clients/);

@@ -8,7 +8,7 @@ import * as Type from "typebox";
 import { ApiClient } from "../../client/api-client.ts";
 import { consolePath } from "../../client/machines.ts";
 import { acceptOf, WebSocketStream } from "../../client/websocket.ts";
-import { describeMachine } from "../../core/index.ts";
+import { describeMachine, describeNode, reachableAddress } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
 import { isAllowedNow } from "../../http/event-stream.ts";
 import { addressOf } from "../../http/http-server.ts";
@@ -24,7 +24,7 @@ import { quoteWord } from "../../model/quote.ts";
 import { fingerprint } from "../../security/certificates.ts";
 import { clusterPaths } from "../../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { consoleAddresses } from "../console-addresses.ts";
+import { apiUrl } from "../console-addresses.ts";
 import { refused } from "../machines/work.ts";
 import { NameSchema } from "../schemas/common.ts";
 
@@ -138,8 +138,10 @@ class Consoles {
     const query = { relayed: "true" };
     if (configuration.host === undefined)
       return new ApiClient({ socket: clusterPaths.socket(directory, node) }).webSocket(path, query);
-    const url = consoleAddresses(this.#facade).find((one) => one.node === node)?.url;
-    if (url === undefined) throw refused(`${node} has no address`, `muster why ${quoteWord(node)}`);
+    const state = this.#facade.state();
+    const address = reachableAddress(state, configuration.host.id, describeNode(state, node).id);
+    if (address === null) throw refused(`${node} has no address`, `muster why ${quoteWord(node)}`);
+    const url = apiUrl(address, configuration.host.apiPort);
     const trust = { fingerprint: fingerprint(readFileSync(clusterPaths.authority(directory))) };
     return new ApiClient({ url, token: this.#token(), trust }).webSocket(path, query);
   }

@@ -3,8 +3,7 @@ import type { NetworkRecord } from "../../model/objects.ts";
 import type { MigrationRow } from "../state/records.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
-import { machinesOf } from "./links.ts";
-import { isConnected, pairIn } from "./routes.ts";
+import { linksBetween, reachableAddress } from "./routes.ts";
 import { addressesInNetwork, attachmentsOf, linkNetworks, listedNetworks, pathOver } from "./traffic.ts";
 import type { DataPath, NodeAddress } from "./traffic.ts";
 
@@ -28,22 +27,14 @@ function alternatives(state: ClusterState, source: NodeId, target: NodeId): Node
     return allowed
       .map((network) => addressesInNetwork(state, network).filter(isEnd))
       .filter((ends) => ends.some(({ id }) => id === target));
-  const nodes = machinesOf(state).filter(isEnd);
-  return (nodes[0]?.addresses ?? [])
-    .map((_, at) => nodes.map(({ id, addresses }) => ({ id, address: addresses![at]! })))
-    .filter(
-      (ends, at) => at === 0 || attachmentsOf(state, ends).every((one) => allowed.includes(one.interface.network)),
-    );
+  return linksBetween(state, source, target).filter(
+    (ends, at) => at === 0 || attachmentsOf(state, ends).every((one) => allowed.includes(one.interface.network)),
+  );
 }
 
 /** Where the target receives a migration: in the first network that is not known to be cut. null = it is in none. */
 export function migrationAddressOf(state: ClusterState, source: NodeId, target: NodeId): string | null {
-  const all = alternatives(state, source, target);
-  const working = all.find((ends) => {
-    const pair = pairIn(attachmentsOf(state, ends), source, target);
-    return pair === null || isConnected(state, pair) !== false;
-  });
-  return (working ?? all[0])?.find(({ id }) => id === target)?.address ?? null;
+  return reachableAddress(state, source, target, alternatives(state, source, target));
 }
 
 /** Whether the node has an address in a network for migrations. */

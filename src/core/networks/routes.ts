@@ -1,7 +1,9 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { NetworkRecord } from "../../model/objects.ts";
 import type { ClusterState } from "../state/state.ts";
-import type { Attachment, DataPath } from "./traffic.ts";
+import { machinesOf } from "./links.ts";
+import { attachmentsOf } from "./traffic.ts";
+import type { Attachment, DataPath, NodeAddress } from "./traffic.ts";
 
 /** Chooses the network between two nodes from their reports. Both read the same reports, so both choose the same. */
 
@@ -23,6 +25,28 @@ export function chooseRoute(state: ClusterState, path: DataPath, left: NodeId, r
     if (pair !== null && isConnected(state, pair) === true) return { kind: "fallback", network };
   }
   return { kind: "none" };
+}
+
+/** For each link, the addresses that two nodes have in it. */
+export function linksBetween(state: ClusterState, left: NodeId, right: NodeId): NodeAddress[][] {
+  const nodes = machinesOf(state).filter(({ id }) => id === left || id === right);
+  return (nodes[0]?.addresses ?? []).map((_, at) =>
+    nodes.map(({ id, addresses }) => ({ id, address: addresses![at]! })),
+  );
+}
+
+/** For a new connection: the target's address in the first network that is not known to be cut. null = it has none. */
+export function reachableAddress(
+  state: ClusterState,
+  source: NodeId,
+  target: NodeId,
+  networks = linksBetween(state, source, target),
+): string | null {
+  const working = networks.find((ends) => {
+    const pair = pairIn(attachmentsOf(state, ends), source, target);
+    return pair === null || isConnected(state, pair) !== false;
+  });
+  return (working ?? networks[0])?.find(({ id }) => id === target)?.address ?? null;
 }
 
 type Pair = readonly [Attachment, Attachment];

@@ -36,7 +36,7 @@ export interface DataPath {
 }
 
 /** Nodes of release 0.4.0 reroute nothing. */
-const FALLBACK_LEVEL = 6;
+export const FALLBACK_LEVEL = 6;
 
 function addressesOf({ addresses }: NetworkInterfaceRecord): string[] {
   return addresses.map((address) => address.replace(/\/\d+$/, ""));

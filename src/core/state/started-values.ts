@@ -33,9 +33,15 @@ function differing(
     (typeNamed(state, type)?.privateProperties ?? [])
       .filter((one) => isCompared(one.name) && needsRestart(type, one))
       .map((one) => [one.name, running[one.name] ?? one.default, privateProperties[one.name] ?? one.default] as const)
-      .filter(([, then, now]) => JSON.stringify(then) !== JSON.stringify(now))
+      .filter(([name, then, now]) => readAtStart(name, then) !== readAtStart(name, now))
       .map(([name, then]) => [name, then]),
   );
+}
+
+/** A value as text, without the networks of a replicated disk: the service applies those at once. */
+function readAtStart(name: string, value: unknown): string {
+  const isSettings = name === "DiskSettings" && Array.isArray(value);
+  return JSON.stringify(isSettings ? value.filter((pair) => !String(pair).startsWith("network=")) : value);
 }
 
 /** The record with the values that are in force. */

@@ -148,6 +148,8 @@ export class Transfer {
       problems.push(`${address}: ${attempt}`);
     }
     if (performance.now() >= until) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
+    // A finding quotes this, and would be reported again for each new order.
+    problems.sort();
     throw new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem: problems.join("; ") });
   }
 

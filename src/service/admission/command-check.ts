@@ -1,6 +1,8 @@
 import {
   changeOfFileServer,
   checkVolumeNetwork,
+  FALLBACK_LEVEL,
+  findNetworks,
   describeDisks,
   describeIscsiTargets,
   describeNodes,
@@ -17,7 +19,7 @@ import type { ClusterState } from "../../core/index.ts";
 import { wholeTypeName } from "../../model/agents.ts";
 import { checkTarget } from "../../model/alerts.ts";
 import type { Command, CommandOf, commands, Verb } from "../../model/commands/index.ts";
-import { PHYSICAL_DISK } from "../../model/disks.ts";
+import { diskSpecOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers.ts";
 import { checkChapSecret, ISCSI_TARGET_SERVER, readIscsiSettings, wwidOf } from "../../model/iscsi.ts";
@@ -282,6 +284,17 @@ function checkValues(
   if (type.name === ISCSI_TARGET_SERVER) refuseSameIdentity(state, values, self);
   if (isFileServer(type.name)) checkPasswords(values);
   if (type.name === VOLUME_SERVER && (change["Network"] ?? "") !== "") checkNetworkOfVolume(state, change["Network"]);
+  if (type.name === PHYSICAL_DISK && before["DiskDriver"] === "drbd") checkNetworksOfDisk(state, change);
+}
+
+/** A network that does not exist would stop the replication. So would a list, on a node of release 0.4.0. */
+function checkNetworksOfDisk(state: ClusterState, change: PropertyBag): void {
+  const list = diskSpecOf(change).settings["network"] ?? "";
+  if (list !== "" && findNetworks(state, list, "DiskSettings").length > 1 && levelOf(state) < FALLBACK_LEVEL)
+    throw invalid(
+      "DiskSettings",
+      `a list needs functional level ${FALLBACK_LEVEL}. When all nodes run this release: muster cluster upgrade`,
+    );
 }
 
 /** Nodes of release 0.4.0 send the traffic of every volume over the first link. */

@@ -2,10 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { trafficOnFallbacks } from "../../../src/core/answers/fallbacks.ts";
 import * as core from "../../../src/core/index.ts";
+import { staleValuesOf } from "../../../src/core/state/started-values.ts";
+import type { LedgerChange } from "../../../src/model/disk-ledger.ts";
 import { SCALE_OUT_FILE_SERVER } from "../../../src/model/file-servers.ts";
 import { newRole } from "../../../src/model/new-role.ts";
 import { CTDB_PORT } from "../../../src/model/scale-out.ts";
 import type { FallbackRoute } from "../../../src/network/fallback-routes.ts";
+import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { fallbackRoutes, flowsOf } from "../../../src/service/storage/flows.ts";
 import type { Driver } from "./driver.ts";
 import { addCopies, addVolume, report, threeNetworks } from "./three-networks.ts";
@@ -118,4 +121,59 @@ test("status, disks and volumes name the fallback network, or its lack", () => {
   );
   assert.match(core.describeDisks(state)[0]!.reason, /uses the fallback network 'Network 2'/);
   assert.match(core.describeVolumes(state)[0]!.reason, /has no allowed network/);
+});
+
+test("a new connection between two nodes goes to a link that works", () => {
+  const driver = threeNetworks(2);
+  assert.equal(core.reachableAddress(driver.state, 1, 2), "10.77.0.2");
+  assert.equal(core.reachableAddress(report(driver, "2/eth0 1").state, 1, 2), "10.78.0.2");
+});
+
+/** The role `db` is online on node1, with an address in Network 1 and the only complete copy. */
+function database() {
+  const driver = addCopies(threeNetworks(2));
+  const disk = () => core.replicatedDisks(driver.state)[0]!;
+  const ask = (node: string, change: LedgerChange) =>
+    driver.do({ verb: "disk.ledger", id: disk().disk.id, node, lineage: 0, change });
+  driver.role("db", { online: false });
+  driver.do({ verb: "resource.move", resource: "copy", group: "db" });
+  const privateProperties = { Address: "10.77.0.70" };
+  driver.do({ verb: "resource.create", name: "address", group: "db", type: "IP Address", privateProperties });
+  for (const node of ["node1", "node2"]) ask(node, { kind: "initialized", version: 0 });
+  driver.do({ verb: "group.online", group: "db" });
+  ask("node1", { kind: "take", generation: 5 });
+  return { driver, disk, ask, role: () => core.describeGroup(driver.state, "db") };
+}
+
+test("a role without its cable leaves as soon as the other copy has caught up, also after it has failed", () => {
+  for (const failures of [0, 1, 2, 5]) {
+    const { driver, disk, ask, role } = database();
+    report(driver, "1/eth0").wait(5_000);
+    for (let count = 0; count < failures; count++) {
+      driver.wait(20_000);
+      driver.settle();
+      driver.fails("address");
+      driver.settle();
+    }
+    assert.equal(role().ownerNode, "node1");
+    ask("node1", { kind: "observed", version: disk().ledger.version, complete: disk().copies });
+    // The RestartDelay.
+    driver.wait(500);
+    driver.settle();
+    assert.deepEqual([failures, role().state, role().ownerNode], [failures, "Online", "node2"]);
+  }
+});
+
+test("the networks of an online disk are checked, and changed without a restart", () => {
+  const { driver, disk } = database();
+  const set = (list: string): void => {
+    const privateProperties = { DiskSettings: ["port=7800", `network=${list}`] };
+    const command = { verb: "resource.set", resource: "copy", privateProperties } as const;
+    checkCommand(driver.state, command, { isGated: true });
+    driver.do(command);
+  };
+  assert.throws(() => set("Network 1+none"), { code: "MUSTER_NETWORK_NOT_FOUND" });
+  set("Network 1+Network 3");
+  assert.deepEqual(staleValuesOf(driver.state, disk().resource), {});
+  assert.deepEqual(gatewaysOf(report(driver, "2/eth0")), ["10.79.0.2"]);
 });
