@@ -1,11 +1,11 @@
 import { connect } from "node:net";
+import { PROBE_LIMIT_MS } from "../model/fault-times.ts";
 import { HangTimer } from "../platform/clock.ts";
 import { NFS_PORT } from "./ganesha-conf.ts";
 
 /** The kernel accepts a connection even for a server that hangs, so each probe waits for an answer in the protocol. */
 
 export const SMB_PORT = 445;
-export const PROBE_LIMIT_MS = 10_000;
 
 /** MS-SMB2 2.2.3: NEGOTIATE with the dialects 2.1 and 3.0, after the length that TCP needs and the header. */
 function negotiateRequest(): Buffer {

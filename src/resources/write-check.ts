@@ -1,8 +1,9 @@
+import { WRITE_LIMIT_MS } from "../model/fault-times.ts";
 import { RunningTime } from "../model/running-time.ts";
 import { STORAGE_STALL_MS } from "../model/storage-outage.ts";
 import type { Failure, ResourceContext } from "../monitor/resource-type.ts";
 import { monotonicMs, PollLimit, withinMs } from "../platform/clock.ts";
-import { unansweredWrite, WRITE_LIMIT_MS } from "../storage/volume.ts";
+import { unansweredWrite } from "../storage/volume.ts";
 
 const POLL_MS = 250;
 

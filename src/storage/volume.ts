@@ -3,6 +3,7 @@ import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { describeContent } from "../model/disks.ts";
 import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../model/disks.ts";
+import { WRITE_LIMIT_MS } from "../model/fault-times.ts";
 import { quoteWord } from "../model/quote.ts";
 import { withinMs } from "../platform/clock.ts";
 import { prepareProgressFile } from "./check-progress.ts";
@@ -46,8 +47,6 @@ export interface Mounted {
 }
 
 const TOOL_LIMIT_MS = 30_000;
-/** dm-multipath takes 15 s to give up a silent path. */
-export const WRITE_LIMIT_MS = 25_000;
 /** e2fsck: no errors, errors corrected, and corrected with a reboot advised, which means only the root file system. */
 const CHECKED = [0, 1, 2];
 const UNBLOCK_AGAIN_MS = 5_000;

@@ -30,6 +30,16 @@ const serviceRestarted: Fault = async (scene, name) => {
   return null;
 };
 
+const corosyncHangs: Fault = async (scene, name) => {
+  const undo = await faults.corosyncStopped(scene, name);
+  return async () => {
+    await scene.cluster.until("an event reports the restart of corosync", async () =>
+      (await scene.cluster.try(name, "events")).stdout.includes(`corosync on ${name} was running`),
+    );
+    await undo?.();
+  };
+};
+
 const APART = { name: "only the links between the two fail", fault: faults.cutFromOne, witness: "daemon" } as const;
 
 const LOSSES: readonly Loss[] = [
@@ -37,7 +47,7 @@ const LOSSES: readonly Loss[] = [
   { ...APART, profile: "standard" },
   { ...APART, profile: "standard" },
   { name: "its corosync is killed", fault: faults.corosyncKilled, witness: "daemon", profile: "standard" },
-  { name: "its corosync hangs", fault: faults.corosyncStopped, witness: "daemon", profile: "standard" },
+  { name: "its corosync hangs", fault: corosyncHangs, witness: "daemon", profile: "standard" },
   { name: "its service hangs", fault: faults.serviceStopped, witness: "daemon", profile: "standard" },
   { name: "it loses power", fault: faults.poweredOff, witness: "daemon", profile: "standard" },
   { name: "it loses power", fault: faults.poweredOff, witness: "cloud", profile: "standard" },

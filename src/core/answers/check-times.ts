@@ -1,6 +1,7 @@
 import { BRIDGE_FAILOVER_MS } from "../../model/bridges.ts";
 import { diskOf } from "../../model/disks.ts";
 import { pollIntervals, PROBE_LIMIT_MS, QEMU_SILENCE_MS, WRITE_LIMIT_MS } from "../../model/fault-times.ts";
+import type { PollIntervals } from "../../model/fault-times.ts";
 import { isFileServer } from "../../model/file-servers.ts";
 import { isMachine } from "../../model/machines.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
@@ -18,6 +19,8 @@ import type { Unusable } from "./fault-reports.ts";
 
 /** From the moment it hangs; null = no check would notice. */
 export function hangNoticedMs(state: ClusterState, resource: ResourceRecord): number | null {
+  // One unanswered request fails a machine.
+  if (isMachine(resource)) return intervalsOf(state, resource).isAliveMs + QEMU_SILENCE_MS;
   const limitMs = checkLimitMs(resource, typeOf(state, resource));
   return limitMs === null ? null : failedAfterMs(state, resource, limitMs);
 }
@@ -33,16 +36,20 @@ export function lossNoticedMs({ resource, lacks }: Unusable): number {
 
 /** From the moment the owner's device below a replicated disk hangs, until the first write check has timed out. */
 export function deviceHangNoticedMs(state: ClusterState, disk: ResourceRecord): number {
-  return pollIntervals(typeOf(state, disk) ?? { properties: {} }, disk).isAliveMs + WRITE_LIMIT_MS;
+  return intervalsOf(state, disk).isAliveMs + WRITE_LIMIT_MS;
 }
 
 function typeOf(state: ClusterState, { type }: ResourceRecord): ResourceTypeRecord | undefined {
   return resourceTypes(state).find(({ name }) => name === type);
 }
 
+function intervalsOf(state: ClusterState, resource: ResourceRecord): PollIntervals {
+  return pollIntervals(typeOf(state, resource) ?? { properties: {} }, resource);
+}
+
 /** @param checkMs how long each failing check takes */
 function failedAfterMs(state: ClusterState, resource: ResourceRecord, checkMs: number): number {
-  const { looksAliveMs, isAliveMs } = pollIntervals(typeOf(state, resource) ?? { properties: {} }, resource);
+  const { looksAliveMs, isAliveMs } = intervalsOf(state, resource);
   const checks = numberPropertyOf(resourceProperties, resource.properties, "HealthCheckThreshold");
   return isAliveMs + checks * checkMs + (checks - 1) * Math.min(looksAliveMs, isAliveMs);
 }
@@ -53,7 +60,6 @@ function checkLimitMs(resource: ResourceRecord, type: ResourceTypeRecord | undef
   if (value("HealthCheckUrl") === "" && value("HealthCheckCommand") === "") return null;
   if (value("HealthCheckTimeout") !== undefined) return Number(value("HealthCheckTimeout"));
   if (isFileServer(resource.type)) return PROBE_LIMIT_MS;
-  if (isMachine(resource)) return QEMU_SILENCE_MS;
   if (diskOf(resource) !== null) return WRITE_LIMIT_MS;
   // The monitor's limit for a type that has none of its own. An address cannot hang.
   return clientAddressOf(resource) === null ? pollIntervals(type ?? { properties: {} }, resource).isAliveMs : 0;

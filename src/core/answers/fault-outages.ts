@@ -7,6 +7,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { belongsOn } from "../networks/role-adapters.ts";
 import { tenths } from "../roles/takeover-waits.ts";
+import { bridgesOf } from "../state/bridges.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
@@ -24,7 +25,7 @@ import { trafficAfter, unusableAfter } from "./fault-reports.ts";
 import type { Fault, StorageAccess } from "./faults.ts";
 import { isLostForAll } from "./faults.ts";
 import { contextOf } from "./looking.ts";
-import { directUsersOf, storageText, volumeClientsOf } from "./shared-fates.ts";
+import { directUsersOf, storageClientsByRole, storageText, volumeClientsOf } from "./shared-fates.ts";
 import { claimRank, claimTimeOf } from "./tie-break.ts";
 
 /** For "what if?": what the clients of each role would notice of a fault, and for how long. */
@@ -57,14 +58,15 @@ export function outagesOf(rehearsed: RehearsedFault): Outage[] {
     after === null
       ? [...serving].map((group) => ({ group, waitMs: null, why: "the cluster has stopped" }))
       : interruptionsOf({ ...rehearsed, after }, [...serving]);
-  const throughVolumes = direct.flatMap(({ group: server, waitMs }) =>
-    volumeClientsOf(before, server).map((group) => ({
+  const served = storageClientsByRole(before);
+  const indirect = direct.flatMap(({ group: server, waitMs }) =>
+    [...volumeClientsOf(before, server), ...(served.get(server) ?? [])].map((group) => ({
       group,
       waitMs: waitMs === null ? null : waitMs + (startedMs.has(server) ? VOLUME_START_MS : 0),
       why: `its I/O waits for '${groups.get(server)!.name}'`,
     })),
   );
-  return [...direct, ...throughVolumes]
+  return [...direct, ...indirect]
     .filter(({ group }) => serving.has(group))
     .map(({ group, waitMs, why }) => ({
       group: groups.get(roleOf(groups.get(group)!))!.name,
@@ -154,6 +156,11 @@ function restartOf(
   }
   const own = unusable.filter(({ node }) => node === from);
   // A role cannot stop before the I/O to its storage has failed.
+  if (own.length > 0 && own.every(({ lacks }) => lacks === "bridge"))
+    return {
+      ...noticed(lossNoticedMs(own[0]!)),
+      why: `it begins to migrate to ${nodeName(after, to)}, because ${own[0]!.why}`,
+    };
   if (own.length > 0) return noticed(Math.max(...own.map(lossNoticedMs)), `, because ${own[0]!.why}`);
   return noticed(lost.length > 0 ? viewMs : linkLossMs(before));
 }
@@ -239,10 +246,11 @@ function cutOffFromClients({ after, fault: { cable } }: Survived): Interruption[
   const context = contextOf(after);
   const own = allInterfaces(after).filter(({ node }) => node === cable.node);
   const isCutOff = (resource: ResourceRecord): boolean => {
+    if (bridgesOf(after, resource).some((bridge) => cable.adapters.includes(bridge))) return true;
     const carriers = own.filter((one) => belongsOn(context, resource, one));
     return carriers.length > 0 && carriers.every(({ adapter }) => cable.adapters.includes(adapter));
   };
-  const why = `it stays on ${nodeName(after, cable.node)}, where clients do not reach its address`;
+  const why = `it stays on ${nodeName(after, cable.node)}, where clients do not reach it`;
   return after
     .groupIdsOwnedBy(cable.node)
     .filter((group) => context.resourcesOf(group).some(isCutOff))

@@ -100,17 +100,20 @@ function readinessReport(state: ClusterState, from: Member, unusable: readonly U
     checked,
     problems: [
       ...Object.entries(problems).map(([resource, problem]) => ({ resource, ...problem })),
-      ...unusable.map(({ resource, why }) => ({
+      ...unusable.map(({ resource, lacks, why }) => ({
         resource: resource.id,
         digest: readinessDigestOf(resource),
         text: why,
+        ...(lacks === "bridge" ? { isCutOff: true as const } : {}),
       })),
     ],
   };
 }
 
 function failureReports(state: ClusterState, from: Member, unusable: readonly Unusable[]): CoreInput[] {
-  return unusable.flatMap(({ resource: { id, group }, why }): CoreInput[] => {
+  return unusable.flatMap(({ resource: { id, group }, lacks, why }): CoreInput[] => {
+    // A guest without a network keeps running.
+    if (lacks === "bridge") return [];
     const { owner, generation } = groupRow(state, group);
     if (owner !== from.node || state.tables.resourceRuntime.get(id)?.state !== "Online") return [];
     return [

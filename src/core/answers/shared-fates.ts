@@ -89,6 +89,18 @@ export function dependentsOf(state: ClusterState, storage: SharedStorage): Group
   return [...new Set(directUsersOf(state, storage).flatMap(({ group }) => [group, ...volumeClientsOf(state, group)]))];
 }
 
+/** The groups whose storage a role serves, as an iSCSI Target Server does. */
+export function storageClientsByRole(state: ClusterState): ReadonlyMap<GroupId, readonly GroupId[]> {
+  const found = new Map<GroupId, GroupId[]>();
+  for (const storage of sharedStorage(state)) {
+    const routes = state.nodeIds().flatMap((node) => routesTo(state, node, storage.target));
+    const [role = null, ...others] = new Set(routes.map((route) => innerHostAt(state, route)?.role));
+    if (role !== null && others.length === 0)
+      found.set(role, [...(found.get(role) ?? []), ...dependentsOf(state, storage)]);
+  }
+  return found;
+}
+
 /** As the node has reported them; empty = not known. */
 export function routesTo(state: ClusterState, node: NodeId, target: string): readonly Route[] {
   const targets = state.tables.routes.get(String(node))?.targets ?? {};

@@ -29,8 +29,8 @@ export const witnessProperties: Readonly<Record<WitnessKind, PropertyTable>> = {
       unit: "s",
       stored: true,
       description:
-        "In Windows: how long a challenger waits for the holder. In Muster the first claim wins: it is decided " +
-        "by the records, and waiting would only make failover slower.",
+        "In Windows: how long a challenger waits for the holder. In Muster the side that can run the roles " +
+        "gets a head start, which follows from DetectionTime.",
     },
   ],
   cloud: [

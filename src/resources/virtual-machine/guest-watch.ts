@@ -1,3 +1,4 @@
+import { QEMU_SILENCE_MS } from "../../model/fault-times.ts";
 import { machineSockets, machineValue } from "../../model/machines.ts";
 import { printable } from "../../model/untrusted.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
@@ -7,8 +8,6 @@ import { AgentViolation, GuestAgent } from "../../qemu/guest-agent.ts";
 import { runState } from "../../qemu/migration.ts";
 import type { QemuProcess } from "./qemu-process.ts";
 
-/** QEMU does not answer while it takes a snapshot, or flushes to a volume that is paused. */
-const SILENCE_LIMIT_MS = 120_000;
 /** QEMU reports "running" until a repeated write fails again. A guest that runs for this long has found space. */
 const SPACE_CONFIRMED_MS = 30_000;
 /** A guest can make its checks fail and pass in turn. */
@@ -111,7 +110,7 @@ export class GuestWatch {
     try {
       for (let mayRetry = isPoll; this.#isStateStale && this.#isActive; mayRetry = false) {
         this.#isStateStale = false;
-        const state = await runState(this.#qemu.qmp, SILENCE_LIMIT_MS);
+        const state = await runState(this.#qemu.qmp, QEMU_SILENCE_MS);
         if (this.#isActive) this.#judge(state, mayRetry);
       }
     } catch (error) {

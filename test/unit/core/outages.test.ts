@@ -176,7 +176,7 @@ test("outages of a role on a shared volume", () => {
 
 test("outages of a guest on Ceph", () => {
   expectOutages(guest(), "vm", [
-    [cable("node1", "br0"), /to node[23], because .*bridge br0/],
+    [cable("node1", "br0"), /migrate to node[23], because .*bridge br0/],
     [cable("node1", "eth2"), /bridge br0/],
     [cable("node2", "br0"), null],
     [cable("node1", "eth0"), null],
@@ -264,4 +264,21 @@ test("a tie goes to the side that can run the roles, and else to the one that ru
   assert.deepEqual(ranks(), [0, 1]);
   setComplete(driver, ["node2:b"]);
   assert.deepEqual(ranks("2/eth0"), [1, 0]);
+});
+
+test("the users of storage that a role serves wait for its failover", () => {
+  const driver = guest();
+  addRole(driver, "target", "server");
+  driver.do({ verb: "group.online", group: "target", node: "node3" });
+  setRoutes(driver, { "ceph:/etc/ceph/ceph.conf": [{ address: "10.0.0.70", adapter: "eth0" }] });
+  expectOutages(driver, "vm", [[down("node3"), /About .* waits for 'target'/]]);
+});
+
+test("the status names what a role waits for when the remaining side cannot run it", () => {
+  const driver = replicated();
+  setComplete(driver, ["node2:b"]);
+  expectOutages(driver, "db", [[down("node2"), /Until the repair: .*complete copy/]]);
+  driver.down(2);
+  const line = core.describeHealth(driver.state, null).broken.find(({ text }) => text.startsWith("Role db"));
+  assert.match(line!.text, /complete copy/);
 });

@@ -1,4 +1,5 @@
 import { addressBytes } from "../../../model/addresses.ts";
+import { DRBD_PING } from "../../../model/fault-times.ts";
 import { i32, putU16, putU32, u16 } from "../../../network/native-numbers.ts";
 import { attribute, attributesOf, Flag, message } from "../../../network/netlink-messages.ts";
 import { errorName, Family, KernelSocket, SocketType } from "../../../network/sockets.ts";
@@ -42,8 +43,8 @@ const PROTOCOL_C = 3;
 /** A silent peer is given up after 3 s, and so is one whose disk hangs. Timeouts are in tenths of a second. */
 const NET_OPTIONS = [
   attribute(Net.protocol, word(PROTOCOL_C)),
-  attribute(Net.pingInt, word(2)),
-  attribute(Net.pingTimeout, word(10)),
+  attribute(Net.pingInt, word(DRBD_PING.intervalMs / 1_000)),
+  attribute(Net.pingTimeout, word(DRBD_PING.timeoutMs / 100)),
   attribute(Net.timeout, word(15)),
   attribute(Net.connectInt, word(2)),
   attribute(Net.koCount, word(2)),
