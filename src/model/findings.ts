@@ -24,6 +24,7 @@ export const FINDING_CODES = [
   "keys",
   "domain",
   "routes",
+  "reboot",
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];

@@ -117,7 +117,7 @@ export const physicalDisk = defineResourceType<Disk>({
     if (context.isOnHold) return { reason: outcome.reason };
     // The clients of a shared volume wait for the next coordinator instead of getting errors, so there is no way back.
     const isServed = await silenceServersOn(mounted.number).catch(() => true);
-    void unblockVolume(volume.disk, claimant, context.log);
+    void unblockVolume(volume.disk, claimant, context.log, disk.writes.isStalled ? WRITE_LIMIT_MS : 0);
     return { reason: outcome.reason, isFinal: isServed || outcome.isFinal === true };
   },
 

@@ -75,8 +75,10 @@ export interface DiskDriver {
   /**
    * Makes I/O fail that would wait without end, so that processes can be killed and the file system unmounted. Called
    * when the write check has failed, and before the unmount. It leaves a healthy disk as it is.
+   *
+   * @param waitedMs for how long a write is known to have waited
    */
-  unblock?(disk: DiskSpec, claimant: Claimant): Promise<void>;
+  unblock?(disk: DiskSpec, claimant: Claimant, waitedMs?: number): Promise<void>;
   /**
    * Gives the disk up after its file system is unmounted. May be repeated, and called when `acquire` has failed or the
    * disk was lost: it must not touch what another owner holds. Nodes that were fenced must stay fenced.

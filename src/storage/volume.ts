@@ -191,9 +191,14 @@ export function unansweredWrite(waitedMs: number): string {
 }
 
 /** Makes I/O fail that waits for a disk which is gone. Processes that wait for it cannot be killed. */
-export async function unblockVolume(disk: DiskSpec, claimant: Claimant, log: (text: string) => void): Promise<void> {
+export async function unblockVolume(
+  disk: DiskSpec,
+  claimant: Claimant,
+  log: (text: string) => void,
+  waitedMs = 0,
+): Promise<void> {
   await drivers[disk.driver]
-    .unblock?.(disk, claimant)
+    .unblock?.(disk, claimant, waitedMs)
     .catch((error: Error) => log(`I/O that waits for the disk could not be stopped: ${error.message}`));
 }
 

@@ -10,6 +10,7 @@ import { ResourceStatus } from "../../model/states.ts";
 import { hasInstances, instancesOf, originalId, primaryOf } from "../state/instances.ts";
 import { EVENTS_KEPT } from "../state/limits.ts";
 import { WAITING } from "../state/placement-indices.ts";
+import { needsReboot } from "../state/readiness.ts";
 import { initialGroupRow, initialNodeRow, initialResourceRow } from "../state/records.ts";
 import type { GroupRow, NodeRow, ResourceRow, ViewRow } from "../state/records.ts";
 import { ONLY } from "../state/state.ts";
@@ -224,7 +225,7 @@ export class StepContext {
     const { waiting, failedInterfaces } = this.state.placement;
     for (const id of waiting.of(WAITING)) this.touched.add(id);
     for (const node of this.state.nodeIds())
-      if (failedInterfaces.count(String(node)) > 0)
+      if (failedInterfaces.count(String(node)) > 0 || needsReboot(this.state, node))
         for (const id of this.state.groupIdsOwnedBy(node)) this.touched.add(id);
     const { readiness, resources } = this.state.tables;
     for (const node of readiness.keys())

@@ -19,8 +19,9 @@ export function reactToFindings(context: StepContext, { from, findings }: Findin
   }));
   if (after.length === 0) table.remove(String(node));
   else table.put(String(node), { findings: after });
-  // A failing disk keeps roles away from the node.
-  if (before.some(({ code }) => code === "disk") !== after.some(({ code }) => code === "disk")) context.touchWaiting();
+  // These keep roles away from the node.
+  for (const one of ["disk", "reboot"])
+    if (before.some(({ code }) => code === one) !== after.some(({ code }) => code === one)) context.touchWaiting();
   for (const { code, text, command } of after)
     if (!before.some((one) => one.code === code))
       context.event("NodeProblem", { node, subject: code, text, next: command });

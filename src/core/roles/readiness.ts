@@ -8,7 +8,7 @@ import { bestNode, nextNode } from "../placement/placement.ts";
 import { isServing } from "../placement/readiness.ts";
 import { standInsFor } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";
-import { readinessProblem, whyNotReady, whyStartFails } from "../state/readiness.ts";
+import { needsReboot, readinessProblem, whyNotReady, whyStartFails } from "../state/readiness.ts";
 import { sparesTheRest } from "./additions.ts";
 import { whyStays } from "./failure.ts";
 import { companionsOf, move } from "./moving.ts";
@@ -57,6 +57,7 @@ export function leaveUnfitNode(context: StepContext, group: GroupRecord): boolea
 }
 
 function whyUnfit(context: StepContext, group: GroupRecord, node: NodeId): string | null {
+  if (needsReboot(context.state, node)) return `${context.nodeName(node)} needs a reboot`;
   for (const resource of context.resourcesOf(group.id)) {
     const problem = readinessProblem(context.state, resource, node);
     if (problem?.isCutOff === true && mayFailOver(group, resource))

@@ -22,12 +22,18 @@ export function whyStartFails(state: ClusterState, resource: ResourceRecord, nod
   return problem === null || problem.isUnknown === true ? null : problem.text;
 }
 
+/** Whether the node reports that its kernel may panic. */
+export function needsReboot(state: ClusterState, node: NodeId): boolean {
+  return state.tables.findings.get(String(node))?.findings.some(({ code }) => code === "reboot") === true;
+}
+
 /** Why the node is not ready for the role, as the end of a sentence "node X …"; null = no problem is known. */
 export function whyNotReady(state: ClusterState, group: GroupRecord, node: NodeId): string | null {
   const { findings, readiness, resources } = state.tables;
   // Locks and the output of every role are written there.
   if (findings.get(String(node))?.findings.some(({ code }) => code === "disk") === true)
     return "has a full or failing disk";
+  if (needsReboot(state, node)) return "needs a reboot";
   const problems = readiness.get(String(node))?.problems;
   if (problems === undefined || !state.someResourceOf(group.id, (id) => problems[id] !== undefined)) return null;
   const isOffline = !wantsAnything(state, group.id);

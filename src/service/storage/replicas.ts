@@ -8,7 +8,7 @@ import { quoteWord } from "../../model/quote.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import type { Secrets } from "../../security/secrets.ts";
 import { endpointOf, ownResources, takeDown } from "../../storage/drivers/drbd/device.ts";
-import { namesOf, readProcDrbd } from "../../storage/drivers/drbd/status.ts";
+import { hasAbandonedRequests, namesOf, readProcDrbd, statusOf } from "../../storage/drivers/drbd/status.ts";
 import { CopyKeeper } from "./copy-keeper.ts";
 import type { CopyPlan } from "./copy-keeper.ts";
 import { commitToLedger } from "./ledger.ts";
@@ -60,6 +60,20 @@ export class Replicas {
   }
 
   findings(): NodeFinding[] {
+    return [...this.#rebootFindings(), ...this.#copyFindings()];
+  }
+
+  #rebootFindings(): NodeFinding[] {
+    const { nodeName } = this.#options;
+    const hung = [...this.#keepers.values()].find(({ disk }) => hasAbandonedRequests(statusOf(namesOf(disk.disk))));
+    if (hung === undefined) return [];
+    const text =
+      `${nodeName} needs a reboot: its device of disk '${hung.disk.resource.name}' hangs, and DRBD has given it up. ` +
+      "The kernel can panic if the device answers again. Reboot the node when its roles have left.";
+    return [{ code: "reboot", text, command: `muster why ${nodeName}` }];
+  }
+
+  #copyFindings(): NodeFinding[] {
     const { nodeName } = this.#options;
     for (const { keeper, disk } of this.#keepers.values()) {
       if (keeper.problem === null) continue;

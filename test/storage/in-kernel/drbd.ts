@@ -9,7 +9,9 @@ import { verifyCopies } from "../../../src/service/storage/verification.ts";
 import { findDevice } from "../../../src/storage/devices.ts";
 import { connect } from "../../../src/storage/drivers/drbd/connect.ts";
 import { disconnect, endpointOf } from "../../../src/storage/drivers/drbd/device.ts";
+import { HUNG_MS } from "../../../src/storage/drivers/drbd/device.ts";
 import { drbdDriver } from "../../../src/storage/drivers/drbd/driver.ts";
+import { hasAbandonedRequests } from "../../../src/storage/drivers/drbd/status.ts";
 import { growFileSystem } from "../../../src/storage/grow.ts";
 import { releaseVolume, takeVolume } from "../../../src/storage/volume.ts";
 import { checkSafety } from "../../support/safety.ts";
@@ -192,15 +194,33 @@ describe("drbd: stale copies", () => {
     assert.match(await obstacleOn(a), /is not attached/);
     checkSafety("lost write", () => assert.equal(complete(), "a"));
   });
+});
 
-  test("a Primary whose device hangs continues with the copy of its peer", async () => {
+describe("drbd: last resorts", () => {
+  afterEach(() => rig.reset());
+
+  test("a Primary whose device hangs continues with its peer, needs a reboot, and can hand the disk over", async () => {
     const owner = await take(a);
     await a.hang();
-    const write = writeWord(owner.device, "hung");
-    await until("the write waits", () => a.status!.localRequests > 0);
-    await drbdDriver.unblock!(a.disk, owner.claimant);
-    assert.ok(await write);
-    await until("a is struck", () => complete() === "b");
+    try {
+      const write = writeWord(owner.device, "hung");
+      await until("the write waits", () => a.status!.localRequests > 0);
+      const unblocked = drbdDriver.unblock!(a.disk, owner.claimant);
+      await sleepMs(HUNG_MS / 3);
+      assert.equal(a.status!.disk, "UpToDate", "a device that is only slow is kept");
+      await unblocked;
+      assert.ok(await write);
+      await until("a is struck", () => complete() === "b");
+      assert.ok(hasAbandonedRequests(a.status), JSON.stringify(a.status));
+      await owner.release();
+      // The copies cannot settle while the device hangs.
+      assert.equal(await readWord((await take({ name: b.name, disk: b.disk })).device), "hung");
+    } finally {
+      // The waiting requests must fail. The kernel does not tolerate that they succeed.
+      await a.setTable(`0 ${SECTORS} error`);
+      await until("the requests have failed", () => (a.status?.localRequests ?? 0) === 0);
+    }
+    assert.equal(hasAbandonedRequests(a.status), false);
   });
 
   test("after a forced start no copy is promoted alone until one is chosen, and the other is overwritten", async () => {

@@ -55,3 +55,14 @@ test("a former life has no say", () => {
   assert.deepEqual(driver.step({ kind: "findings", from, findings: [CLOCK] }).events, []);
   assert.deepEqual(broken(driver), []);
 });
+
+test("roles leave a node that needs a reboot, unless they have no other node", () => {
+  const driver = Driver.started(2);
+  driver.role("web", { preferred: ["node1"] });
+  driver.role("local", { possible: ["node1"] });
+  assert.equal(driver.groupState("web"), "Online node1");
+  const findings = [{ code: "reboot", text: "node1 needs a reboot.", command: null }] as const;
+  driver.step({ kind: "findings", from: driver.member(1), findings });
+  driver.settle();
+  assert.deepEqual([driver.groupState("web"), driver.groupState("local")], ["Online node2", "Online node1"]);
+});

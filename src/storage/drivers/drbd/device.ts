@@ -1,6 +1,7 @@
 import type { FreshCopy } from "../../../model/disk-ledger.ts";
 import { describeContent } from "../../../model/disks.ts";
 import { isAttached } from "../../../model/drbd.ts";
+import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { contentOf } from "../../content.ts";
 import { killUsers } from "../../kill-users.ts";
 import { isInUse, numberOf } from "../../mounts.ts";
@@ -13,6 +14,9 @@ import type { DrbdNames } from "./status.ts";
 /** Sets DRBD devices up with drbdsetup and drbdmeta. There is no configuration file. Errors are clauses. */
 
 const LIMIT_MS = 30_000;
+/** A device that answers no request for this long is given up. */
+export const HUNG_MS = 30_000;
+const POLL_MS = 50;
 /** It zeroes a bitmap of 32 MiB for each TiB. */
 const METADATA_LIMIT_MS = 600_000;
 
@@ -157,6 +161,10 @@ export async function disconnect(names: DrbdNames): Promise<void> {
 export async function failHeldWrites(names: DrbdNames): Promise<void> {
   await silenceServersOn(numberOf(names.device));
   await killUsers(numberOf(names.device), names.device);
+  // A request that completes after a forced detach panics the kernel. A frozen device gets no new ones.
+  const limit = new PollLimit(HUNG_MS);
+  const isBusy = (now = statusOf(names)): boolean => now !== null && isAttached(now.disk) && now.localRequests > 0;
+  while (isBusy() && !limit.isOver) await sleepMs(POLL_MS);
   await drbdsetup("detach", names.minor, "--force");
   // The peer may be back by now, and must not serve what is left of the file system here.
   await disconnect(names);

@@ -5,7 +5,7 @@ import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Work } from "../../contract.ts";
 import { runTool } from "../../tools.ts";
-import { configured, demote, disconnect, drbdsetup, failHeldWrites, whyNoDrbd } from "./device.ts";
+import { configured, demote, disconnect, drbdsetup, failHeldWrites, HUNG_MS, whyNoDrbd } from "./device.ts";
 import { answer, isHandlerInstalled, questionsOf, setStart, startOf } from "./handler.ts";
 import { namesOf, statusOf } from "./status.ts";
 import type { DeviceStatus, DrbdNames } from "./status.ts";
@@ -53,18 +53,18 @@ export const drbdDriver: DiskDriver = {
       : null;
   },
 
-  async unblock(disk, claimant) {
+  async unblock(disk, claimant, waitedMs = 0) {
     const names = namesOf(disk);
     if (startOf(names) !== claimant.generation) return;
     const first = statusOf(names);
     const isHung = (now: DeviceStatus): boolean =>
       now.localRequests > 0 && now.readKib === first?.readKib && now.writtenKib === first.writtenKib;
     const isStuck = (now: DeviceStatus | null): boolean => now !== null && (now.isSuspended || isHung(now));
+    const hungLimit = new PollLimit(Math.max(PATIENCE_MS, first?.disk === "Failed" ? 0 : HUNG_MS - waitedMs));
     for (const limit = new PollLimit(PATIENCE_MS); isStuck(statusOf(names)); await sleepMs(POLL_MS)) {
-      if (!limit.isOver) continue;
+      if (limit.isOver && statusOf(names)?.isSuspended === true) return failHeldWrites(names);
       // DRBD never gives up the disk of a Primary by itself. Without that disk, the peer serves the requests.
-      if (statusOf(names)?.isSuspended === false) return detachHungDisk(names);
-      return failHeldWrites(names);
+      if (hungLimit.isOver && statusOf(names)?.isSuspended === false) return detachHungDisk(names);
     }
   },
 
@@ -129,7 +129,11 @@ async function promoteOnce(names: DrbdNames, status: DeviceStatus, work: Work): 
   return now?.role === "Primary" && hasData(now) && !now.isSuspended ? null : "its DRBD device takes no writes";
 }
 
-/** In Linux 6.12, a waiting write can miss the detach. It notices a second one when any other request completes. */
+/**
+ * A last resort, after which the node needs a reboot: see `hasAbandonedRequests`.
+ *
+ * In Linux 6.12, a waiting write can miss the detach. It notices a second one when any other request completes.
+ */
 async function detachHungDisk(names: DrbdNames): Promise<void> {
   await drbdsetup("detach", names.minor, "--force");
   await sleepMs(RETRY_MS);

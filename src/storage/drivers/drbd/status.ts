@@ -61,3 +61,11 @@ export function statusOf({ minor }: DrbdNames, text = readProcDrbd()): DeviceSta
     fraction: percent === undefined ? null : Number(percent) / 100,
   };
 }
+
+/**
+ * DRBD has given up a device that still has requests. If that completes an aborted one after all, the kernel panics
+ * (drbdsetup(8), `disk-timeout`). The state is "Failed" until the last request has returned.
+ */
+export function hasAbandonedRequests(status: DeviceStatus | null): boolean {
+  return status?.disk === "Failed" && status.localRequests > 0;
+}
