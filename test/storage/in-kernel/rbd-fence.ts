@@ -32,7 +32,7 @@ describe("rbd: the blocklist", () => {
     // It has the same address, user and options, so the kernel would share the owner's client if it were allowed to.
     await sh("rbd create --size 4M other");
     const options = /crush_location=[^, ]+/.exec(await sh("cat /sys/bus/rbd/devices/0/config_info"))![0];
-    const bystander = await mapByHand("other", `osd_request_timeout=60,${options}`);
+    const bystander = await mapByHand("other", `osd_request_timeout=90,${options}`);
     interceptCeph("real; code=$?; ls /sys/bus/rbd/devices | wc -l > /tmp/mapped; exit $code");
     const winner = await take(b);
     assert.equal(readFileSync("/tmp/mapped", "utf8").trim(), "2");
