@@ -1,4 +1,5 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { CTDB_LIMIT_MS } from "../model/fault-times.ts";
 import { CTDB_PORT } from "../model/scale-out.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
@@ -12,7 +13,6 @@ import type { Layout } from "./layout.ts";
 import { inNamespace } from "./namespace.ts";
 import type { SambaOptions } from "./smb-conf.ts";
 
-export const CTDB_LIMIT_MS = 10_000;
 const ASK_EVERY_MS = 250;
 const ALLOW_PORT = `Allow TCP port ${CTDB_PORT} between the nodes`;
 const PEER_LIMIT_S = 5;

@@ -16,6 +16,8 @@ export const PATH_SWITCH_MS = 15_000;
 export const WRITE_LIMIT_MS = PATH_SWITCH_MS + 10_000;
 /** One request of a file server's health check. */
 export const PROBE_LIMIT_MS = 10_000;
+/** One command to CTDB. */
+export const CTDB_LIMIT_MS = 10_000;
 /** QEMU does not answer while it takes a snapshot, or flushes to a volume that is paused. */
 export const QEMU_SILENCE_MS = 120_000;
 /** Measured on slow machines: a coordinator mounts the disk and starts its server, and the nodes reconnect. */

@@ -1,5 +1,5 @@
 import { readPlan } from "../file-server/ctdb-files.ts";
-import { CLUSTERED_SAMBA, Ctdb, CTDB_LIMIT_MS, UNCLUSTERED_MODULE } from "../file-server/ctdb.ts";
+import { CLUSTERED_SAMBA, Ctdb, UNCLUSTERED_MODULE } from "../file-server/ctdb.ts";
 import { DomainNames } from "../file-server/domain-names.ts";
 import { IdRecord } from "../file-server/id-record.ts";
 import { layoutOf } from "../file-server/layout.ts";
@@ -11,7 +11,7 @@ import { ShareKeeper } from "../file-server/share-keeper.ts";
 import { modulesIn, readSambaOptions } from "../file-server/smb-conf.ts";
 import { Warnings } from "../file-server/warnings.ts";
 import { invalid } from "../model/errors.ts";
-import { PROBE_LIMIT_MS } from "../model/fault-times.ts";
+import { CTDB_LIMIT_MS, PROBE_LIMIT_MS } from "../model/fault-times.ts";
 import { SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
 import { isOnVolume } from "../model/volumes.ts";

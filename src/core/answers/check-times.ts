@@ -1,8 +1,14 @@
 import { BRIDGE_FAILOVER_MS } from "../../model/bridges.ts";
 import { diskOf } from "../../model/disks.ts";
-import { pollIntervals, PROBE_LIMIT_MS, QEMU_SILENCE_MS, WRITE_LIMIT_MS } from "../../model/fault-times.ts";
+import {
+  CTDB_LIMIT_MS,
+  pollIntervals,
+  PROBE_LIMIT_MS,
+  QEMU_SILENCE_MS,
+  WRITE_LIMIT_MS,
+} from "../../model/fault-times.ts";
 import type { PollIntervals } from "../../model/fault-times.ts";
-import { isFileServer } from "../../model/file-servers.ts";
+import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
 import { isMachine } from "../../model/machines.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
@@ -59,6 +65,8 @@ function checkLimitMs(resource: ResourceRecord, type: ResourceTypeRecord | undef
     resource.privateProperties[name] ?? type?.privateProperties.find((one) => one.name === name)?.default;
   if (value("HealthCheckUrl") === "" && value("HealthCheckCommand") === "") return null;
   if (value("HealthCheckTimeout") !== undefined) return Number(value("HealthCheckTimeout"));
+  // Each check first asks CTDB for its peers, and then for its own state.
+  if (resource.type === SCALE_OUT_FILE_SERVER) return 2 * CTDB_LIMIT_MS;
   if (isFileServer(resource.type)) return PROBE_LIMIT_MS;
   if (diskOf(resource) !== null) return WRITE_LIMIT_MS;
   // The monitor's limit for a type that has none of its own. An address cannot hang.
