@@ -1,8 +1,11 @@
-import { isVersion6 } from "../model/addresses.ts";
+import { addressBytes, isVersion6 } from "../model/addresses.ts";
+import { u16 } from "./native-numbers.ts";
+import { attribute, Flag, message } from "./netlink-messages.ts";
+import { decodeNextHop, RouteType } from "./source-routes.ts";
 
 /**
- * Fallback routes as commands of ip(8): pure. Policy rules select them by port, so heartbeats stay on their own link,
- * and show when it works again.
+ * Fallback routes as commands of ip(8) and netlink queries: pure. Policy rules select them by port, so heartbeats stay
+ * on their own link, and show when it works again.
  */
 
 /** Sends one kind of traffic between two addresses over another network. */
@@ -66,4 +69,28 @@ export function routeCommands(all: readonly FallbackRoute[], family: Family): st
 
 function localRoute(address: string): string {
   return `local ${address} dev lo table local metric ${METRIC} protocol ${PROTOCOL}`;
+}
+
+const Lookup = { destination: 1, source: 2, protocol: 27, destinationPort: 29 } as const;
+const IP_PROTOCOLS = { tcp: 6, udp: 17 } as const;
+const NETLINK_HEADER_BYTES = 16;
+
+/** Asks the kernel where it sends the route's packets now. */
+export function lookupRequest({ local, peer, protocol, port }: FallbackRoute): Buffer {
+  const [family, bits] = isVersion6(local) ? [10, 128] : [2, 32];
+  const body = Buffer.concat([
+    Buffer.of(family, bits, bits, 0, 0, 0, 0, 0, 0, 0, 0, 0),
+    attribute(Lookup.destination, addressBytes(peer)),
+    attribute(Lookup.source, addressBytes(local)),
+    attribute(Lookup.protocol, Buffer.of(IP_PROTOCOLS[protocol])),
+    attribute(Lookup.destinationPort, Buffer.of(port >> 8, port & 0xff)),
+  ]);
+  return message(RouteType.get, Flag.request, 1, body);
+}
+
+/** Whether the answer to {@link lookupRequest} names the route's gateway. */
+export function confirms(answer: Buffer | null, { gateway }: FallbackRoute): boolean {
+  if (answer === null || u16(answer, 4) !== RouteType.new) return false;
+  const found = decodeNextHop(answer.subarray(NETLINK_HEADER_BYTES))?.gateway;
+  return found != null && Buffer.compare(found, addressBytes(gateway)) === 0;
 }

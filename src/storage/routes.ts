@@ -1,10 +1,26 @@
-import { LIST_SCRIPT, removalCommands, routeCommands } from "../network/fallback-routes.ts";
+import { confirms, LIST_SCRIPT, lookupRequest, removalCommands, routeCommands } from "../network/fallback-routes.ts";
 import type { FallbackRoute } from "../network/fallback-routes.ts";
+import { Family, KernelSocket, SocketType } from "../network/sockets.ts";
 import { runScript, startTool } from "./tools.ts";
 
 /** The fallback routes in the kernel. Errors are clauses. */
 
 const LIMIT_MS = 10_000;
+const NETLINK_ROUTE = 0;
+
+/** Whether the kernel uses these routes. It starts no process, because roles fail over at the same time. */
+export function areInForce(routes: readonly FallbackRoute[]): boolean {
+  if (routes.length === 0) return true;
+  const socket = new KernelSocket(Family.netlink, SocketType.raw, NETLINK_ROUTE);
+  try {
+    return routes.every((route) => {
+      socket.send(lookupRequest(route));
+      return confirms(socket.receive(), route);
+    });
+  } finally {
+    socket.close();
+  }
+}
 
 /** For a machine that has left its cluster. */
 export async function removeFallbackRoutes(): Promise<void> {

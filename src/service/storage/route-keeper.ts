@@ -1,5 +1,5 @@
 import type { FallbackRoute } from "../../network/fallback-routes.ts";
-import { listRoutes, replaceRoutes } from "../../storage/routes.ts";
+import { areInForce, listRoutes, replaceRoutes } from "../../storage/routes.ts";
 import { Lane } from "./lane.ts";
 
 /** A network manager removes rules that it does not know, and the kernel the routes of an adapter that goes down. */
@@ -8,8 +8,8 @@ const VERIFY_MS = 2_000;
 /** Keeps the fallback routes of this node in the kernel. They outlast the service, as DRBD does. */
 export class RouteKeeper {
   readonly #lane: Lane;
-  /** null = not known: an earlier run may have left some. */
-  #installed: { readonly wanted: string; readonly listing: string } | null = null;
+  /** As text. null = not known: an earlier run may have left some. */
+  #installed: string | null = null;
   #verifyAtMs = 0;
 
   constructor(log: (line: string) => void) {
@@ -24,16 +24,16 @@ export class RouteKeeper {
   /** Begins to install these routes and remove all others, unless that is done or under way. */
   tick(routes: readonly FallbackRoute[], nowMs: number): void {
     const wanted = JSON.stringify(routes);
-    if (wanted === this.#installed?.wanted && (routes.length === 0 || nowMs < this.#verifyAtMs)) return;
+    if (wanted === this.#installed && (routes.length === 0 || nowMs < this.#verifyAtMs)) return;
     this.#lane.run(nowMs, async () => {
       this.#verifyAtMs = nowMs + VERIFY_MS;
-      const before = this.#installed;
+      if (wanted === this.#installed && areInForce(routes)) return;
       // I/O waits for the first route, so it is installed without asking.
-      const listing = before?.listing === "" ? "" : await listRoutes();
-      if (wanted === before?.wanted && listing === before.listing) return;
+      const listing = this.#installed === "[]" ? "" : await listRoutes();
       this.#installed = null;
       await replaceRoutes(listing, routes);
-      this.#installed = { wanted, listing: routes.length === 0 ? "" : await listRoutes() };
+      if (!areInForce(routes)) throw new Error("the kernel does not use the fallback routes. See: ip rule");
+      this.#installed = wanted;
     });
   }
 

@@ -61,6 +61,11 @@ for (const isV6 of [false, true])
       await untilWorking("without the address");
       lab.on(1, ["ip", isV6 ? "-6" : "-4", "rule", "flush", "protocol", "79"]);
       await untilWorking("after its rules were removed");
+      for (const remote of remotes)
+        await until(
+          "the kernel confirms the routes",
+          async () => (await remote.ask<unknown[]>("findings")).length === 0,
+        );
 
       remotes[0]!.kill();
       remotes[0] = lab.remote(1, SCRIPT, "1");

@@ -65,6 +65,8 @@ serve({
     await sendDatagram(probe, sourcePort + 1, DISCARD_PORT, Buffer.of(0));
   },
 
+  findings: () => keeper!.findings(),
+
   async listen(port: number) {
     server = createServer((socket) => socket.on("error", () => undefined).end("hello")).listen(port);
     await once(server, "listening");
