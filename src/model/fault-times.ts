@@ -8,12 +8,16 @@ import { UNSET } from "./states.ts";
 export const LINK_TIMEOUT_MS = 2_000;
 /** Storage traffic gets another route then, and TCP, which doubles its pauses, takes as long again to notice. */
 export const REROUTE_MS = 2 * (LINK_TIMEOUT_MS + 1_500);
+/** A node that hears no other on a network asks its gateway, and gives up after these rounds. */
+export const GATEWAY_PROBE = { roundMs: 1_000, rounds: 3 } as const;
 /** DRBD pings an idle peer, and then waits for the answer. */
 export const DRBD_PING = { intervalMs: 2_000, timeoutMs: 1_000 } as const;
 /** dm-multipath gives up a silent path. With the defaults of open-iscsi: 5 s + 5 s for its ping, 5 s for recovery. */
 export const PATH_SWITCH_MS = 15_000;
 /** The write check of a disk. It outlasts the switch to another path. */
 export const WRITE_LIMIT_MS = PATH_SWITCH_MS + 10_000;
+/** A device below DRBD that answers nothing is detached. */
+export const DEVICE_HUNG_MS = 30_000;
 /** One request of a file server's health check. */
 export const PROBE_LIMIT_MS = 10_000;
 /** One command to CTDB. */

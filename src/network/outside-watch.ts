@@ -1,9 +1,10 @@
+import { GATEWAY_PROBE } from "../model/fault-times.ts";
 import { monotonicMs } from "../platform/clock.ts";
 
 /** One round of questions, and so the highest rate. */
-const ROUND_MS = 1_000;
+const ROUND_MS = GATEWAY_PROBE.roundMs;
 /** After so many rounds without an answer there is none. */
-const ROUNDS_MIN = 3;
+const ROUNDS_MIN = GATEWAY_PROBE.rounds;
 /** An adapter that is no longer asked about has its nodes back. */
 const FORGET_MS = 5_000;
 

@@ -2,6 +2,7 @@ import { BRIDGE_FAILOVER_MS } from "../../model/bridges.ts";
 import { diskOf } from "../../model/disks.ts";
 import {
   CTDB_LIMIT_MS,
+  DEVICE_HUNG_MS,
   pollIntervals,
   PROBE_LIMIT_MS,
   QEMU_SILENCE_MS,
@@ -40,9 +41,9 @@ export function lossNoticedMs({ resource, lacks }: Unusable): number {
   return Math.max(STORAGE_FAILOVER_MS, disk?.driver === "rbd" ? 1_000 * rbdImageOf(disk).timeoutSeconds : 0);
 }
 
-/** From the moment the owner's device below a replicated disk hangs, until the first write check has timed out. */
+/** From the moment the owner's device below a replicated disk hangs, until it is detached. */
 export function deviceHangNoticedMs(state: ClusterState, disk: ResourceRecord): number {
-  return intervalsOf(state, disk).isAliveMs + WRITE_LIMIT_MS;
+  return intervalsOf(state, disk).isAliveMs + DEVICE_HUNG_MS;
 }
 
 function typeOf(state: ClusterState, { type }: ResourceRecord): ResourceTypeRecord | undefined {

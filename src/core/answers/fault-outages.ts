@@ -1,7 +1,14 @@
 import { copyOn } from "../../model/disk-ledger.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import type { Outage } from "../../model/explanations.ts";
-import { DRBD_PING, LINK_TIMEOUT_MS, PATH_SWITCH_MS, REROUTE_MS, VOLUME_START_MS } from "../../model/fault-times.ts";
+import {
+  DRBD_PING,
+  GATEWAY_PROBE,
+  LINK_TIMEOUT_MS,
+  PATH_SWITCH_MS,
+  REROUTE_MS,
+  VOLUME_START_MS,
+} from "../../model/fault-times.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { allInterfaces } from "../networks/networks.ts";
@@ -47,6 +54,8 @@ interface Interruption {
   readonly why: string;
 }
 
+/** Measured: until the nodes have read and reported a change of their links. */
+const REPORT_MS = 1_500;
 const DRBD_LOSS_MS = DRBD_PING.intervalMs + DRBD_PING.timeoutMs;
 
 /** One for each cause, so a role may have several. */
@@ -167,7 +176,9 @@ function restartOf(
 
 /** A lost carrier is reported after one token, and a silent link when corosync gives it up. */
 function linkLossMs(state: ClusterState): number {
-  return Math.max(state.failoverWaits?.tokenMs ?? 0, LINK_TIMEOUT_MS);
+  // Two nodes need the gateway to find out whose cable it is.
+  const probeMs = steppedMembers(state).length > 2 ? 0 : GATEWAY_PROBE.rounds * GATEWAY_PROBE.roundMs + REPORT_MS;
+  return Math.max(state.failoverWaits?.tokenMs ?? 0, LINK_TIMEOUT_MS + REPORT_MS + probeMs);
 }
 
 function storageWaits({ before, fault }: Survived): Interruption[] {

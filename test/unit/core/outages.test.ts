@@ -153,7 +153,7 @@ test("outages of a role on a replicated disk", () => {
     [storage("data", "node1"), /3\.0 s/],
     [storage("data", "node2"), /if the device hangs/],
     [storage("data"), /Until the repair/],
-    [cable("node2", "eth0"), /fails over to node1/],
+    [cable("node2", "eth0"), /11\.0 s: it fails over to node1/],
     [cable("node1", "Network 1"), /on another network/],
   ]);
 });

@@ -1,6 +1,7 @@
 import type { FreshCopy } from "../../../model/disk-ledger.ts";
 import { describeContent } from "../../../model/disks.ts";
 import { isAttached } from "../../../model/drbd.ts";
+import { DEVICE_HUNG_MS } from "../../../model/fault-times.ts";
 import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { contentOf } from "../../content.ts";
 import { killUsers } from "../../kill-users.ts";
@@ -15,7 +16,7 @@ import type { DrbdNames } from "./status.ts";
 
 const LIMIT_MS = 30_000;
 /** A device that answers no request for this long is given up. */
-export const HUNG_MS = 30_000;
+export const HUNG_MS = DEVICE_HUNG_MS;
 const POLL_MS = 50;
 /** It zeroes a bitmap of 32 MiB for each TiB. */
 const METADATA_LIMIT_MS = 600_000;
