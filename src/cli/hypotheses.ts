@@ -13,6 +13,7 @@ import { run } from "./run.ts";
 export const HYPOTHESES: readonly (readonly [string, string])[] = [
   ["node NODE[,NODE…] down | up", "the nodes are lost at the same moment, or are back"],
   ["node NODE[,NODE…] cut", "the network is cut between them and all others"],
+  ["service NODE fails", "its Cluster Service is killed or hangs, and the machine keeps running"],
   ["cable NODE NETWORK cut", "the node loses a network. NETWORK may also be its adapter or bridge"],
   ["path NODE DISK lost", "the node loses one path to a cluster disk"],
   ["storage NAME lost [on NODE]", "all nodes, or one, lose the storage of a disk or volume"],
@@ -68,6 +69,7 @@ export function assumedEvents(words: readonly string[]): Hypothesis[] | null {
     return [{ what: "witness", state: name }];
   if (words.length === 3) {
     const nodes = name.split(",");
+    if (noun === "service" && what === "fails") return [{ what: "serviceFails", node: name }];
     if (noun === "resource" && (what === "fails" || what === "fail"))
       return [{ what: "resourceFails", resource: name }];
     if (noun.startsWith("node") && what === "cut") return [{ what: "networkCut", nodes }];

@@ -188,5 +188,5 @@ export { expectedAnswer } from "./answers/expected-answer.ts";
 export { addressesForGuestFilters, machineOf } from "./state/machines.ts";
 export { activeMigration, stopModeOf } from "./state/migrations.ts";
 export { stalledResources } from "./state/stalled-storage.ts";
-export { decideOutages } from "./answers/outages.ts";
+export { decideOutages } from "./answers/storage-verdicts.ts";
 export { bridgesOf, hasCarrierElsewhere } from "./state/bridges.ts";

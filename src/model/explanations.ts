@@ -87,6 +87,8 @@ export interface ExplainedResource {
 
 export type Hypothesis =
   | { readonly what: "nodeDown"; readonly node: string }
+  /** The Cluster Service is killed or hangs, and its machine keeps running. */
+  | { readonly what: "serviceFails"; readonly node: string }
   | { readonly what: "nodeUp"; readonly node: string }
   /** All at the same moment. */
   | { readonly what: "nodesDown"; readonly nodes: readonly string[] }

@@ -123,6 +123,7 @@ export const HypothesesSchema = component(
       steps: Type.Array(
         Type.Union([
           Type.Object({ what: Type.Literal("nodeDown"), node: NameSchema }, closed),
+          Type.Object({ what: Type.Literal("serviceFails"), node: NameSchema }, closed),
           Type.Object({ what: Type.Literal("nodeUp"), node: NameSchema }, closed),
           Type.Object(
             { what: Type.Literal("nodesDown"), nodes: Type.Array(NameSchema, { minItems: 1, maxItems: 64 }) },

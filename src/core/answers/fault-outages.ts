@@ -13,7 +13,7 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { belongsOn } from "../networks/role-adapters.ts";
-import { tenths } from "../roles/takeover-waits.ts";
+import { protectedResources, tenths } from "../roles/takeover-waits.ts";
 import { bridgesOf } from "../state/bridges.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
@@ -155,7 +155,9 @@ function restartOf(
   if (lost.includes(from)) {
     const takeoverMs = failoverTimeOf(before, record)?.waitMs;
     if (takeoverMs === null) return { group, waitMs: null, why: `${what} when its node is known to be off` };
-    return { group, waitMs: Math.max(takeoverMs ?? 0, viewMs + waitedMs), why: what };
+    const hasPrograms = protectedResources(before, group).some(({ protection }) => protection !== "gatedNetwork");
+    const killedMs = fault.isServiceOnly && hasPrograms ? (before.failoverWaits?.permitMs ?? 0) : 0;
+    return { group, waitMs: Math.max(takeoverMs ?? 0, killedMs, viewMs + waitedMs), why: what };
   }
   if (fault.failing !== null) {
     const hangMs = hangNoticedMs(before, fault.failing);
@@ -228,16 +230,18 @@ function volumeWaits(
   { lost, viewMs }: ViewChange,
   volume: SharedVolume,
 ): Interruption[] {
-  const users = usersOfVolume(before, volume.name).map(({ group }) => group);
+  const accesses = usersOfVolume(before, volume.name);
+  const users = accesses.map(({ group }) => group);
   const waits = `its I/O to volume '${volume.name}' waits`;
-  if (volume.engine === "cephfs")
-    return lost.length === 0
-      ? []
-      : users.map((group) => ({
-          group,
-          waitMs: viewMs + VOLUME_START_MS,
-          why: `${waits} for files that a lost node had open`,
-        }));
+  if (volume.engine === "cephfs") {
+    const isCutOff = unusableAfter(before, fault).some(
+      ({ resource, node }) =>
+        accesses.some(({ id }) => id === resource.id) && groupRow(before, resource.group).owner === node,
+    );
+    if (lost.length === 0 && !isCutOff) return [];
+    const waitMs = (lost.length > 0 ? viewMs : UNREACHABLE_MS) + VOLUME_START_MS;
+    return users.map((group) => ({ group, waitMs, why: `${waits} for files that a lost mount had open` }));
+  }
   const traffic = lost.length > 0 ? null : trafficAfter(before, volume.server, fault);
   if (traffic === null) return [];
   const crosses = (state: ClusterState, group: GroupId): boolean => {

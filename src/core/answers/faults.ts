@@ -40,6 +40,8 @@ export interface StorageAccess {
 
 export interface Fault {
   readonly down: readonly NodeId[];
+  /** The machines of those nodes keep running, so their programs are not known to be frozen. */
+  readonly isServiceOnly: boolean;
   /** These nodes run, and reach none of the others. */
   readonly apart: readonly NodeId[];
   /** Adapters of one node that carry nothing. */
@@ -57,6 +59,7 @@ export interface Fault {
 
 const NO_FAULT: Fault = {
   down: [],
+  isServiceOnly: false,
   apart: [],
   cable: null,
   isWitnessLost: false,
@@ -77,6 +80,8 @@ function partsOf(state: ClusterState, hypothesis: FailureHypothesis): Partial<Fa
   switch (hypothesis.what) {
     case "nodeDown":
       return nodesLost(state, [findNode(state, hypothesis.node).id]);
+    case "serviceFails":
+      return { down: [findNode(state, hypothesis.node).id], isServiceOnly: true };
     case "nodesDown":
       return nodesLost(state, findNodes(state, hypothesis.nodes));
     case "networkCut":

@@ -8,8 +8,8 @@ import type { Sliced } from "../../model/sliced.ts";
 import { sortedText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { failoverNotes } from "./failover-time.ts";
-import { rolesHeldBy } from "./held-roles.ts";
 import { longestOutages } from "./fault-outages.ts";
+import { rolesHeldBy } from "./held-roles.ts";
 import { Rehearsal } from "./rehearsal.ts";
 import { watchSettings } from "./setting-changes.ts";
 

@@ -25,10 +25,10 @@ import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
 import { groupRow, groupStateOf, nodeName, nodeRow } from "./describe.ts";
 import { expectedAnswer } from "./expected-answer.ts";
+import { outagesOf } from "./fault-outages.ts";
 import { ledgerRequests, memberReports, unusableAfter, witnessReports } from "./fault-reports.ts";
 import type { Fault } from "./faults.ts";
 import { faultOf } from "./faults.ts";
-import { outagesOf } from "./fault-outages.ts";
 import { differencesOf } from "./plan-differences.ts";
 import { claimRank } from "./tie-break.ts";
 

@@ -98,7 +98,5 @@ export function volumeStateOn(state: ClusterState, volume: SharedVolume, node: N
   if (server.report?.problem != null) return [waiting, `its coordinator has a problem: ${server.report.problem}`];
   if (mount?.isMounted !== true) return [waiting, volume.isWanted ? "it is not mounted yet" : "it is going offline"];
   const isAdmitted = mount.client !== null && server.report?.admitted.includes(mount.client) === true;
-  return isAdmitted && mount.answeredBy === server.start
-    ? ["Active", ""]
-    : ["Paused", "its coordinator has not answered"];
+  return isAdmitted && mount.answeredBy === server.start ? ["Active", ""] : ["Paused", "its server has not answered"];
 }

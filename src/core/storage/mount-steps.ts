@@ -50,6 +50,6 @@ export function nextMountStep(situation: MountSituation): MountStep | null {
 
 function whyGivenUp({ duty, damage, waitedMs, waitedAloneMs }: MountSituation): string | null {
   if (damage !== null) return damage;
-  if (waitedAloneMs >= UNREACHABLE_MS) return `its coordinator has not answered for ${UNREACHABLE_MS / 1_000} s`;
+  if (waitedAloneMs >= UNREACHABLE_MS) return `its server has not answered for ${UNREACHABLE_MS / 1_000} s`;
   return duty?.isClosing !== false && waitedMs >= CLOSING_MS ? "it did not answer while it was being closed" : null;
 }

@@ -13,7 +13,7 @@ export interface OutageWatchOptions {
   readonly onVerdicts: (verdicts: StorageVerdicts) => void;
 }
 
-/** Carries out the decisions about storage that does not answer (core/answers/outages.ts). */
+/** Carries out the decisions about storage that does not answer (core/answers/storage-verdicts.ts). */
 export class OutageWatch {
   readonly #options: OutageWatchOptions;
   #aloneSinceMs: ReadonlyMap<ResourceId, number> = new Map();

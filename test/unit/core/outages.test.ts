@@ -79,11 +79,11 @@ function replicated(network?: string): Driver {
   return driver;
 }
 
-/** Three nodes. The volume is on node1, on a disk with two paths, and `web` uses it on node2. */
-function shared(): Driver {
+/** Three nodes. The volume is on node1, on a disk with two paths or on CephFS, and `web` uses it on node2. */
+function shared(cephfs?: string): Driver {
   const driver = machines(3);
-  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
-  driver.do({ verb: "volume.add", disk: "data" });
+  if (cephfs === undefined) driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
+  driver.do({ verb: "volume.add", ...(cephfs === undefined ? { disk: "data" } : { cephfs, name: "data" }) });
   driver.do({ verb: "group.move", group: "data volume", node: "node1" });
   addRole(driver, "web", "tail /ClusterStorage/data/x");
   driver.do({ verb: "group.online", group: "web", node: "node2" });
@@ -171,6 +171,22 @@ test("outages of a role on a shared volume", () => {
     [storage("data"), /Until the repair/],
     [storage("data", "node1"), /About .* waits for 'data volume'/],
     [storage("data", "node2"), null],
+  ]);
+});
+
+test("a role whose node loses CephFS also waits until its mount is barred", () => {
+  expectOutages(shared("tank"), "web", [
+    [storage("Ceph", "node2"), /70\.0 s/],
+    [storage("Ceph", "node3"), null],
+  ]);
+});
+
+test("a failed service does not take the witness on its machine with it", () => {
+  const driver = replicated();
+  setWitness(driver, "10.0.0.2:3345");
+  expectOutages(driver, "db", [
+    [down("node2"), /the cluster has stopped/],
+    [{ what: "serviceFails", node: "node2" }, /7\.2 s: it fails over to node1/],
   ]);
 });
 
