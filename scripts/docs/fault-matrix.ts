@@ -16,11 +16,12 @@ export function faultMatrixPage(): Pages {
   const results = readResults(PUBLISHED);
   const rows = CELLS.flatMap((cell) => (results.has(cell.name) ? [{ ...cell, ...results.get(cell.name)! }] : []));
   const failed = rows.filter(({ problems }) => problems.length > 0);
-  const unmeasured = CELLS.filter(({ name }) => !results.has(name)).map(({ name }) => code(name));
+  const unmeasured = CELLS.filter(({ name }) => !results.has(name)).length;
   const text = page(
     "What happens when…",
     "Each row is one run of the [fault matrix](../testing.md#the-fault-matrix): a part was broken while clients " +
-      `wrote to every role. ${rows.length - failed.length} of ${rows.length} faults were handled as required.`,
+      `wrote to every role. ${rows.length - failed.length} of ${rows.length} faults were handled as required.` +
+      (unmeasured === 0 ? "" : ` **Another ${unmeasured} have not been measured yet.**`),
     `The clusters had the profile ${code(PROFILE)}. With ${code("standard")}, ` +
       "[detection is shorter](../how-to/failover-time.md). For your own cluster, run `muster what-if`.",
     [
@@ -30,7 +31,6 @@ export function faultMatrixPage(): Pages {
     ].join("\n"),
     ...DEPLOYMENTS.flatMap((deployment) => section(deployment, rows)),
     ...(failed.length === 0 ? [] : ["## Cells that failed", failed.map(failure).join("\n")]),
-    ...(unmeasured.length === 0 ? [] : ["## Not measured", unmeasured.join(", ")]),
   );
   return { "what-happens-when.md": text };
 }

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { PASSWORD } from "../files/smb.ts";
 import { ASK_MS, until } from "../storage/rounds/commands.ts";
-import { gapsOf } from "./judge.ts";
+import { GAP_MS, gapsOf } from "./judge.ts";
 import type { Write } from "./judge.ts";
 
 const PROGRAM = fileURLToPath(new URL("programs/client.py", import.meta.url));
@@ -42,7 +42,7 @@ export class Client {
   /** Whether it has been served without a gap for this long. */
   isServedFor(ms: number): boolean {
     const nowMs = Date.now();
-    return this.waitingMs < ms && gapsOf(this.writes, { fromMs: nowMs - ms, toMs: nowMs }).length === 0;
+    return gapsOf(this.writes, { fromMs: nowMs - ms - GAP_MS, toMs: nowMs }).length === 0;
   }
 
   /** Reads everything back. @returns the acknowledged numbers that are missing @throws if the role does not answer */

@@ -89,6 +89,7 @@ export function daemon(at: Position, name: string, pattern: string | RegExp, res
     name: `${at}-${name}`,
     title: `The ${at}'s ${name}`,
     part: { kind: "daemon", pattern, restart },
+    hypothesis: (node) => ({ what: "serviceFails", node }),
   };
 }
 
