@@ -130,7 +130,7 @@ export const QUICK: readonly Suite[] = [
     command: nodeTest(
       2,
       "test/unit/{quorum,core,history,log,lease,nlb,service,api,client,cli,host,model,security,bench}/*.test.ts",
-      "test/unit/console/*.test.ts",
+      "test/unit/{console,interfaces}/*.test.ts",
       "test/unit/providers/*.test.ts",
       "test/unit/{checkpoints,platform,qemu,storage,support,validation}/*.test.ts",
       "test/unit/witness/witness.test.ts",

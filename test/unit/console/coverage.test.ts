@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { before, test } from "node:test";
+import { test } from "node:test";
 import type { Command as Program } from "commander";
 import { createProgram } from "../../../src/cli/program.ts";
-import type { Input, Values } from "../../../src/console/actions/action.ts";
+import type { Input } from "../../../src/console/actions/action.ts";
 import { actions } from "../../../src/console/actions/index.ts";
 import { kinds } from "../../../src/console/actions/kinds.ts";
-import type { Kind } from "../../../src/console/actions/kinds.ts";
 import type { Declaration } from "../../../src/model/commands/declaration.ts";
 import { commands } from "../../../src/model/commands/index.ts";
 import { apiName } from "../../../src/model/commands/nouns.ts";
@@ -13,8 +12,7 @@ import { commonProperties } from "../../../src/model/properties.ts";
 import { witnessProperties } from "../../../src/model/properties/witness.ts";
 import type { PropertyTable } from "../../../src/model/property-definition.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
-import { DOMAIN_RECORD, serverRole } from "../api/servers.ts";
-import { Forms } from "./forms.ts";
+import { forms, inputsOf } from "./every-form.ts";
 
 /** Every command, option and property has a place in the console, or a reason here why it has none. */
 
@@ -77,40 +75,6 @@ const PROPERTY_EXCEPTIONS = {
   networkInterface: "No command sets them",
 };
 
-const SUBJECTS: Partial<Record<Kind, string>> = {
-  role: "guest",
-  vm: "guest",
-  resource: "files server",
-  node: "n1",
-  "nlb host": "n1",
-};
-
-/** Choices after which a form has other fields. */
-const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
-  "role create": ["program", "agent", "script", "file-server"].map((template) => ({ template })),
-  "disk create": [{ storage: "rbd" }],
-  "vm create": [{ storage: "path" }, { storage: "cluster-disk" }],
-  "share add": [{ protocol: "nfs" }],
-  "share set": [{ protocol: "nfs" }],
-  validate: [{ destructive: "n1" }],
-};
-
-const forms = new Forms();
-
-before(async () => {
-  for (const command of [
-    ...serverRole("files", "file-server", "192.0.2.61"),
-    DOMAIN_RECORD,
-    { verb: "group.create", name: "guest" },
-    { verb: "groupset.create", name: "one" },
-    { verb: "affinity.create", name: "one", type: "SameNode" },
-    { verb: "faultdomain.create", name: "one", type: "Site" },
-    { verb: "user.create", name: "one", access: "Read" },
-    { verb: "alert.create", name: "one", to: "/bin/true" },
-  ] as const)
-    await forms.facade.command(command);
-});
-
 function leavesOf(command: Program, words: readonly string[] = []): (readonly [string, Program])[] {
   if (command.commands.length === 0) return [[apiName(words.join(" ")), command]];
   return command.commands.flatMap((one) => leavesOf(one, [...words, one.name()]));
@@ -119,13 +83,6 @@ function leavesOf(command: Program, words: readonly string[] = []): (readonly [s
 const leaves = new Map(leavesOf(createProgram()));
 const isExcepted = (exceptions: Readonly<Record<string, RegExp>>, text: string): boolean =>
   Object.values(exceptions).some((pattern) => pattern.test(text));
-
-async function inputsOf(name: string): Promise<Input[]> {
-  const { kind, subjects } = actions.get(name)!;
-  const names = subjects === "none" ? [] : [SUBJECTS[kind] ?? "one"];
-  const all = [{}, ...(VARIANTS[name] ?? [])].map((values) => forms.inputs(name, names, values));
-  return (await Promise.all(all)).flat();
-}
 
 test("every command of the command line is an action, a page or an exception", () => {
   const isPlaced = (name: string): boolean =>

@@ -1,0 +1,50 @@
+import { before } from "node:test";
+import type { Input, Values } from "../../../src/console/actions/action.ts";
+import { actions } from "../../../src/console/actions/index.ts";
+import type { Kind } from "../../../src/console/actions/kinds.ts";
+import { DOMAIN_RECORD, serverRole } from "../api/servers.ts";
+import { Forms } from "./forms.ts";
+
+/** A cluster with an object of every kind, on which every form of the console can be opened. */
+
+const SUBJECTS: Partial<Record<Kind, string>> = {
+  role: "guest",
+  vm: "guest",
+  resource: "files server",
+  node: "n1",
+  "nlb host": "n1",
+};
+
+/** Choices after which a form has other fields. */
+const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
+  "role create": ["program", "agent", "script", "file-server"].map((template) => ({ template })),
+  "disk create": [{ storage: "rbd" }],
+  "vm create": [{ storage: "path" }, { storage: "cluster-disk" }],
+  "share add": [{ protocol: "nfs" }],
+  "share set": [{ protocol: "nfs" }],
+  validate: [{ destructive: "n1" }],
+};
+
+export const forms = new Forms();
+
+before(async () => {
+  for (const command of [
+    ...serverRole("files", "file-server", "192.0.2.61"),
+    DOMAIN_RECORD,
+    { verb: "group.create", name: "guest" },
+    { verb: "groupset.create", name: "one" },
+    { verb: "affinity.create", name: "one", type: "SameNode" },
+    { verb: "faultdomain.create", name: "one", type: "Site" },
+    { verb: "user.create", name: "one", access: "Read" },
+    { verb: "alert.create", name: "one", to: "/bin/true" },
+  ] as const)
+    await forms.facade.command(command);
+});
+
+/** The inputs of all variants of the form. */
+export async function inputsOf(name: string): Promise<Input[]> {
+  const { kind, subjects } = actions.get(name)!;
+  const names = subjects === "none" ? [] : [SUBJECTS[kind] ?? "one"];
+  const all = [{}, ...(VARIANTS[name] ?? [])].map((values) => forms.inputs(name, names, values));
+  return (await Promise.all(all)).flat();
+}
