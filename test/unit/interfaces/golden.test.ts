@@ -18,9 +18,10 @@ function compare(file: string, lines: readonly string[]): void {
   const path = join(import.meta.dirname, "golden", file);
   if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(path, `${lines.join("\n")}\n`);
   const recorded = readFileSync(path, "utf8").trimEnd().split("\n");
+  const [before, after] = [new Set(recorded), new Set(lines)];
   const differences = [
-    ...[...new Set(recorded).difference(new Set(lines))].map((line) => `- ${line}`),
-    ...[...new Set(lines).difference(new Set(recorded))].map((line) => `+ ${line}`),
+    ...recorded.filter((line) => !after.has(line)).map((line) => `- ${line}`),
+    ...lines.filter((line) => !before.has(line)).map((line) => `+ ${line}`),
   ];
   const advice = "If that is intended, run: UPDATE_GOLDEN=1 node --test test/unit/interfaces/golden.test.ts";
   assert.ok(differences.length === 0, `${file} differs:\n${differences.join("\n")}\n${advice}`);
