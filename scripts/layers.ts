@@ -194,7 +194,19 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "the node's state directory: configuration, keys, the database file",
   },
   "service/peers": {
-    uses: ["model", "platform", "core", "engine", "security", "service/directory"],
+    uses: [
+      "model",
+      "platform",
+      "core",
+      "engine",
+      "history",
+      "storage",
+      "file-server",
+      "security",
+      "validation",
+      "validation/rules",
+      "service/directory",
+    ],
     about: "calls between nodes, joining a cluster, and the rotation of keys",
   },
   "service/engines": {
@@ -288,6 +300,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "resources",
       "security",
       "node",
+      "service/peers",
       "service/engines",
       "service/admission",
     ],

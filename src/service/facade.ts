@@ -1,27 +1,22 @@
 import type { ClusterState } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
-import type { GrownDisk, SeenDisk } from "../model/disks.ts";
+import type { GrownDisk } from "../model/disks.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
 import type { FenceTest } from "../model/fence-test.ts";
 import type { SessionFilter, ShareSession } from "../model/file-servers.ts";
-import type { NodeFinding, UnitFix } from "../model/findings.ts";
+import type { NodeFinding } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
-import type { OutputLine } from "../model/history.ts";
 import type { Command } from "../model/inputs.ts";
-import type { MachineAnswer, MachineOrder, MachineOrderName } from "../model/machine-requests.ts";
-import type { OperationProgress } from "../model/operations.ts";
-import type { ImageAnswer, ImageOrder } from "../model/rbd.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { ValidationReport, ValidationRequest } from "../model/validation.ts";
-import type { LeaseView, NodeInformation, NodeTypes } from "../model/views.ts";
+import type { LeaseView } from "../model/views.ts";
 import type { CommandOutcome } from "../node/environment.ts";
 import type { Secrets } from "../security/secrets.ts";
 import type { Reports } from "../validation/reports.ts";
 import type { AgentTypes } from "./admission/agent-types.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
 import type { AlertSender } from "./alerts/sender.ts";
-import type { UnitFixRequest } from "./checks/unit-watch.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import type { ChangeLog } from "./events/change-log.ts";
 import type { DatabaseListener } from "./events/database-watch.ts";
@@ -30,6 +25,7 @@ import type { ServiceHistory } from "./events/history.ts";
 import type { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { Joining } from "./peers/joining.ts";
 import type { KeyKeeper } from "./peers/key-keeper.ts";
+import type { Rpc } from "./peers/rpc.ts";
 import type { UsageOfNodes } from "./usage/usage-of-nodes.ts";
 
 export type ServiceStatus =
@@ -50,6 +46,8 @@ export interface ServiceFacade {
   readonly configuration: ClusterConfiguration;
   readonly directory: string;
   readonly status: ServiceStatus;
+  /** Calls this node or another one. */
+  readonly rpc: Rpc;
   /** How other machines become nodes. */
   readonly joining: Pick<Joining, "issue" | "admit">;
   readonly history: Pick<ServiceHistory, "list" | "find" | "at" | "failovers"> & {
@@ -102,32 +100,14 @@ export interface ServiceFacade {
   whatIf(steps: readonly Hypothesis[], run: RunSliced, mayExamine: boolean): Promise<Plan>;
   /** Which of the commands of a restore can be carried out. Tries the witness and asks the nodes; changes nothing. */
   planRestore(state: ClusterState, commands: readonly Command[]): Promise<PlannedRestore>;
-  /** Facts of a node of the cluster; null when it does not answer. */
-  information(nodeName: string): Promise<NodeInformation | null>;
   /** Age of the oldest readiness check of this node; null = it has no result yet. */
   readinessAgeMs(): number | null;
   /** Has these nodes check their readiness now. Resolves when they have reported, or after `limitMs`. */
   checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
-  /** How far a node is with its operations, by their ids; null when it does not answer. */
-  progressOf(nodeName: string): Promise<Readonly<Record<number, OperationProgress>> | null>;
-  /** The last line of the update task that runs on a node; null = there is none, or the node does not answer. */
-  updateActivityOf(nodeName: string): Promise<string | null>;
-  /** Reads the block devices of a node; null when it does not answer. */
-  disksOf(nodeName: string): Promise<readonly SeenDisk[] | null>;
   /** Grows the file system of a cluster disk to the size that all nodes see. @throws MusterError */
   growDisk(name: string, dryRun: boolean, sizeBytes?: number): Promise<GrownDisk>;
   /** The SMB sessions of a file server that match, closed if asked. @throws MusterError */
   shareSessions(role: string, filter: SessionFilter, closes: boolean): Promise<readonly ShareSession[]>;
-  /** Has a node create or inspect a Ceph image; null when it does not answer. */
-  imageOn(nodeName: string, order: ImageOrder): Promise<ImageAnswer | null>;
-  /** The last lines of the log of a node's service; null when it does not answer. */
-  serviceLogOf(nodeName: string): Promise<readonly OutputLine[] | null>;
-  /** Has a node do its part of a `muster vm` command; null when it does not answer. */
-  machineOrder<Name extends MachineOrderName>(
-    nodeName: string,
-    name: Name,
-    order: MachineOrder<Name>,
-  ): Promise<MachineAnswer<Name> | null>;
   /** Tests the fence of an offline cluster disk between the nodes. @throws MusterError */
   testFence(name: string, dryRun: boolean): Promise<FenceTest>;
   /** Validates the cluster, and has the earlier reports of this node. */
@@ -135,12 +115,6 @@ export interface ServiceFacade {
     run(request: ValidationRequest): Promise<ValidationReport>;
     readonly reports: Pick<Reports, "list" | "find">;
   }>;
-  /** Loads the resource types of a node's directory again, and registers them; null when it does not answer. */
-  loadTypes(nodeName: string): Promise<NodeTypes | null>;
-  /** Kills the service of a node, to see what comes of it; null when it does not answer. */
-  crash(nodeName: string): Promise<true | null>;
-  /** Leaves services of roles to the cluster on one node; null when it does not answer. */
-  fixUnits(nodeName: string, request: UnitFixRequest): Promise<UnitFix | null>;
   /**
    * The lease of this node; null where the machine proves more (the embedded engine). @throws MusterError while there
    * is none

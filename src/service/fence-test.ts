@@ -56,7 +56,7 @@ export async function testFence(service: Service, rpc: Rpc, wanted: string, dryR
       return { clusterId, nodeName, diskName: quoteWord(name), generation, consent: {} };
     },
     run: async (node, step) =>
-      (await rpc.ask<FenceStepResult>(node, "fenceStep", step)) ?? { kind: "failed", reason: "it does not answer" },
+      (await rpc.ask(node, "fenceStep", step)) ?? { kind: "failed", reason: "it does not answer" },
   };
   const trials: FenceTrial[] = [];
   for (const [index, fenced] of reachedBy.entries()) {

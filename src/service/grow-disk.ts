@@ -3,16 +3,10 @@ import type { ClusterState } from "../core/index.ts";
 import { diskOf } from "../model/disks.ts";
 import type { DiskView, FileSystem, GrownDisk } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
-import type { ImageAnswer, ImageOrder } from "../model/rbd.ts";
+import type { ImageOrder } from "../model/rbd.ts";
 import { writeSize } from "../model/sizes.ts";
 import type { GrowOrder } from "../storage/grow.ts";
 import type { Rpc } from "./peers/rpc.ts";
-
-/** A node's result of rescanning a disk. */
-export interface Rescanned {
-  /** null = it does not have the disk. */
-  readonly sizeBytes: number | null;
-}
 
 /**
  * Has every node read the size of a disk again, and its owner grow the file system. May be repeated.
@@ -43,14 +37,14 @@ export async function growDisk(
     if (spec.driver !== "rbd")
       throw invalid("size", "only a Ceph image can be enlarged here. Enlarge this disk at its storage");
     const enlarge: ImageOrder = { ...spec, action: "enlarge", sizeBytes: newBytes, dryRun };
-    const answer = await rpc.ask<ImageAnswer>(ownerNode, "rbdImage", enlarge);
+    const answer = await rpc.ask(ownerNode, "rbdImage", enlarge);
     if (answer === null) throw refuse(`${ownerNode} does not answer`);
     if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
     if (dryRun) return { name, sizeBytes: newBytes };
   }
   const sizeBytes = await (spec.driver === "drbd" ? sizeOfCopies : sizeOfShared)({ state, rpc, disk, refuse });
   const order: GrowOrder = { disk: spec, mountPoint, fileSystem: disk.fileSystem as FileSystem };
-  const answer = dryRun ? { problem: null } : await rpc.ask<{ problem: string | null }>(ownerNode, "growDisk", order);
+  const answer = dryRun ? { problem: null } : await rpc.ask(ownerNode, "growDisk", order);
   if (answer === null) throw refuse(`${ownerNode} does not answer`);
   if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
   return { name, sizeBytes };
@@ -64,7 +58,7 @@ interface Rescan {
 }
 
 async function sizeOn({ rpc, refuse }: Rescan, node: string, id: string): Promise<number | null> {
-  const answer = await rpc.ask<Rescanned>(node, "rescanDisk", id);
+  const answer = await rpc.ask(node, "rescanDisk", id);
   // It may be running, and could not mount a file system that is larger than the disk that it remembers.
   if (answer === null) throw refuse(`${node} does not answer`);
   return answer.sizeBytes;

@@ -5,6 +5,7 @@ import { qemuCapabilities } from "../qemu/capabilities.ts";
 import { changeSnapshot, listSnapshots, resizeDisk } from "../qemu/disk-changes.ts";
 import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
+import type { NamedOrder } from "./peers/payloads.ts";
 
 type Monitor = Pick<MonitorHost, "examine">;
 type Handlers = {
@@ -30,11 +31,6 @@ const handlers: Handlers = {
   resize: resizeDisk,
   leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
 };
-
-export interface NamedOrder<Name extends MachineOrderName = MachineOrderName> {
-  readonly name: Name;
-  readonly order: MachineOrder<Name>;
-}
 
 /** Does this node's part of a `muster vm` command. Never throws: a failure is the answer's `problem`. */
 export async function answerMachineOrder<Name extends MachineOrderName>(

@@ -7,7 +7,7 @@ import {
   whatIfSliced,
 } from "../core/index.ts";
 import { checkedUpgrade, domainMembers, refuseLiveMachine } from "../core/index.ts";
-import type { ClusterState, ExaminationResult, StepResult } from "../core/index.ts";
+import type { ClusterState, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
 import type { Requester } from "../model/audit.ts";
@@ -18,7 +18,6 @@ import type { NodeFinding } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
 import type { CutView } from "../model/heartbeat.ts";
 import type { Command } from "../model/inputs.ts";
-import { LONG_ORDERS } from "../model/machine-requests.ts";
 import { propertyTexts } from "../model/secrets.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
@@ -118,7 +117,7 @@ export class ClusterService implements ServiceFacade {
   /** null = all nodes are on this machine. */
   readonly #updates: UpdateKeeper | null;
   readonly #types: UserTypes;
-  readonly #rpc: RpcHandlers;
+  readonly rpc: RpcHandlers;
   readonly #view = new ViewWatch(() => detectionMs(this.#engines, this.#incarnations.current));
   readonly #batches = new JoinedBatches((batch, timeoutMs) => this.#send(batch, timeoutMs));
   #status: ServiceStatus = { phase: "starting", reason: "the service is starting" };
@@ -149,7 +148,7 @@ export class ClusterService implements ServiceFacade {
       tokenMs: () => configuration.host?.tokenMs ?? 0,
     });
     this.#sampler = this.#createSampler();
-    this.#rpc = new RpcHandlers({
+    this.rpc = new RpcHandlers({
       nodeName: options.node,
       directory,
       configuration,
@@ -162,7 +161,7 @@ export class ClusterService implements ServiceFacade {
       sampler: this.#sampler,
       examiner: async () => (await this.validation()).examiner,
     });
-    const rpc = this.#rpc;
+    const { rpc } = this;
     const self = (): ReturnType<typeof selfIn> => selfIn(configuration, options.node);
     const state = (): ClusterState | null => this.#incarnations.current?.node.machine.state ?? null;
     this.agents = new AgentTypes(() => this.state(), rpc, options.node);
@@ -205,7 +204,7 @@ export class ClusterService implements ServiceFacade {
         ...(start === undefined ? {} : { start }),
       },
       {
-        onFetch: (one, request) => this.#rpc.answer(one, request),
+        onFetch: (one, request) => this.rpc.answer(one, request),
         onEvents: (happened) => this.#onEvents(happened),
         onStatus: (one, status) => this.#onStatus(one, status),
         onEntry: (one, entry, handled, replayed) => this.#onEntry(one, entry, handled, replayed),
@@ -227,7 +226,7 @@ export class ClusterService implements ServiceFacade {
     return new AlertSender({
       self,
       state,
-      rpc: this.#rpc,
+      rpc: this.rpc,
       cluster: this.configuration.clusterName,
       isActive: () => this.#status.phase === "active",
       known: (query) => this.history.events.known(query),
@@ -383,30 +382,17 @@ export class ClusterService implements ServiceFacade {
     return incarnation.subsystems.losses.risks;
   }
 
-  readonly progressOf: ServiceFacade["progressOf"] = (nodeName) => this.#rpc.ask(nodeName, "progress");
-
-  readonly updateActivityOf: ServiceFacade["updateActivityOf"] = (node) => this.#rpc.ask(node, "updateActivity");
-
-  readonly disksOf: ServiceFacade["disksOf"] = (nodeName) => this.#rpc.ask(nodeName, "disks");
-
-  readonly growDisk: ServiceFacade["growDisk"] = (...request) => growDisk(this.state(), this.#rpc, ...request);
+  readonly growDisk: ServiceFacade["growDisk"] = (...request) => growDisk(this.state(), this.rpc, ...request);
 
   readonly shareSessions: ServiceFacade["shareSessions"] = async (...words) =>
-    (await import("./share-sessions.ts")).shareSessions(this.state(), this.#rpc, ...words);
+    (await import("./share-sessions.ts")).shareSessions(this.state(), this.rpc, ...words);
 
-  readonly imageOn: ServiceFacade["imageOn"] = (nodeName, order) => this.#rpc.ask(nodeName, "rbdImage", order);
-
-  readonly serviceLogOf: ServiceFacade["serviceLogOf"] = (nodeName) => this.#rpc.ask(nodeName, "serviceLog");
-
-  readonly machineOrder: ServiceFacade["machineOrder"] = (node, name, order) =>
-    this.#rpc.ask(node, LONG_ORDERS.includes(name) ? "machineChange" : "machineQuery", { name, order });
-
-  readonly testFence: ServiceFacade["testFence"] = (name, dryRun) => testFence(this, this.#rpc, name, dryRun);
+  readonly testFence: ServiceFacade["testFence"] = (name, dryRun) => testFence(this, this.rpc, name, dryRun);
 
   validation(): Promise<ClusterValidation> {
     const risks = () => this.#incarnations.current?.subsystems.losses.byKind ?? null;
     return (this.#validation ??= import("./validation.ts").then(
-      ({ ClusterValidation }) => new ClusterValidation(this, this.#rpc, risks),
+      ({ ClusterValidation }) => new ClusterValidation(this, risks),
     ));
   }
 
@@ -415,7 +401,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   async checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void> {
-    const answers = nodeNames.map((name) => this.#rpc.ask(name, "checkReadiness", limitMs));
+    const answers = nodeNames.map((name) => this.rpc.ask(name, "checkReadiness", limitMs));
     await withinMs(Promise.all(answers), limitMs, null);
   }
 
@@ -559,9 +545,7 @@ export class ClusterService implements ServiceFacade {
 
   #examine(proposed: Proposed | null): Promise<void> | null {
     if (proposed === null) return null;
-    return refuseNowhere(proposed, (node, examination) =>
-      this.#rpc.ask<ExaminationResult>(node, "examine", examination),
-    );
+    return refuseNowhere(proposed, (node, examination) => this.rpc.ask(node, "examine", examination));
   }
 
   async lease(): Promise<LeaseView | null> {
@@ -579,14 +563,6 @@ export class ClusterService implements ServiceFacade {
   cutUnder(tokenMs: number): CutView {
     return cutUnder(leaseParameters({ tokenMs: this.configuration.host?.tokenMs ?? tokenMs }), tokenMs);
   }
-
-  readonly information: ServiceFacade["information"] = (node) => this.#rpc.ask(node, "information");
-
-  readonly loadTypes: ServiceFacade["loadTypes"] = (node) => this.#rpc.ask(node, "types");
-
-  readonly crash: ServiceFacade["crash"] = (node) => this.#rpc.ask(node, "crash");
-
-  readonly fixUnits: ServiceFacade["fixUnits"] = (node, request) => this.#rpc.ask(node, "fixUnits", request);
 
   #current(): Incarnation {
     const incarnation = this.#incarnations.current;

@@ -2,16 +2,14 @@ import { findFileServer, runningCopies } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import { layoutOf } from "../file-server/layout.ts";
 import { findSessions } from "../file-server/sessions.ts";
-import type { LocalSession, SessionOrder } from "../file-server/sessions.ts";
+import type { SessionOrder } from "../file-server/sessions.ts";
 import { MusterError } from "../model/errors.ts";
 import { readShareConfiguration, SCALE_OUT_FILE_SERVER } from "../model/file-servers.ts";
 import type { SessionFilter, ShareSession } from "../model/file-servers.ts";
-import type { Rpc } from "./peers/rpc.ts";
-
-type Answer = { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
+import type { Rpc, RpcResult } from "./peers/rpc.ts";
 
 /** The answer of a node that has the file server. */
-export function sessionsHere(order: SessionOrder): Promise<Answer> {
+export function sessionsHere(order: SessionOrder): Promise<RpcResult<"shareSessions">> {
   return findSessions(layoutOf(order.resource), order).then(
     (sessions) => ({ sessions }),
     (error: Error) => ({ problem: error.message }),
@@ -39,7 +37,7 @@ export async function shareSessions(
   const lists = copies.map(async ({ node, nodeId, resource }) => {
     const nodeNumber = server.type === SCALE_OUT_FILE_SERVER ? nodeId - 1 : null;
     const order: SessionOrder = { resource, paths, nodeNumber, filter, closes };
-    const answer = (await rpc.ask<Answer>(node, "shareSessions", order)) ?? { problem: "it does not answer" };
+    const answer = (await rpc.ask(node, "shareSessions", order)) ?? { problem: "it does not answer" };
     if ("sessions" in answer) return answer.sessions.map((session) => ({ node, ...session }));
     const what = `The clients on ${node} are not known: ${answer.problem}.`;
     throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster why ${node}` });

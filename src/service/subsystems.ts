@@ -6,7 +6,7 @@ import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { Member } from "../model/identifiers.ts";
 import { clusterAddressesPath, VIRTUAL_MACHINE } from "../model/machines.ts";
-import type { NodeInformation, NodeTypes } from "../model/views.ts";
+import type { NodeTypes } from "../model/views.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { hasRemainder } from "../monitor/processes/remainders.ts";
 import { askNeighbours, machineNeighbours } from "../network/neighbour-table.ts";
@@ -320,10 +320,7 @@ function watchDisk(options: SubsystemOptions, incarnation: Parts, onDead: (reaso
       const others =
         status.phase === "active" ? status.members.filter(({ node }) => node !== incarnation.member.node) : [];
       return Promise.all(
-        others.map(
-          async (member) =>
-            (await askNode<NodeInformation>(incarnation.engine, member, "information"))?.diskWaitsMs ?? null,
-        ),
+        others.map(async (member) => (await askNode(incarnation.engine, member, "information"))?.diskWaitsMs ?? null),
       );
     },
     onDead,

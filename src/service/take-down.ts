@@ -8,7 +8,7 @@ const POLL_MS = 50;
 
 /** Kills the Cluster Service of another node, and measures how long the cluster and its roles need to recover. */
 export async function takeDown(
-  service: Pick<ServiceFacade, "state" | "status" | "crash">,
+  service: Pick<ServiceFacade, "state" | "status" | "rpc">,
   node: string,
   limitMs = LIMIT_MS,
 ): Promise<Fact<Failover>> {
@@ -18,7 +18,7 @@ export async function takeDown(
     .filter(({ ownerNode, state, instances }) => ownerNode === node && state === "Online" && instances.length <= 1)
     .map(({ name }) => name);
   if (names.length === 0) return { problem: `${node} has no online role that would move. Move one there first` };
-  if ((await service.crash(node)) === null) return { problem: `${node} did not confirm the order` };
+  if ((await service.rpc.ask(node, "crash")) === null) return { problem: `${node} did not confirm the order` };
   const begunMs = monotonicMs();
   let removedMs: number | null = null;
   const online = new Map<string, { readonly on: string | null; readonly onlineMs: number }>();

@@ -28,7 +28,6 @@ import { validate } from "../validation/validate.ts";
 import type { HostSettings } from "./directory/cluster-files.ts";
 import { leasePortOf } from "./engines/lease-channels.ts";
 import type { ServiceFacade } from "./facade.ts";
-import type { Rpc } from "./peers/rpc.ts";
 import { takeDown } from "./take-down.ts";
 
 const READ_LIMIT_MS = 5_000;
@@ -51,14 +50,12 @@ export class ClusterValidation {
   readonly examiner = new Examiner(() => this.#place(), true);
   readonly reports: Reports;
   readonly #service: ServiceFacade;
-  readonly #rpc: Rpc;
   readonly #risks: () => RisksByKind | null;
   #isRunning = false;
 
   /** @param risks null = not known for the cluster as it is now */
-  constructor(service: ServiceFacade, rpc: Rpc, risks: () => RisksByKind | null) {
+  constructor(service: ServiceFacade, risks: () => RisksByKind | null) {
     this.#service = service;
-    this.#rpc = rpc;
     this.#risks = risks;
     this.reports = service.validationReports;
   }
@@ -101,7 +98,7 @@ export class ClusterValidation {
     const problem = "it is down, its TCP port for transfers is closed, or it runs an older release";
     return {
       name,
-      answer: async (step) => (await this.#rpc.ask<Fact<unknown>>(name, "validate", step)) ?? { problem },
+      answer: async (step) => (await this.#service.rpc.ask(name, "validate", step)) ?? { problem },
     };
   }
 

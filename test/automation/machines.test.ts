@@ -18,7 +18,7 @@ async function open(context: TestContext) {
   context.after(() => api.close());
   const done: string[] = [];
   const snapshots: object[] = [];
-  facade.machineOrder = async (_node, name, order) => {
+  facade.answers.machineQuery = facade.answers.machineChange = async (_node, { name, order }) => {
     const { isRunning, action, name: snapshot } = order as MachineOrder<"snapshot">;
     if (name === "snapshot" || name === "resize") done.push(`${action ?? name} ${isRunning ? "running" : "stopped"}`);
     if (action === "create") snapshots.push({ name: snapshot, atMs: 0, disks: ["disk0"] });

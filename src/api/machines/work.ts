@@ -4,7 +4,9 @@ import { describeMachine, describeMachines, describeNodes, describeResource } fr
 import type { ClusterState } from "../../core/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
+import { LONG_ORDERS } from "../../model/machine-requests.ts";
 import type {
+  MachineAnswer,
   MachineOrder,
   MachineOrderName,
   MachineOutcome,
@@ -95,7 +97,8 @@ export class MachineWork {
 
   /** @returns null if the node does not answer */
   tryOn<Name extends MachineOrderName>(node: string, name: Name, order: MachineOrder<Name>) {
-    return this.#facade.machineOrder(node, name, order);
+    const method = LONG_ORDERS.includes(name) ? "machineChange" : "machineQuery";
+    return this.#facade.rpc.ask(node, method, { name, order }) as Promise<MachineAnswer<Name> | null>;
   }
 
   /** @throws MusterError MUSTER_MACHINE_REFUSED with the node's reason */

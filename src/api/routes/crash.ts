@@ -23,7 +23,7 @@ export function crashRoutes(server: ApiServer, facade: ServiceFacade): void {
     async (request) => {
       const { name } = describeNode(facade.state(), request.params.node);
       await server.audit.recordNow(request, `crash test of node ${name}`);
-      if ((await facade.crash(name)) === null) throw invalid("node", `${name} does not answer`);
+      if ((await facade.rpc.ask(name, "crash")) === null) throw invalid("node", `${name} does not answer`);
       return { node: name };
     },
   );

@@ -23,7 +23,7 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
     async () => {
       const nodes = describeNodes(facade.state());
       return mutable(
-        await Promise.all(nodes.map(async ({ name }) => ({ node: name, disks: await facade.disksOf(name) }))),
+        await Promise.all(nodes.map(async ({ name }) => ({ node: name, disks: await facade.rpc.ask(name, "disks") }))),
       );
     },
   );

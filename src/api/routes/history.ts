@@ -4,8 +4,8 @@ import { LINES_MAX } from "../../history/contract.ts";
 import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { choice } from "../../http/schemas.ts";
-import type { PastRequest } from "../../service/events/history.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import type { PastRequest } from "../../service/peers/payloads.ts";
 import { HistoryEntrySchema, HistoryLineSchema, PastSchema } from "../schemas/history.ts";
 
 const Wall = (description: string) => Type.Optional(Type.String({ pattern: "^[0-9]{1,15}$", description }));

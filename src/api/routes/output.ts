@@ -77,7 +77,7 @@ function serviceLogRoute(server: ApiServer, facade: ServiceFacade): void {
     },
     async ({ params }) => {
       const { name } = describeNode(facade.state(), params.node);
-      const lines = await facade.serviceLogOf(name);
+      const lines = await facade.rpc.ask(name, "serviceLog");
       if (lines === null)
         throw new MusterError("MUSTER_NOT_AS_ASKED", {
           what: `${name} does not answer.`,

@@ -109,7 +109,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
       Promise.all(
         describeNodes(facade.state()).map(async (node) => ({
           ...node,
-          information: await facade.information(node.name),
+          information: await facade.rpc.ask(node.name, "information"),
         })),
       ),
   },
@@ -117,7 +117,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
     schema: ref(NodeAnswerSchema),
     answer: async (facade, name) => {
       const node = describeNode(facade.state(), name);
-      return { ...node, information: await facade.information(node.name) };
+      return { ...node, information: await facade.rpc.ask(node.name, "information") };
     },
   },
   "node why": one(NodeExplanationSchema, explainNode),

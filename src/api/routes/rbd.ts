@@ -39,7 +39,7 @@ export function rbdRoutes(server: ApiServer, facade: ServiceFacade): void {
       const order = { ...checked(body), action: "create", sizeBytes, dryRun } as const;
       const ask = async (node: string, isDry: boolean) => ({
         node,
-        ...((await facade.imageOn(node, { ...order, dryRun: isDry })) ?? SILENCE),
+        ...((await facade.rpc.ask(node, "rbdImage", { ...order, dryRun: isDry })) ?? SILENCE),
       });
       const trials = await Promise.all(nodeNames().map((node) => ask(node, true)));
       const able = trials.find(({ problem }) => problem === null);
@@ -72,7 +72,7 @@ export function rbdRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
     async ({ body }) => {
       const order = { ...checked(body), action: "inspect" } as const;
-      const ask = async (node: string) => ({ node, ...((await facade.imageOn(node, order)) ?? SILENCE) });
+      const ask = async (node: string) => ({ node, ...((await facade.rpc.ask(node, "rbdImage", order)) ?? SILENCE) });
       return mutable(await Promise.all(nodeNames().map(ask)));
     },
   );

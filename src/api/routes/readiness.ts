@@ -17,7 +17,7 @@ export function readinessAnswer(facade: ServiceFacade): Promise<ReadinessView[]>
   return Promise.all(
     describeReadiness(facade.state()).map(async (view) => ({
       ...view,
-      ageMs: (await facade.information(view.node))?.readinessAgeMs ?? null,
+      ageMs: (await facade.rpc.ask(view.node, "information"))?.readinessAgeMs ?? null,
     })),
   );
 }

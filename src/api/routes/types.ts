@@ -22,7 +22,7 @@ export function typeRoutes(server: ApiServer, facade: ServiceFacade): void {
       const answers = await Promise.all(
         nodes.map(
           async ({ name }) =>
-            (await facade.loadTypes(name)) ?? {
+            (await facade.rpc.ask(name, "types")) ?? {
               node: name,
               types: [],
               problems: [{ file: "", problem: "the node does not answer" }],

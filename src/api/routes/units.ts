@@ -39,7 +39,7 @@ export function unitRoutes(server: ApiServer, facade: ServiceFacade): void {
       const answers = await Promise.all(
         nodes.map(
           async ({ name }) =>
-            (await facade.fixUnits(name, { units, dryRun })) ?? {
+            (await facade.rpc.ask(name, "fixUnits", { units, dryRun })) ?? {
               node: name,
               commands: [],
               problems: ["it does not answer"],

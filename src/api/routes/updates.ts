@@ -22,6 +22,6 @@ export function updateReport(facade: ServiceFacade, id: string): Promise<UpdateR
 /** Asks the node that has its turn what its package manager is doing. */
 async function withActivity(facade: ServiceFacade, run: UpdateRunView): Promise<UpdateRunView> {
   const busy = run.nodes.find(({ phase, waitsFor }) => hasTurn(phase) && phase !== "Restarting" && waitsFor === null);
-  const activity = busy === undefined ? null : await facade.updateActivityOf(busy.name);
+  const activity = busy === undefined ? null : await facade.rpc.ask(busy.name, "updateActivity");
   return { ...run, nodes: run.nodes.map((node) => (node === busy ? { ...node, activity } : node)) };
 }

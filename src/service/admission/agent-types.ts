@@ -8,10 +8,8 @@ import type { Hypothesis } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { installedAgents, isInstalled, readAgent } from "../../resources/ocf/agents.ts";
+import type { AgentAnswer } from "../peers/payloads.ts";
 import type { Rpc } from "../peers/rpc.ts";
-
-/** This node's description of an agent; null = not installed, a string = its problem. */
-export type AgentAnswer = ResourceTypeRecord | string | null;
 
 export async function describeAgent(name: AgentName): Promise<AgentAnswer> {
   return isInstalled(name) ? readAgent(name).catch((error: Error) => error.message) : null;
@@ -71,10 +69,7 @@ export class AgentTypes {
       this.#state(),
       this.isUnregistered(type) ? await this.#find(parseAgentName(type)!) : type,
     );
-    const [own, others] = await Promise.all([
-      this.callsHere(),
-      this.#others.askOthers<readonly CallFigures[]>("calls", null),
-    ]);
+    const [own, others] = await Promise.all([this.callsHere(), this.#others.askOthers("calls", null)]);
     const calls = [{ node: this.#nodeName, answer: own }, ...others].flatMap(({ node, answer }) =>
       (answer ?? []).filter((figures) => figures.type === view.name).map((figures) => ({ node, ...figures })),
     );
@@ -83,13 +78,13 @@ export class AgentTypes {
 
   /** The call statistics of all types on this node. */
   async callsHere(): Promise<readonly CallFigures[]> {
-    return (await this.#others.ask<readonly CallFigures[]>(this.#nodeName, "calls")) ?? [];
+    return (await this.#others.ask(this.#nodeName, "calls", null)) ?? [];
   }
 
   async #find(name: AgentName): Promise<ResourceTypeRecord> {
     let answer = await describeAgent(name);
     if (answer === null || typeof answer === "string") {
-      const others = await this.#others.askOthers<AgentAnswer>("agent", name);
+      const others = await this.#others.askOthers("agent", name);
       const found = others.find((one) => typeof one.answer === "object" && one.answer !== null);
       answer = found?.answer ?? answer;
     }

@@ -18,24 +18,9 @@ import { wholeTypeName } from "../../model/agents.ts";
 import { parseCommandLine } from "../../model/command-line.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { ResourceTypeRecord } from "../../model/objects.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
 import type { MonitorHost } from "../../monitor/contract.ts";
 import { Probe } from "../../platform/probe.ts";
-
-/** A request to check a resource on a node before it is created or changed. */
-export interface Examination {
-  readonly type: string;
-  /** For an OCF agent, the record from which monitors build the type. */
-  readonly record?: ResourceTypeRecord;
-  /** Its private properties; null = there is none yet. */
-  readonly before: PropertyBag | null;
-  readonly after: PropertyBag;
-  /** The mount points of its role's disks: what is on them is not there before the role runs. */
-  readonly following?: readonly string[];
-  /** The ScoreCommand that it is to get. */
-  readonly scoreCommand?: string;
-}
+import type { Examination } from "../peers/payloads.ts";
 
 export interface Proposed extends Examination {
   readonly name: string;

@@ -9,7 +9,7 @@ import type { PropertyBag, PropertyTable } from "../../model/property-definition
 import { HIDDEN, isSealed, mapSecrets, mapSecretsOf, propertyTexts, SECRET_MARK } from "../../model/secrets.ts";
 import type { MonitorOrder } from "../../monitor/contract.ts";
 import type { Secrets } from "../../security/secrets.ts";
-import type { Examination } from "./examination.ts";
+import type { Examination } from "../peers/payloads.ts";
 
 /** Encrypts secrets for the log, and decrypts them again. */
 

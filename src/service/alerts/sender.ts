@@ -121,7 +121,7 @@ export class AlertSender {
   /** Has every node send a test message to the alert. @throws MusterError MUSTER_ALERT_NOT_FOUND */
   async test(name: string): Promise<readonly AlertTrial[]> {
     const { rpc } = this.#options;
-    const [own, others] = await Promise.all([this.testHere(name), rpc.askOthers<AlertTrial>("testAlert", name)]);
+    const [own, others] = await Promise.all([this.testHere(name), rpc.askOthers("testAlert", name)]);
     return [own, ...others.map(({ node, answer }) => answer ?? { node, problem: "the node does not answer" })];
   }
 

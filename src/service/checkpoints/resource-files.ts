@@ -11,12 +11,7 @@ import type { Generation, NodeId, ResourceId } from "../../model/identifiers.ts"
 import type { CommandOf } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { quoteWord } from "../../model/quote.ts";
-
-/** Contents of the files of one resource, as nodes speak of them. */
-export interface Contents {
-  readonly resource: ResourceId;
-  readonly digest: string;
-}
+import type { Contents } from "../peers/payloads.ts";
 
 export interface ResourceFilesOptions {
   readonly self: { readonly id: NodeId; readonly name: string };

@@ -10,6 +10,7 @@ import { sleepMs, withinMs } from "../../platform/clock.ts";
 import type { KeySource } from "../../platform/key-ring.ts";
 import { clusterPaths } from "../directory/cluster-files.ts";
 import type { ClusterConfiguration } from "../directory/cluster-files.ts";
+import type { RpcArguments, RpcMethod } from "../peers/rpc.ts";
 import { askNode } from "../peers/rpc.ts";
 import type { IncarnationFiles } from "./monitor-with-files.ts";
 import { ResourceFiles } from "./resource-files.ts";
@@ -37,9 +38,9 @@ export function createResourceFiles(
     const { status } = incarnation.node.replica;
     return status.phase === "active" ? status.members.filter(({ node }) => node !== self.id) : [];
   };
-  const ask = async <Answer>(node: NodeId, what: "files" | "keepFiles", about: unknown): Promise<Answer | null> => {
+  const ask = async <Method extends RpcMethod>(node: NodeId, what: Method, ...about: RpcArguments<Method>) => {
     const member = others().find((one) => one.node === node);
-    return member === undefined ? null : askNode<Answer>(incarnation.engine, member, what, about);
+    return member === undefined ? null : askNode(incarnation.engine, member, what, ...about);
   };
   return new ResourceFiles({
     self,
@@ -50,9 +51,8 @@ export function createResourceFiles(
     state: () => incarnation.node.machine.state,
     others: () => others().map(({ node }) => node),
     record: (command) => commit(incarnation, command),
-    askFor: (node, contents) => ask<string>(node, "files", contents),
-    askToKeep: async (node, contents) =>
-      (await ask<boolean>(node, "keepFiles", { ...contents, from: self.id })) === true,
+    askFor: (node, contents) => ask(node, "files", contents),
+    askToKeep: async (node, contents) => (await ask(node, "keepFiles", { ...contents, from: self.id })) === true,
   });
 }
 

@@ -13,6 +13,7 @@ import { hangSignal, withinMs } from "../../platform/clock.ts";
 import { readProcess } from "../../platform/process-table.ts";
 import { isCopyRunning, stopCopy } from "../../resources/systemd/pid-file.ts";
 import { unitNameOf } from "../../resources/systemd/unit-view.ts";
+import type { UnitFixRequest } from "../peers/payloads.ts";
 import { UnitInspector } from "./unit-inspector.ts";
 import type { UnitSighting } from "./unit-inspector.ts";
 import { unmanagedMounts } from "./unmanaged-mounts.ts";
@@ -28,12 +29,6 @@ export interface UnitWatchOptions {
   readonly inspect?: (unit: string, stops: boolean) => Promise<UnitSighting>;
   /** For tests; default: runs the program. @throws Error when it fails */
   readonly run?: (words: readonly string[]) => Promise<void>;
-}
-
-/** The units to leave to the cluster, besides those that are already part of a role. */
-export interface UnitFixRequest {
-  readonly units: readonly string[];
-  readonly dryRun: boolean;
 }
 
 /** Upgrades of packages enable services at any time, and systemd has no job for that. */

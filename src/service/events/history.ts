@@ -34,19 +34,13 @@ import type { Handled } from "../../node/core-machine.ts";
 import { LeveledMachine } from "../../node/leveled-machine.ts";
 import { runInSlices } from "../../platform/slices.ts";
 import { carriedCore } from "../directory/carried-core.ts";
+import type { PastRequest } from "../peers/payloads.ts";
 import { EventLog } from "./event-log.ts";
 import type { EventLogOptions } from "./event-log.ts";
 import { OwnEvents } from "./own-events.ts";
 
 /** The kinds of things that have a name, in the order in which a name is looked for. */
 const KINDS = { role: explainRole, resource: explainResource, node: explainNode } as const;
-
-export interface PastRequest {
-  readonly atMs: number;
-  /** The subject to explain: a name, or "quorum". */
-  readonly about: string | null;
-  readonly of: keyof typeof KINDS | null;
-}
 
 /** Changes of owner that were asked for. */
 export interface FailoverPage {
@@ -118,7 +112,7 @@ export class ServiceHistory {
   async failovers(query: FailoverQuery): Promise<FailoverPage> {
     const [own, others] = await Promise.all([
       this.failoversHere(query),
-      this.#options.rpc.askOthers<readonly Failover[]>("failovers", query),
+      this.#options.rpc.askOthers("failovers", query),
     ]);
     return {
       failovers: mergeFailovers(
@@ -154,11 +148,11 @@ export class ServiceHistory {
   async at(request: PastRequest): Promise<PastView> {
     const { rpc } = this.#options;
     let best = { node: this.#options.self().name, entry: await this.lastEntry(request.atMs) };
-    for (const { node, answer } of await rpc.askOthers<string>("lastEntry", request.atMs))
+    for (const { node, answer } of await rpc.askOthers("lastEntry", request.atMs))
       if (answer !== null && (best.entry === null || compareOrdinalIds(answer, best.entry) > 0))
         best = { node, entry: answer };
     const isHere = best.node === this.#options.self().name;
-    const there = isHere ? null : await rpc.ask<PastView | ErrorBody>(best.node, "past", request);
+    const there = isHere ? null : await rpc.ask(best.node, "past", request);
     const answer = there ?? (await this.pastHere(request));
     if ("code" in answer) throw MusterError.fromBody(answer);
     return answer;

@@ -1,8 +1,8 @@
 import type { OutputLine } from "../../model/history.ts";
 import { sleepMs } from "../../platform/clock.ts";
+import type { OutputRequest, OutputPlace, OutputAnswer } from "../peers/payloads.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import { newestOf, OUTPUT_LINES_MAX, readOutput } from "./role-log.ts";
-import type { OutputAnswer, OutputPlace, OutputRequest } from "./role-log.ts";
 
 /** The output of a role on all nodes that it was on. */
 
@@ -49,7 +49,7 @@ export class OutputOfNodes {
     const request: OutputRequest = { ...wanted, lines: Math.min(wanted.lines, OUTPUT_LINES_MAX), after: null };
     const [own, others] = await Promise.all([
       this.#ask(self, request),
-      isShared ? [] : rpc.askOthers<OutputAnswer>("output", request),
+      isShared ? [] : rpc.askOthers("output", request),
     ]);
     const answers = [{ node: self, answer: own }, ...others];
     const found = answers.flatMap(({ node, answer }) => (answer === null ? [] : [{ node, answer }]));
@@ -67,7 +67,7 @@ export class OutputOfNodes {
 
   #ask(node: string, request: OutputRequest): Promise<OutputAnswer | null> {
     const { node: self, directory, rpc } = this.#options;
-    return node === self ? readOutput(directory, self, request) : rpc.ask<OutputAnswer>(node, "output", request);
+    return node === self ? readOutput(directory, self, request) : rpc.ask(node, "output", request);
   }
 
   /** The newest lines, then what is added, on whatever node the role is. @returns a function that unsubscribes */

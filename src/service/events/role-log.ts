@@ -6,26 +6,9 @@ import { parseLines } from "../../monitor/runtime/output-lines.ts";
 import type { LineOfFile } from "../../monitor/runtime/output-lines.ts";
 import { outputPath } from "../../monitor/runtime/role-output.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import type { OutputRequest, OutputPlace, OutputAnswer } from "../peers/payloads.ts";
 
 /** The output of a role's programs on this node, as its monitors write it, and how nodes ask each other for it. */
-
-export interface OutputRequest {
-  readonly resources: readonly { readonly id: ResourceId; readonly name: string }[];
-  /** The newest so many, of all of them together. */
-  readonly lines: number;
-  readonly sinceMs: number;
-  /** Instead of the newest ones: what came after an earlier answer. */
-  readonly after: OutputPlace | null;
-}
-
-/** How much of each file is known. */
-export type OutputPlace = Readonly<Record<ResourceId, number>>;
-
-export interface OutputAnswer {
-  /** Oldest first. */
-  readonly lines: readonly OutputLine[];
-  readonly place: OutputPlace;
-}
 
 export const OUTPUT_LINES_MAX = 10_000;
 /** Per file, with its rotated part. */

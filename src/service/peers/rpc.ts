@@ -1,7 +1,95 @@
+import type { ExaminationResult } from "../../core/index.ts";
 import type { Engine } from "../../engine/contract.ts";
-import type { Member } from "../../model/identifiers.ts";
-/** The RPCs between nodes, and their timeouts. */
-export const ANSWER_LIMITS_MS = {
+import type { LocalSession, SessionOrder } from "../../file-server/sessions.ts";
+import type { EventQuery } from "../../history/events.ts";
+import type { FailoverQuery } from "../../history/waterfall.ts";
+import type { AgentName } from "../../model/agents.ts";
+import type { AlertTrial } from "../../model/alerts.ts";
+import type { CallFigures } from "../../model/calls.ts";
+import type { SeenDisk } from "../../model/disks.ts";
+import type { ErrorBody } from "../../model/errors.ts";
+import type { ClusterEvent } from "../../model/events.ts";
+import type { Failover } from "../../model/failovers.ts";
+import type { UnitFix } from "../../model/findings.ts";
+import type { OutputLine, PastView } from "../../model/history.ts";
+import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { MachineAnswer, MachineOrderName } from "../../model/machine-requests.ts";
+import type { OperationProgress } from "../../model/operations.ts";
+import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
+import type { NodeInformation, NodeTypes } from "../../model/views.ts";
+import type { FenceStep, FenceStepResult } from "../../storage/fence-steps.ts";
+import type { GrowOrder } from "../../storage/grow.ts";
+import type { Step } from "../../validation/examiner.ts";
+import type { Fact } from "../../validation/rules/facts.ts";
+import type {
+  Examination,
+  AgentAnswer,
+  Contents,
+  UnitFixRequest,
+  PastRequest,
+  OutputRequest,
+  OutputAnswer,
+  UsageRequest,
+  UsageAnswer,
+  NamedOrder,
+} from "./payloads.ts";
+
+/**
+ * The RPCs between nodes, with their argument and result. Both travel as JSON. Nodes of the previous release call
+ * and answer them during an upgrade, so names and shapes can only be extended.
+ */
+export interface Rpcs {
+  information(): NodeInformation;
+  calls(nothing: null): readonly CallFigures[];
+  /** The progress of the node's operations, by their ids. */
+  progress(): Readonly<Record<number, OperationProgress>>;
+  /** The last line of the update task that runs on the node; null = there is none. */
+  updateActivity(): string | null;
+  /** Loads the resource types of the node's directory again, and registers them. */
+  types(): NodeTypes;
+  ping(): true;
+  examine(examination: Examination): ExaminationResult;
+  checkReadiness(limitMs: number): true;
+  /** The block devices of the node. */
+  disks(): readonly SeenDisk[];
+  /** The size is null if the node does not have the disk. */
+  rescanDisk(id: string): { readonly sizeBytes: number | null };
+  growDisk(order: GrowOrder): { readonly problem: string | null };
+  /** Creates, enlarges or inspects a Ceph image. */
+  rbdImage(order: ImageOrder): ImageAnswer;
+  /** The node's part of a `muster vm` command. The two differ only in their timeout. */
+  machineQuery(order: NamedOrder): MachineAnswer<MachineOrderName>;
+  machineChange(order: NamedOrder): MachineAnswer<MachineOrderName>;
+  shareSessions(order: SessionOrder): { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
+  fenceStep(step: FenceStep): FenceStepResult;
+  /** Leaves the systemd services of roles to the cluster. */
+  fixUnits(request: UnitFixRequest): UnitFix;
+  agent(name: AgentName): AgentAnswer;
+  events(query: EventQuery): readonly ClusterEvent[];
+  failovers(query: FailoverQuery): readonly Failover[];
+  /** The id of the last entry of the node's history at that time. */
+  lastEntry(atMs: number): string | null;
+  past(request: PastRequest): PastView | ErrorBody;
+  output(request: OutputRequest): OutputAnswer;
+  /** The last lines of the log of the node's service. */
+  serviceLog(): readonly OutputLine[];
+  usage(request: UsageRequest): UsageAnswer;
+  /** Checkpointed files in base64; null = the node does not have them. */
+  files(contents: Contents): string | null;
+  /** Has the node fetch checkpointed files. @returns whether it has them now */
+  keepFiles(contents: Contents & { readonly from: NodeId }): boolean;
+  testAlert(name: string): AlertTrial;
+  /** Kills the node's service, to test a failover. */
+  crash(): true;
+  validate(step: Step): Fact<unknown>;
+}
+
+export type RpcMethod = keyof Rpcs;
+export type RpcArguments<Method extends RpcMethod> = Parameters<Rpcs[Method]>;
+export type RpcResult<Method extends RpcMethod> = ReturnType<Rpcs[Method]>;
+
+/** The timeout of each RPC. */
+export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   information: 1_000,
   calls: 1_000,
   progress: 3_000,
@@ -32,9 +120,7 @@ export const ANSWER_LIMITS_MS = {
   testAlert: 35_000,
   crash: 3_000,
   validate: 25_000,
-} as const;
-
-export type RpcMethod = keyof typeof ANSWER_LIMITS_MS;
+};
 
 /** One node's response; null = it does not answer. */
 export interface NodeAnswered<Answer> {
@@ -42,30 +128,38 @@ export interface NodeAnswered<Answer> {
   readonly answer: Answer | null;
 }
 
-/** The other nodes, as far as they are in the same view. */
+/** Calls the nodes of this node's view. */
 export interface Rpc {
-  ask<Answer>(nodeName: string, what: RpcMethod, about?: unknown): Promise<Answer | null>;
-  /** All at once. */
-  askOthers<Answer>(what: RpcMethod, about: unknown): Promise<readonly NodeAnswered<Answer>[]>;
+  /** The node may be this one. @returns null when it does not answer */
+  ask<Method extends RpcMethod>(
+    nodeName: string,
+    what: Method,
+    ...about: RpcArguments<Method>
+  ): Promise<RpcResult<Method> | null>;
+  /** Calls all other nodes at once. */
+  askOthers<Method extends RpcMethod>(
+    what: Method,
+    ...about: RpcArguments<Method>
+  ): Promise<readonly NodeAnswered<RpcResult<Method>>[]>;
 }
 
-/** @param about the arguments of the RPC @returns null when it does not answer */
-export async function askNode<Answer>(
+/** Calls another node. @returns null when it does not answer */
+export function askNode<Method extends RpcMethod>(
   engine: Engine,
   member: Member,
-  what: RpcMethod,
-  about?: unknown,
-): Promise<Answer | null> {
-  return callNode<Answer>(engine, member, what, about).catch(() => null);
+  what: Method,
+  ...about: RpcArguments<Method>
+): Promise<RpcResult<Method> | null> {
+  return callNode(engine, member, what, ...about).catch(() => null);
 }
 
 /** The same. @throws MusterError why it does not answer */
-export async function callNode<Answer>(
+export async function callNode<Method extends RpcMethod>(
   engine: Engine,
   member: Member,
-  what: RpcMethod,
-  about?: unknown,
-): Promise<Answer> {
+  what: Method,
+  ...[about]: RpcArguments<Method>
+): Promise<RpcResult<Method>> {
   const reply = await engine.fetch(member, Buffer.from(JSON.stringify({ what, about })), ANSWER_LIMITS_MS[what]);
-  return JSON.parse(Buffer.from(reply).toString()) as Answer;
+  return JSON.parse(Buffer.from(reply).toString()) as RpcResult<Method>;
 }

@@ -2,11 +2,10 @@ import { totalmem } from "node:os";
 import { originalId } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { mountPointOf } from "../../model/disks.ts";
-import type { GroupId } from "../../model/identifiers.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
-import type { UsageView } from "../../model/usage.ts";
 import { runInSlices } from "../../platform/slices.ts";
 import { machineProcessors } from "../../platform/usage.ts";
+import type { UsageRequest, UsageAnswer } from "../peers/payloads.ts";
 import { Meter } from "./meter.ts";
 import type { MeteredResource } from "./meter.ts";
 import { Ring, Rings } from "./ring.ts";
@@ -21,10 +20,6 @@ export interface SamplerOptions {
   readonly running: () => { readonly state: ClusterState; readonly inventory: readonly InventoryItem[] } | null;
   readonly log: (line: string) => void;
 }
-
-/** A request from one node to another. */
-export type UsageRequest = { readonly of: "node" | "latest" } | { readonly of: "role"; readonly role: GroupId };
-export type UsageAnswer = Omit<UsageView, "missing">;
 
 /** Tests shorten the step, and with it the history. */
 const STEP_MS = Math.max(1_000, Number(process.env["MUSTER_USAGE_STEP_MS"]) || 15_000);

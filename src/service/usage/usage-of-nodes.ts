@@ -1,8 +1,8 @@
 import { originalId } from "../../core/index.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { NodeUsage, UsageView } from "../../model/usage.ts";
+import type { UsageRequest, UsageAnswer } from "../peers/payloads.ts";
 import type { NodeAnswered, Rpc } from "../peers/rpc.ts";
-import type { UsageAnswer, UsageRequest } from "./sampler.ts";
 
 /** Gathers what the nodes have sampled. A node of a release without sampling answers null, and so is missing. */
 export class UsageOfNodes {
@@ -32,12 +32,12 @@ export class UsageOfNodes {
   /** From every node, because each keeps the time that the role was there. An instance stands for its role. */
   async ofRole(group: GroupId): Promise<UsageView> {
     const request: UsageRequest = { of: "role", role: originalId(group) };
-    const others = await this.#rpc.askOthers<UsageAnswer>("usage", request);
+    const others = await this.#rpc.askOthers("usage", request);
     return joinAnswers(this.#here(request), others);
   }
 
   async #ask(node: string, request: UsageRequest): Promise<UsageAnswer | null> {
-    return node === this.#self ? this.#here(request) : this.#rpc.ask<UsageAnswer>(node, "usage", request);
+    return node === this.#self ? this.#here(request) : this.#rpc.ask(node, "usage", request);
   }
 }
 

@@ -19,21 +19,27 @@ import { cutUnder, leaseParameters } from "../../../src/lease/rules/parameters.t
 import type { Requester } from "../../../src/model/audit.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
-import type { UnitFix } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
 import { Secrets } from "../../../src/security/secrets.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
-import type { UnitFixRequest } from "../../../src/service/checks/unit-watch.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
 import { ChangeLog } from "../../../src/service/events/change-log.ts";
 import { EventFigures } from "../../../src/service/events/event-figures.ts";
 import { RepeatedChanges } from "../../../src/service/events/repeated-changes.ts";
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
 import { Joining } from "../../../src/service/peers/joining.ts";
+import type { Rpc, RpcArguments, RpcMethod, RpcResult } from "../../../src/service/peers/rpc.ts";
 import { UsageOfNodes } from "../../../src/service/usage/usage-of-nodes.ts";
 import { Reports } from "../../../src/validation/reports.ts";
 import { validate } from "../../../src/validation/validate.ts";
+
+type Answers = {
+  [Method in RpcMethod]?: (
+    node: string,
+    ...about: RpcArguments<Method>
+  ) => RpcResult<Method> | null | Promise<RpcResult<Method> | null>;
+};
 
 /** A service without processes: the real core, stepped here instead of by a log, with programs that always obey. */
 export class FacadeOfCore implements ServiceFacade {
@@ -60,14 +66,29 @@ export class FacadeOfCore implements ServiceFacade {
     };
   };
   growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
-  updateActivityOf: ServiceFacade["updateActivityOf"] = async () => null;
-  progressOf: ServiceFacade["progressOf"] = async () => ({});
 
-  disksOf: ServiceFacade["disksOf"] = async () => [];
   shareSessions: ServiceFacade["shareSessions"] = async () => [];
-  machineOrder: ServiceFacade["machineOrder"] = async () => null;
-  imageOn: ServiceFacade["imageOn"] = async () => null;
-  serviceLogOf: ServiceFacade["serviceLogOf"] = async () => [];
+  /** What the simulated nodes answer. To any other RPC they do not answer. */
+  readonly answers: Answers = {
+    progress: () => ({}),
+    disks: () => [],
+    serviceLog: () => [],
+    crash: () => true,
+    fixUnits: (node, { units }) => ({
+      node,
+      commands: units.map((unit) => `systemctl disable --now ${unit}`),
+      problems: [],
+    }),
+  };
+  readonly rpc: Rpc = {
+    ask: async (node, what, ...about) => (await this.answers[what]?.(node, ...about)) ?? null,
+    askOthers: (what, ...about) => {
+      const others = this.configuration.nodes.filter(({ name }) => name !== this.nodeName);
+      return Promise.all(
+        others.map(async ({ name }) => ({ node: name, answer: await this.rpc.ask(name, what, ...about) })),
+      );
+    },
+  };
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {
     for (const { id } of this.configuration.nodes.filter(({ name }) => names.includes(name)))
@@ -275,21 +296,6 @@ export class FacadeOfCore implements ServiceFacade {
 
   async whatIf(steps: Parameters<ServiceFacade["whatIf"]>[0]) {
     return whatIf(this.#state, steps);
-  }
-
-  async information() {
-    return null;
-  }
-
-  async crash(): Promise<true> {
-    return true;
-  }
-
-  async fixUnits(node: string, { units }: UnitFixRequest): Promise<UnitFix> {
-    return { node, commands: units.map((unit) => `systemctl disable --now ${unit}`), problems: [] };
-  }
-  async loadTypes() {
-    return null;
   }
 
   links(): null {

@@ -18,7 +18,7 @@ async function open(context: TestContext) {
   context.after(() => api.close());
   const hooks: { [Name in MachineOrderName]?: (order: { dryRun?: boolean }) => Promise<unknown> | void } = {};
   const results = { support: { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: [] }, snapshots: [] };
-  facade.machineOrder = async (_node, name, order) => {
+  facade.answers.machineQuery = facade.answers.machineChange = async (_node, { name, order }) => {
     await hooks[name]?.(order as never);
     return { result: (results as Record<string, unknown>)[name] ?? null } as never;
   };

@@ -353,7 +353,7 @@ describe("the audit log", () => {
   });
 
   test("has actions that are no commands, which refuse a dry run instead of ignoring it", async () => {
-    const crash = mock.method(facade, "crash");
+    const crash = mock.method(facade.rpc, "ask");
     assert.equal((await ask(OWN, "POST", "/v1/nodes/n2/crash?dryRun=true")).body.error.field, "dryRun");
     assert.equal(crash.mock.callCount(), 0);
     await ask(OWN, "POST", "/v1/nodes/n2/crash");

@@ -19,7 +19,7 @@ test("a copy is rebuilt on a device with data only by force, and a running synch
     problem: null,
   } as const;
   let second: Partial<SeenDisk> = {};
-  facade.disksOf = async (node) => [{ ...empty, content: { kind: "empty" }, ...(node === "n2" && second) }];
+  facade.answers.disks = async (node) => [{ ...empty, content: { kind: "empty" }, ...(node === "n2" && second) }];
   await muster("disk create data --copy n1:/dev/sdb --copy n2:/dev/sdb");
   assert.match(await muster("node replace n2 --copy data=/dev/sdb"), /it needs --with/);
   assert.match(await muster("node replace n2 --with spare --copy /dev/sdb"), /DISK=DEVICE/);
@@ -36,7 +36,7 @@ test("a copy is rebuilt on a device with data only by force, and a running synch
 
   second = { problem: "it is in use" };
   await facade.command({ verb: "operation.begin", kind: "disk.sync", resource: "data", node: "n2" });
-  facade.progressOf = async () => ({ 1: { fraction: 0.4, leftMs: null } });
+  facade.answers.progress = async () => ({ 1: { fraction: 0.4, leftMs: null } });
   const { version } = ledger();
   await rebuild({ force: true });
   assert.equal(ledger().version, version);

@@ -6,8 +6,8 @@ const { facade, muster, close } = await openInProcess();
 after(close);
 
 const empty = { sizeBytes: 1024 ** 3, drivers: ["plain"], content: { kind: "empty" }, problem: null } as const;
-facade.disksOf = async (node) => [{ ...empty, id: `serial:${node}`, device: "/dev/sdb" }];
-facade.progressOf = async () => ({ 1: { fraction: 0.415, leftMs: 90_000 } });
+facade.answers.disks = async (node) => [{ ...empty, id: `serial:${node}`, device: "/dev/sdb" }];
+facade.answers.progress = async () => ({ 1: { fraction: 0.415, leftMs: 90_000 } });
 
 test("a replicated disk is created, and its synchronization shows its progress and its outcome", async () => {
   assert.match(await muster("disk create data"), /give --copy NODE:DEVICE twice, or --rbd/);

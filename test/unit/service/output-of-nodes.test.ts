@@ -7,7 +7,7 @@ import { stamped } from "../../../src/monitor/runtime/output-lines.ts";
 import { outputPath } from "../../../src/monitor/runtime/role-output.ts";
 import { OutputOfNodes } from "../../../src/service/events/output-of-nodes.ts";
 import { readOutput } from "../../../src/service/events/role-log.ts";
-import type { OutputRequest } from "../../../src/service/events/role-log.ts";
+import type { OutputRequest } from "../../../src/service/peers/payloads.ts";
 import type { RpcMethod, Rpc } from "../../../src/service/peers/rpc.ts";
 import { until } from "../monitor/helpers.ts";
 

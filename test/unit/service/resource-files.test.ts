@@ -8,7 +8,8 @@ import { CheckpointStore } from "../../../src/checkpoints/store.ts";
 import { describeHealth, describeResource } from "../../../src/core/index.ts";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import { ResourceFiles } from "../../../src/service/checkpoints/resource-files.ts";
-import type { Contents, Saved } from "../../../src/service/checkpoints/resource-files.ts";
+import type { Saved } from "../../../src/service/checkpoints/resource-files.ts";
+import type { Contents } from "../../../src/service/peers/payloads.ts";
 import { Driver } from "../core/driver.ts";
 
 /**

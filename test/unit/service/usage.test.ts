@@ -10,6 +10,7 @@ import { roleMark } from "../../../src/monitor/processes/token.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { readProcess } from "../../../src/platform/process-table.ts";
 import { runInSlices } from "../../../src/platform/slices.ts";
+import type { UsageAnswer } from "../../../src/service/peers/payloads.ts";
 import type { Rpc } from "../../../src/service/peers/rpc.ts";
 import { growthOf } from "../../../src/service/usage/counters.ts";
 import type { Counter } from "../../../src/service/usage/counters.ts";
@@ -17,7 +18,6 @@ import { Meter } from "../../../src/service/usage/meter.ts";
 import { groupByOwner } from "../../../src/service/usage/processes.ts";
 import { readResource } from "../../../src/service/usage/resource-reading.ts";
 import { Ring, Rings, STEPS_KEPT } from "../../../src/service/usage/ring.ts";
-import type { UsageAnswer } from "../../../src/service/usage/sampler.ts";
 import { Spaces, totalOf } from "../../../src/service/usage/spaces.ts";
 import { UsageOfNodes } from "../../../src/service/usage/usage-of-nodes.ts";
 

@@ -1,0 +1,71 @@
+import type { OutputLine } from "../../model/history.ts";
+import type { GroupId, ResourceId } from "../../model/identifiers.ts";
+import type { MachineOrder, MachineOrderName } from "../../model/machine-requests.ts";
+import type { ResourceTypeRecord } from "../../model/objects.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
+import type { UsageView } from "../../model/usage.ts";
+
+/** Arguments and results of RPCs that belong to no lower layer. Nodes of the previous release send and read them. */
+
+/** A request to check a resource on a node before it is created or changed. */
+export interface Examination {
+  readonly type: string;
+  /** For an OCF agent, the record from which monitors build the type. */
+  readonly record?: ResourceTypeRecord;
+  /** Its private properties; null = there is none yet. */
+  readonly before: PropertyBag | null;
+  readonly after: PropertyBag;
+  /** The mount points of its role's disks: what is on them is not there before the role runs. */
+  readonly following?: readonly string[];
+  /** The ScoreCommand that it is to get. */
+  readonly scoreCommand?: string;
+}
+
+/** This node's description of an agent; null = not installed, a string = its problem. */
+export type AgentAnswer = ResourceTypeRecord | string | null;
+
+/** Identifies one version of the checkpointed files of a resource. */
+export interface Contents {
+  readonly resource: ResourceId;
+  readonly digest: string;
+}
+
+/** The units to leave to the cluster, besides those that are already part of a role. */
+export interface UnitFixRequest {
+  readonly units: readonly string[];
+  readonly dryRun: boolean;
+}
+
+export interface PastRequest {
+  readonly atMs: number;
+  /** The subject to explain: a name, or "quorum". */
+  readonly about: string | null;
+  readonly of: "role" | "resource" | "node" | null;
+}
+
+export interface OutputRequest {
+  readonly resources: readonly { readonly id: ResourceId; readonly name: string }[];
+  /** The newest so many, of all of them together. */
+  readonly lines: number;
+  readonly sinceMs: number;
+  /** Instead of the newest ones: what came after an earlier answer. */
+  readonly after: OutputPlace | null;
+}
+
+/** How much of each file is known. */
+export type OutputPlace = Readonly<Record<ResourceId, number>>;
+
+export interface OutputAnswer {
+  /** Oldest first. */
+  readonly lines: readonly OutputLine[];
+  readonly place: OutputPlace;
+}
+
+export type UsageRequest = { readonly of: "node" | "latest" } | { readonly of: "role"; readonly role: GroupId };
+
+export type UsageAnswer = Omit<UsageView, "missing">;
+
+export interface NamedOrder<Name extends MachineOrderName = MachineOrderName> {
+  readonly name: Name;
+  readonly order: MachineOrder<Name>;
+}
