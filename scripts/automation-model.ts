@@ -5,7 +5,6 @@ import type { Collection, Method, ObjectDeclaration, Value } from "../src/automa
 import { requestNamed, requests, WORK_LIMIT_MS } from "../src/automation/requests.ts";
 import type { Request } from "../src/automation/requests.ts";
 import { queries } from "../src/client/queries.ts";
-import { CHECKED_STEADY_MS, STEADY_MS } from "../src/client/steady.ts";
 import { PUBLIC_SOCKET } from "../src/host/credentials.ts";
 import { DIRECTORY_DEFAULT } from "../src/host/settings.ts";
 import { pathFields } from "../src/model/commands/declaration.ts";
@@ -41,7 +40,8 @@ function wordsOf(method: Method, none: string): string {
   return `${words ?? declaration.words}.${about}${waits(method) ? waiting : ""}`;
 }
 
-const waits = ({ settles, confirms }: Method): boolean => (settles ?? confirms) !== undefined;
+const waits = ({ command, confirms }: Method): boolean =>
+  (namedCommands.get(command)?.declaration.settles ?? confirms) !== undefined;
 
 function isOptional({ command }: { readonly command: Method["command"] }, field: string): boolean {
   return requestNamed(command).fields[field]!.isOptional;
@@ -168,8 +168,6 @@ export function pythonTables(): string {
     `PUBLIC_SOCKET = ${python(PUBLIC_SOCKET)}`,
     `DIRECTORY = ${python(DIRECTORY_DEFAULT)}`,
     "# A program that cannot work exits within this time.",
-    `STEADY_MS = ${STEADY_MS}`,
-    `CHECKED_STEADY_MS = ${CHECKED_STEADY_MS}`,
     "",
     "# Question: path.",
     ...table(
@@ -221,7 +219,7 @@ export function pythonModel(): string {
 }
 
 function pythonClass(name: string, declaration: ObjectDeclaration): string[] {
-  const { words, asks, field, roleField, failure, values, bags, collections, methods } = declaration;
+  const { words, asks, field, roleField, values, bags, collections, methods } = declaration;
   return [
     `class ${name}(${name === "Cluster" ? "Root" : "Thing"}):`,
     ...documented(`${words}.`, 4),
@@ -229,7 +227,6 @@ function pythonClass(name: string, declaration: ObjectDeclaration): string[] {
     `    _asks = ${python(asks)}`,
     `    _field = ${python(field)}`,
     ...(roleField === undefined ? [] : [`    _role_field = ${python(roleField)}`]),
-    `    _failure = ${python(failure)}`,
     ...Object.entries(values).flatMap(([own, value]) => pythonValue(own, value)),
     ...Object.entries(bags).flatMap(([own, { words: about, reads, changes }]) =>
       property(own, about, `self._bag(${python(reads)}, ${change(changes)})`),
@@ -305,12 +302,13 @@ function pythonCollection({ object, lists, reads, where, isPerRole, creates, del
 }
 
 function pythonMethod(name: string, method: Method): string[] {
-  const { command, fields, settles, confirms, answers } = method;
+  const { command, fields, confirms, answers } = method;
   const given = fields.map((field) => (isOptional(method, field) ? `${field}=None` : field));
   const own = ["self", ...given, ...(waits(method) ? ["timeout=60"] : [])];
   const values = `{${fields.map((field) => `${python(field)}: ${field}`).join(", ")}}`;
+  const waiting = confirms === undefined ? ["_call", "timeout"] : ["_confirm", `timeout, ${python(confirms)}`];
   const call = waits(method)
-    ? `self._${settles ? "call" : "confirm"}(${python(command)}, ${values}, timeout, ${python(settles ?? confirms)})`
+    ? `self.${waiting[0]}(${python(command)}, ${values}, ${waiting[1]})`
     : `self._run(${python(command)}, ${values})`;
   const line = `        ${waits(method) || answers !== undefined ? "return " : ""}${call}`;
   return [

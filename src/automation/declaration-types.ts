@@ -1,6 +1,4 @@
 import type { QueryName } from "../client/queries.ts";
-import type { ErrorCode } from "../model/errors.ts";
-import type { ReasonRule } from "../model/reasons.ts";
 import type { CommandName } from "./requests.ts";
 
 /** Types for the declaration of the object model (declaration.ts). */
@@ -76,7 +74,6 @@ export interface Method {
   readonly command: CommandName;
   /** In the order in which they are given. */
   readonly fields: readonly string[];
-  readonly settles?: Settles;
   /** It waits until the object's server has applied the change. */
   readonly confirms?: Confirms;
   /** It returns the answer of the API, which has this type. */
@@ -92,19 +89,6 @@ export interface Method {
 /** The part of an object that must not have failed then: the list that has it, and the field with its name. */
 export type Confirms = readonly [] | readonly [list: string, field: string];
 
-/** The object state that a method waits for. */
-export interface Settles {
-  readonly reads: string;
-  /** Everything is healthy then. "Failed" is the end as well: of what was asked, unless it stands here. */
-  readonly until: readonly string[];
-  /** While something stands here, it is on its way. */
-  readonly unless?: string;
-  /** While it is as it is by this rule, it is on its way. */
-  readonly unlessRule?: ReasonRule;
-  /** Where the node must stand then that was asked for. */
-  readonly at?: string;
-}
-
 export interface ObjectDeclaration {
   readonly words: string;
   /** The question that describes one. */
@@ -113,8 +97,6 @@ export interface ObjectDeclaration {
   readonly field: string | null;
   /** The field of commands for the name of its role. */
   readonly roleField?: string;
-  /** The error thrown if the object is Failed after the operation. */
-  readonly failure: ErrorCode;
   readonly values: Readonly<Record<string, Value>>;
   readonly bags: Readonly<Record<string, Bag>>;
   readonly collections: Readonly<Record<string, Collection>>;

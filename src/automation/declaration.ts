@@ -1,4 +1,4 @@
-import type { Method, ObjectDeclaration, ObjectName, Settles } from "./declaration-types.ts";
+import type { Method, ObjectDeclaration, ObjectName } from "./declaration-types.ts";
 import type { CommandName } from "./requests.ts";
 
 /**
@@ -8,9 +8,6 @@ import type { CommandName } from "./requests.ts";
 
 export type * from "./declaration-types.ts";
 
-const nodeSettles = (reads: string): Settles => ({ reads, until: ["NotInitiated", "Completed"] });
-const roleSettles = (...until: readonly string[]): Settles => ({ reads: "state", until, unless: "movingTo" });
-const resourceSettles = (...until: readonly string[]): Settles => ({ reads: "state", until, unlessRule: "restart" });
 /** Fields common to both ways of creating a resource. */
 const PROPERTIES_OF_NEW = ["privateProperties", "dependency"];
 const CHAP = ["chapUser", "chapSecret", "mutualUser", "mutualSecret"];
@@ -22,7 +19,6 @@ const Cluster: ObjectDeclaration = {
   words: "A cluster",
   asks: "cluster show",
   field: null,
-  failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name", reads: "name", changes: { command: "cluster set", field: "name" } },
     State: { words: "Active, or Waiting when the responding node is in no active view", reads: "state" },
@@ -104,7 +100,6 @@ const Node: ObjectDeclaration = {
   words: "A node",
   asks: "node show",
   field: "node",
-  failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name", reads: "name" },
     NodeID: { words: "Its number", reads: "id" },
@@ -124,8 +119,8 @@ const Node: ObjectDeclaration = {
   },
   methods: {
     Pause: { command: "node pause", fields: [] },
-    Drain: { command: "node drain", fields: ["target"], settles: nodeSettles("drainStatus") },
-    Resume: { command: "node resume", fields: ["failback"], settles: nodeSettles("failbackStatus") },
+    Drain: { command: "node drain", fields: ["target"] },
+    Resume: { command: "node resume", fields: ["failback"] },
     Evict: { command: "node remove", fields: ["force"] },
   },
 };
@@ -134,7 +129,6 @@ const ResourceGroup: ObjectDeclaration = {
   words: "A role: resources that run together on one node",
   asks: "role show",
   field: "group",
-  failure: "MUSTER_GROUP_FAILED",
   values: {
     Name: { words: "Its name", reads: "name", changes: { command: "role set", field: "name" } },
     State: { words: "Online, Offline, Failed, PartialOnline, Pending or StateUnknown", reads: "state" },
@@ -176,17 +170,9 @@ const ResourceGroup: ObjectDeclaration = {
     },
   },
   methods: {
-    Online: {
-      command: "role start",
-      fields: ["node"],
-      settles: { ...roleSettles("Online", "PartialOnline"), at: "ownerNode" },
-    },
-    Offline: { command: "role stop", fields: [], settles: roleSettles("Offline", "Failed") },
-    Move: {
-      command: "role move",
-      fields: ["node"],
-      settles: { ...roleSettles("Online", "PartialOnline", "Offline"), at: "ownerNode" },
-    },
+    Online: { command: "role start", fields: ["node"] },
+    Offline: { command: "role stop", fields: [] },
+    Move: { command: "role move", fields: ["node"] },
     Delete: { command: "role delete", fields: ["force"] },
     JoinDomain: { command: "role join-domain", fields: ["ou"], answers: "DomainOutcome" },
     LeaveDomain: { command: "role leave-domain", fields: ["force"], answers: "DomainOutcome" },
@@ -197,7 +183,6 @@ const Resource: ObjectDeclaration = {
   words: "A resource: a part of a role",
   asks: "resource show",
   field: "resource",
-  failure: "MUSTER_RESOURCE_FAILED",
   values: {
     Name: { words: "Its name", reads: "name", changes: { command: "resource set", field: "name" } },
     State: { words: "Online, Offline, Failed, OnlinePending, OfflinePending and others", reads: "state" },
@@ -240,8 +225,8 @@ const Resource: ObjectDeclaration = {
     },
   },
   methods: {
-    Online: { command: "resource start", fields: [], settles: resourceSettles("Online") },
-    Offline: { command: "resource stop", fields: [], settles: resourceSettles("Offline", "Failed") },
+    Online: { command: "resource start", fields: [] },
+    Offline: { command: "resource stop", fields: [] },
     Fail: { command: "resource fail", fields: [] },
     ChangeResourceGroup: { command: "resource move", fields: ["group"] },
     Delete: { command: "resource delete", fields: ["force"] },
@@ -252,7 +237,6 @@ const ResourceType: ObjectDeclaration = {
   words: "A type of resources",
   asks: "type show",
   field: "type",
-  failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name", reads: "name" },
     Description: { words: "What it is for", reads: "description" },
@@ -268,7 +252,6 @@ const Disk: ObjectDeclaration = {
   words: "A cluster disk",
   asks: "disk list",
   field: "resource",
-  failure: "MUSTER_RESOURCE_FAILED",
   values: {
     Name: { words: "Its name", reads: "name" },
     DiskId: { words: "What identifies it on every node", reads: "id" },
@@ -298,7 +281,6 @@ const SharedVolume: ObjectDeclaration = {
   words: "A shared volume",
   asks: "volume list",
   field: "volume",
-  failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name", reads: "name" },
     Path: { words: "Its directory on every node", reads: "path" },
@@ -329,7 +311,6 @@ const FileServer: ObjectDeclaration = {
   asks: "share list",
   field: null,
   roleField: "role",
-  failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its NetBIOS name", reads: "name" },
     ScaleOut: { words: "Whether all nodes serve it at once", reads: "isScaleOut" },
@@ -361,7 +342,6 @@ const IscsiTarget: ObjectDeclaration = {
   asks: "iscsi list",
   field: "target",
   roleField: "group",
-  failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name in its role", reads: "name" },
     TargetIqn: { words: "Its iSCSI name", reads: "iqn" },
@@ -398,7 +378,6 @@ const VirtualMachine: ObjectDeclaration = {
   words: "A virtual machine",
   asks: "vm show",
   field: "group",
-  failure: "MUSTER_GROUP_FAILED",
   values: {
     Name: { words: "Its name, which is that of its role", reads: "name" },
     State: { words: "The state of its resource", reads: "state" },
@@ -412,13 +391,9 @@ const VirtualMachine: ObjectDeclaration = {
   bags: {},
   collections: {},
   methods: {
-    Start: { command: "role start", fields: ["node"], settles: { ...roleSettles("Online"), at: "ownerNode" } },
-    Stop: { command: "role stop", fields: ["mode"], settles: roleSettles("Offline", "Failed") },
-    Move: {
-      command: "role move",
-      fields: ["node", "migration"],
-      settles: { ...roleSettles("Online", "Offline"), at: "ownerNode" },
-    },
+    Start: { command: "role start", fields: ["node"] },
+    Stop: { command: "role stop", fields: ["mode"] },
+    Move: { command: "role move", fields: ["node", "migration"] },
     SetHardware: changesMachine("vm set", ["memoryMib", "processors", "cpuModel"]),
     AddDisk: changesMachine("vm set", ["addDiskBytes", "attachDisk", "addSharedDisk"], "Add a disk"),
     RemoveDisk: changesMachine("vm set", ["removeDisk"], "Remove a disk"),
@@ -439,7 +414,6 @@ const Network: ObjectDeclaration = {
   words: "A network: a subnet that nodes share",
   asks: "network show",
   field: "network",
-  failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name", reads: "name", changes: { command: "network set", field: "name" } },
     NetworkID: { words: "Its id", reads: "id" },
@@ -463,7 +437,6 @@ const NetInterface: ObjectDeclaration = {
   // There is no question about one: it is found in the list.
   asks: "interface list",
   field: null,
-  failure: "MUSTER_NOT_AS_ASKED",
   values: {
     Name: { words: "Its name: node - adapter", reads: "name" },
     State: { words: "Up, Unreachable, Failed, Unavailable or StateUnknown", reads: "state" },

@@ -165,8 +165,11 @@ export interface Node {
   readonly ResourceGroups: Collection<ResourceGroup> & Indexed<ResourceGroup>;
   /** Its adapters. */
   readonly NetInterfaces: Collection<NetInterface> & Indexed<NetInterface>;
-  /** Keep new roles off a node; its current roles stay. */
-  Pause(): Promise<void>;
+  /**
+   * Keep new roles off a node; its current roles stay. Waits up to `timeout` seconds, and returns true if it is still
+   * pending.
+   */
+  Pause(timeout?: number): Promise<boolean>;
   /**
    * Move all roles off a node, and pause it. `target`: the preferred target node. Waits up to `timeout` seconds, and
    * returns true if it is still pending.

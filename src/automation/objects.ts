@@ -1,6 +1,8 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { queries } from "../client/queries.ts";
-import { mayBeShortLived } from "../client/steady.ts";
+import { expectedOf, settle } from "../client/settle.ts";
+import type { Command } from "../model/commands/index.ts";
+import { namedCommands } from "../model/commands/words.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
@@ -9,7 +11,7 @@ import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { Items } from "./collection.ts";
 import { objects } from "./declaration.ts";
 import type { Bag, Collection, Confirms, Method, ObjectDeclaration } from "./declaration.ts";
-import type { ObjectName, Settles, Value } from "./declaration.ts";
+import type { ObjectName, Value } from "./declaration.ts";
 import { Properties } from "./properties.ts";
 import { requestNamed, runRequest } from "./requests.ts";
 import type { CommandName } from "./requests.ts";
@@ -172,36 +174,46 @@ async function ownFields(place: Place, command: CommandName, fields: Fields): Pr
   };
 }
 
-async function send(place: Place, command: CommandName, fields: Fields): Promise<unknown> {
+async function valuesOf(place: Place, command: CommandName, fields: Fields): Promise<Fields> {
   const own = await ownFields(place, command, fields);
   const values = await Promise.all(
     Object.entries(fields).map(async ([field, value]) => [field, await named(value)] as const),
   );
-  const given = Object.fromEntries(values.filter(([, value]) => value !== undefined));
-  return runRequest(place.client, command, { ...own, ...given });
+  return { ...own, ...Object.fromEntries(values.filter(([, value]) => value !== undefined)) };
+}
+
+async function send(place: Place, command: CommandName, fields: Fields): Promise<unknown> {
+  return runRequest(place.client, command, await valuesOf(place, command, fields));
 }
 
 /** @returns whether it is still running when the time has passed; otherwise its answer, if it has one */
 async function call(place: Place, method: Method, given: readonly unknown[]): Promise<unknown> {
-  const { command, fields, settles, confirms, answers } = method;
+  const { command, fields, confirms, answers } = method;
   const values = Object.fromEntries(fields.map((field, position) => [field, given[position]]));
-  const most = fields.length + ((settles ?? confirms) === undefined ? 0 : 1);
+  const found = namedCommands.get(command);
+  const most = fields.length + ((found?.declaration.settles ?? confirms) === undefined ? 0 : 1);
   if (given.length > most) throw invalid(command, `it takes at most ${most} arguments`);
   const waitS = given[fields.length] ?? WAIT_DEFAULT_S;
   if (typeof waitS !== "number" || Number.isNaN(waitS)) throw invalid("timeout", "a number of seconds is required");
+  if (found?.declaration.settles !== undefined) {
+    const logged = { ...found.named.sets, ...(await valuesOf(place, command, values)), verb: found.verb };
+    return runAndWait(place.client, logged as unknown as Command, waitS * 1_000);
+  }
   const answer = await send(place, command, values);
-  const untilMs = monotonicMs() + waitS * 1_000;
-  if (confirms !== undefined) return confirm(place, confirms, values, untilMs);
-  if (settles === undefined) return answers === undefined ? undefined : answer;
-  for (;;) {
-    const now = await describe(place);
-    if (hasSettled(now, settles) && (await isSteady(place, now))) {
-      const node = settles.at === undefined ? undefined : await named(values["node"]);
-      await checkOutcome(place, now, settles, node as string | undefined);
-      return false;
-    }
-    if (monotonicMs() >= untilMs) return true;
-    await sleepMs(ASK_EVERY_MS);
+  if (confirms !== undefined) return confirm(place, confirms, values, monotonicMs() + waitS * 1_000);
+  return answers === undefined ? undefined : answer;
+}
+
+/** @returns whether it is still pending */
+async function runAndWait(client: ClusterClient, command: Command, limitMs: number): Promise<boolean> {
+  const expected = await expectedOf(client, command);
+  const done = await client.command(command);
+  try {
+    await settle(client, { ...expected!, at: done.at }, { limitMs });
+    return false;
+  } catch (error) {
+    if (MusterError.from(error).code === "MUSTER_GROUP_PENDING") return true;
+    throw error;
   }
 }
 
@@ -223,38 +235,4 @@ async function confirm(place: Place, [list, field]: Confirms, values: Fields, un
 /** A server that is offline applies the change at its start. */
 function isUnconfirmed({ state, isCurrent, nodes }: Fields): boolean {
   return state === "Pending" || (isCurrent === false && (nodes as readonly string[]).length > 0);
-}
-
-function hasSettled(now: Fields, { reads, until, unless, unlessRule }: Settles): boolean {
-  const isOnItsWay = unless !== undefined && (now[unless] ?? null) !== null;
-  const isRuled = unlessRule !== undefined && at(now, "reason.rule") === unlessRule;
-  return [...until, "Failed"].includes(String(now[reads])) && !isOnItsWay && !isRuled;
-}
-
-/** A program that cannot work is online as well, for a moment. */
-async function isSteady(
-  { client }: Place,
-  { state, type, name, resource, resources = [resource] }: Fields,
-): Promise<boolean> {
-  if (state !== "Online") return true;
-  const names = type === undefined ? (resources as readonly string[]) : [String(name)];
-  const found = await Promise.all(names.map((one) => client.ask("resource show", one)));
-  return !found.some(mayBeShortLived);
-}
-
-/** @throws MusterError when it came otherwise than it was asked */
-async function checkOutcome(
-  { declaration, name }: Place,
-  now: Fields,
-  { reads, until, at: where }: Settles,
-  node: string | undefined,
-): Promise<void> {
-  const own = await name();
-  const reason = String(at(now, "reason.text"));
-  const command = `muster why ${quoteWord(own)}`;
-  if (now[reads] === "Failed" && !until.includes("Failed"))
-    throw new MusterError(declaration.failure, { name: own, reason, what: `${own}: ${reason}`, command });
-  const is = where === undefined ? null : now[where];
-  if (node !== undefined && !same(String(is), node))
-    throw new MusterError("MUSTER_NOT_AS_ASKED", { what: `${own} is not on ${node}: ${reason}`, command });
 }

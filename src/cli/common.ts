@@ -1,10 +1,10 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { ConnectOptions } from "../host/endpoints.ts";
-import { readDuration } from "../model/durations.ts";
+import { duration, readDuration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Plan } from "../model/explanations.ts";
-import { data, duration, json, list, table, talk } from "./output.ts";
+import { data, json, list, table, talk } from "./output.ts";
 
 /** Helpers shared by all commands: how they find the cluster, print and wait. */
 

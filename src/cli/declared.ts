@@ -3,8 +3,10 @@ import type { Command as Program } from "commander";
 import type { ClusterClient, Done } from "../client/cluster-client.ts";
 import { queries } from "../client/queries.ts";
 import type { QueryName } from "../client/queries.ts";
+import { expectedOf } from "../client/settle.ts";
 import { parseAgentName, wholeTypeName } from "../model/agents.ts";
 import { quoteCommandLine } from "../model/command-line.ts";
+import type { Pending } from "../model/commands/declaration.ts";
 import { NAME_LENGTH_MAX } from "../model/commands/field.ts";
 import type { Field, JsonSchema } from "../model/commands/field.ts";
 import type { Command } from "../model/commands/index.ts";
@@ -30,7 +32,7 @@ import { changing, printPlan, timeoutMs, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
 import { data, json, talk } from "./output.ts";
-import { placesBefore, settle } from "./settle.ts";
+import { settle } from "./settle.ts";
 
 /** The commands that are declared in src/model/commands, as commands of this program. */
 
@@ -232,9 +234,9 @@ export async function runCommands(
   };
   const sent: SentCommand[] = [];
   for (const command of commands) {
-    const before = await placesBefore(client, one.declaration.settles, subjectIn(one, command));
+    const expected = await expectedOf(client, command);
     const done = await attempt(() => client.command(command, { timeoutMs: limitMs }));
-    if (done !== null) sent.push({ command, done, before });
+    if (done !== null) sent.push({ command, done, pending: expected && { ...expected, at: done.at } });
   }
   const results: unknown[] = [];
   for (const command of sent) {
@@ -251,8 +253,7 @@ export async function runCommands(
 interface SentCommand {
   readonly command: Command;
   readonly done: Done;
-  /** The places of the role until then. */
-  readonly before: readonly string[];
+  readonly pending: Pending | null;
 }
 
 function valuesOf(command: Command): Readonly<Record<string, unknown>> {
@@ -269,7 +270,7 @@ function subjectIn({ declaration }: NamedCommand, command: Command): string {
 async function finish(
   client: ClusterClient,
   one: NamedCommand,
-  { command, done, before }: SentCommand,
+  { command, done, pending }: SentCommand,
   options: ChangeOptions,
   untilMs: number,
 ): Promise<unknown> {
@@ -277,16 +278,13 @@ async function finish(
   const values = valuesOf(command);
   const name = subjectIn(one, command);
   const [noun = ""] = named.name.split(" ");
-  const { settles } = declaration;
-  const waits = settles !== undefined && options.wait !== false;
-  const node = noun === "role" && typeof values["node"] === "string" ? values["node"] : null;
-  const sent = { settled: settles ?? "online", noun, name, node, before, at: done.at };
+  const waits = pending !== null && options.wait !== false;
   const tell = options.json === true ? undefined : talk;
-  const ended = waits ? await settle(client, sent, untilMs, tell) : "";
+  const ended = waits ? await settle(client, pending, untilMs, tell) : "";
   if (options.json !== true) {
     if (options.output === "name") data(name);
     else if (ended !== "") data(`${ended}.`);
-    const said = settles !== undefined && !waits ? "The cluster accepted the command." : fill(named.said, values);
+    const said = pending !== null && !waits ? "The cluster accepted the command." : fill(named.said, values);
     if (done.changes !== undefined) await reportChanges(client, command, done, said);
     else if (done.note !== null || ended === "") talk(done.note ?? said);
   }

@@ -1,11 +1,12 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { AnswerOf, QueryName } from "../client/queries.ts";
+import { stateWord } from "../client/where.ts";
+import { duration } from "../model/durations.ts";
 import { asking, print } from "./common.ts";
 import type { CommonOptions } from "./common.ts";
 import { connect } from "./connect.ts";
-import { duration, table, talk } from "./output.ts";
-import { stateWord } from "./where.ts";
+import { table, talk } from "./output.ts";
 
 /** `list` and `show`, the same for every noun. */
 

@@ -32,15 +32,6 @@ export function table(heading: readonly string[], rows: readonly (readonly strin
   return [line(heading), ...rows.map(line)].join("\n");
 }
 
-/** 75_000 -> "1 min 15 s". */
-export function duration(ms: number): string {
-  const seconds = Math.floor(ms / 1_000);
-  if (seconds < 1) return `${Math.max(0, Math.floor(ms))} ms`;
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
-  return `${Math.floor(seconds / 3_600)} h ${Math.floor((seconds % 3_600) / 60)} min`;
-}
-
 export function clock(wallTimeMs: number): string {
   return new Date(wallTimeMs).toISOString().slice(11, 23);
 }

@@ -1,10 +1,10 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { applyRestore } from "../client/restore.ts";
+import { stateWord, whereIs } from "../client/where.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/backup.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { data, json, list, table, talk } from "./output.ts";
-import { stateWord, whereIs } from "./where.ts";
 
 /** Carries out the plan of a restore as far as it goes, and reports what runs and what does not. */
 

@@ -1,8 +1,10 @@
 import { basename } from "node:path";
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { ClusterAnswer, NodeAnswer } from "../client/queries.ts";
+import { stateWord, whereIs } from "../client/where.ts";
 import { quoteWord } from "../model/command-line.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
+import { duration } from "../model/durations.ts";
 import { invalid } from "../model/errors.ts";
 import type { HealthView } from "../model/health.ts";
 import { pendingLines } from "../model/restart-pending.ts";
@@ -12,9 +14,8 @@ import type { CommonOptions } from "./common.ts";
 import { askNodeItself, connectAndSee } from "./connect.ts";
 import { exitAsChecked, healthPart, LEVEL_WORDS, nextHelp } from "./health.ts";
 import type { CheckLevel } from "./health.ts";
-import { data, duration, json, list, table } from "./output.ts";
+import { data, json, list, table } from "./output.ts";
 import { upgradeLines } from "./upgrade-lines.ts";
-import { stateWord, whereIs } from "./where.ts";
 
 /** A node that is down may still report a reason. */
 type AskedNode = NodeAnswer & { readonly says: string | null };

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { findMembership } from "../host/membership.ts";
 import { checkNodeName } from "../host/settings.ts";
+import { duration } from "../model/durations.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { version } from "../model/version.ts";
 import { pack, receive, save } from "../support/bundle.ts";
@@ -13,7 +14,7 @@ import { print, timeoutMs } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
 import { INTERRUPTED, withInterruption } from "./interruption.ts";
-import { duration, table, talk } from "./output.ts";
+import { table, talk } from "./output.ts";
 import { parseTime } from "./times.ts";
 
 export interface BundleOptions extends ChangeOptions {

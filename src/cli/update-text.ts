@@ -1,7 +1,8 @@
+import { duration } from "../model/durations.ts";
 import type { PackageUpdate } from "../model/update-tasks.ts";
 import { hasTurn } from "../model/updates.ts";
 import type { NodeUpdateView, UpdatePhase, UpdateRunView } from "../model/updates.ts";
-import { duration, moment, table } from "./output.ts";
+import { moment, table } from "./output.ts";
 
 /** Update runs as text for people, and as CSV. */
 

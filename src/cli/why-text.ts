@@ -1,8 +1,9 @@
+import { stateWord } from "../client/where.ts";
+import { duration } from "../model/durations.ts";
 import type { Explanation, NodeExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { PastView } from "../model/history.ts";
 import { explanationText } from "./commands/quorum.ts";
-import { duration, moment, table } from "./output.ts";
-import { stateWord } from "./where.ts";
+import { moment, table } from "./output.ts";
 
 /** The answer to "why is this role as it is?", for people. */
 export function whyText(why: Explanation): string {

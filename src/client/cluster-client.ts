@@ -1,5 +1,6 @@
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import type { Command, FieldsOf, NameOfCommand } from "../model/commands/index.ts";
+import type { ClusterEvent } from "../model/events.ts";
 import type { Done, Hypothesis, Plan } from "../model/explanations.ts";
 import { ApiClient } from "./api-client.ts";
 import { DatabaseWriter } from "./database-writer.ts";
@@ -8,6 +9,7 @@ import { MACHINE_REQUEST_MS } from "./machines.ts";
 import type { MachineRequest } from "./machines.ts";
 import { queries } from "./queries.ts";
 import type { AnswerOf, QueryName } from "./queries.ts";
+import type { EventQuery } from "./settle.ts";
 
 export type { Done } from "../model/explanations.ts";
 
@@ -100,6 +102,11 @@ export class ClusterClient extends ApiClient {
     options?: { readonly after?: string; readonly signal?: AbortSignal },
   ): AsyncGenerator<ClusterChange> {
     return followChanges([this], filter, options);
+  }
+
+  /** Past events, oldest first. */
+  listEvents(query: EventQuery): Promise<readonly ClusterEvent[]> {
+    return this.get("/v1/events", { query: { ...query } });
   }
 
   /** Simulates the steps with the cluster's own decision code. */

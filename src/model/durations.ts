@@ -28,3 +28,12 @@ export function writeDuration(ms: number): string {
 export function unitMsOf({ type, unit }: PropertyDefinition): number | null {
   return type === "number" ? (STORED_MS.get(unit) ?? null) : null;
 }
+
+/** 75_000 -> "1 min 15 s". */
+export function duration(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  if (seconds < 1) return `${Math.max(0, Math.floor(ms))} ms`;
+  if (seconds < 60) return `${seconds} s`;
+  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
+  return `${Math.floor(seconds / 3_600)} h ${Math.floor((seconds % 3_600) / 60)} min`;
+}

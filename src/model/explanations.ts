@@ -162,6 +162,16 @@ export interface Done {
   readonly plan: Plan | null;
   /** For a `set`: what differs now. */
   readonly changes?: readonly SettingChange[];
+  /** With `waitMs`: what came of it. */
+  readonly effect?: Effect;
+}
+
+/** The end of a wait for a command that was accepted. */
+export interface Effect {
+  /** "web is online on n2"; it may be empty. */
+  readonly text: string;
+  /** null = it is as requested. MUSTER_GROUP_PENDING = the time is over, and the work continues. */
+  readonly error: ErrorBody | null;
 }
 
 export type DryRun = { readonly plan: Plan; readonly error: null } | { readonly plan: null; readonly error: ErrorBody };

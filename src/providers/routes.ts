@@ -78,7 +78,6 @@ function providers(server: ApiServer, options: ToolOptions): (request: FastifyRe
     return new core.Provider({
       namespaces: await (namespaces ??= options.namespaces()),
       ask: (method, path, body) => askFor(server, request, { method, url: `${options.prefix}${path}`, body }),
-      sleepMs: async (ms) => sleepMs(ms),
     });
   };
 }

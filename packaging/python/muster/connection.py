@@ -11,11 +11,12 @@ import tempfile
 import time
 import urllib.parse
 
-from .errors import MusterError, error
+from .errors import MusterError, error, refusal
 from .nt_hash import nt_hash
 from .tables import COMMANDS, DIRECT, DIRECTORY, PUBLIC_SOCKET, QUESTIONS, WORK_LIMIT_S
 
 TIMEOUT_S = 30
+WAIT_MAX_S = 24 * 3600
 PROBE_TIMEOUT_S = 3
 # A node sends a keepalive every fifteen seconds.
 SILENCE_S = 45
@@ -54,8 +55,8 @@ class Connection:
             raise error("MUSTER_INVALID_ARGUMENT", field=question, problem="there is no such question")
         return self.call("GET", path.format(_quote(about or "")), timeout=timeout)
 
-    def run(self, command, fields):
-        """Runs a command of the command line, such as "role move"; it has taken effect then."""
+    def run(self, command, fields, wait=None):
+        """Runs a command of the command line, such as "role move". wait: seconds for a start, stop, move or drain."""
         if command not in COMMANDS:
             raise error("MUSTER_INVALID_ARGUMENT", field=command, problem="there is no such command")
         method, path, in_path, sets = COMMANDS[command]
@@ -71,6 +72,9 @@ class Connection:
             if not isinstance(password, str) or password == "":
                 raise error("MUSTER_INVALID_ARGUMENT", field="password", problem="a text that is not empty is required")
             body["passwordHash"] = nt_hash(password)
+        if wait is not None:
+            wait = min(max(wait, 0), WAIT_MAX_S)
+            return self.call(method, f"{path}?waitMs={round(wait * 1000)}", body, wait + TIMEOUT_S)
         if method != "DELETE":
             return self.call(method, path, body)
         for name in body.keys() - {"force"}:
@@ -161,11 +165,10 @@ def _read(text, status):
         answer = json.loads(text)
         if status < 400:
             return answer
-        told = answer["error"]
-        refusal = MusterError(told["code"], told["message"], told["next"], told.get("field"))
+        refused = refusal(answer["error"])
     except (ValueError, KeyError, TypeError) as problem:
         raise error("MUSTER_INTERNAL", problem=f"status {status}: {text[:200]!r}") from problem
-    raise refusal
+    raise refused
 
 
 def _quote(name):

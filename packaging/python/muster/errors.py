@@ -28,5 +28,10 @@ def error(code, next=None, **details):
     return MusterError(code, _fill(message, details), next or _fill(usual, details), details.get("field"))
 
 
+def refusal(body):
+    """An error as the API sends it."""
+    return MusterError(body["code"], body["message"], body["next"], body.get("field"))
+
+
 def _fill(text, details):
     return re.sub(r"\{(\w+)\}", lambda found: str(details.get(found[1], found[0])), text)

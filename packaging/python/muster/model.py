@@ -8,7 +8,6 @@ class Cluster(Root):
 
     _asks = "cluster show"
     _field = None
-    _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
     def Name(self):
@@ -200,7 +199,6 @@ class Node(Thing):
 
     _asks = "node show"
     _field = "node"
-    _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
     def Name(self):
@@ -237,29 +235,20 @@ class Node(Thing):
         """Its adapters."""
         return Collection(self, NetInterface, "interface list", where="node")
 
-    def Pause(self):
-        """Keep new roles off a node; its current roles stay."""
-        self._run("node pause", {})
+    def Pause(self, timeout=60):
+        """Keep new roles off a node; its current roles stay. Waits up to `timeout` seconds, and
+        returns True if it is still pending."""
+        return self._call("node pause", {}, timeout)
 
     def Drain(self, target=None, timeout=60):
         """Move all roles off a node, and pause it. `target`: the preferred target node. Waits up
         to `timeout` seconds, and returns True if it is still pending."""
-        return self._call(
-            "node drain",
-            {"target": target},
-            timeout,
-            {"reads": "drainStatus", "until": ["NotInitiated", "Completed"]},
-        )
+        return self._call("node drain", {"target": target}, timeout)
 
     def Resume(self, failback=None, timeout=60):
         """Let a node host roles again. `failback`: whether the roles that were drained come
         back. Waits up to `timeout` seconds, and returns True if it is still pending."""
-        return self._call(
-            "node resume",
-            {"failback": failback},
-            timeout,
-            {"reads": "failbackStatus", "until": ["NotInitiated", "Completed"]},
-        )
+        return self._call("node resume", {"failback": failback}, timeout)
 
     def Evict(self, force=None):
         """Remove a node from the cluster, with its vote and owner list entries. `force`: even if
@@ -272,7 +261,6 @@ class ResourceGroup(Thing):
 
     _asks = "role show"
     _field = "group"
-    _failure = "MUSTER_GROUP_FAILED"
 
     @property
     def Name(self):
@@ -348,32 +336,17 @@ class ResourceGroup(Thing):
     def Online(self, node=None, timeout=60):
         """Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout`
         seconds, and returns True if it is still pending."""
-        return self._call(
-            "role start",
-            {"node": node},
-            timeout,
-            {"reads": "state", "until": ["Online", "PartialOnline"], "unless": "movingTo", "at": "ownerNode"},
-        )
+        return self._call("role start", {"node": node}, timeout)
 
     def Offline(self, timeout=60):
         """Take a role offline. Waits up to `timeout` seconds, and returns True if it is still
         pending."""
-        return self._call(
-            "role stop",
-            {},
-            timeout,
-            {"reads": "state", "until": ["Offline", "Failed"], "unless": "movingTo"},
-        )
+        return self._call("role stop", {}, timeout)
 
     def Move(self, node=None, timeout=60):
         """Move a role to another node. `node`: the target node; default: the best other node.
         Waits up to `timeout` seconds, and returns True if it is still pending."""
-        return self._call(
-            "role move",
-            {"node": node},
-            timeout,
-            {"reads": "state", "until": ["Online", "PartialOnline", "Offline"], "unless": "movingTo", "at": "ownerNode"},
-        )
+        return self._call("role move", {"node": node}, timeout)
 
     def Delete(self, force=None):
         """Delete a role and its resources. `force`: even if it is online."""
@@ -395,7 +368,6 @@ class Resource(Thing):
 
     _asks = "resource show"
     _field = "resource"
-    _failure = "MUSTER_RESOURCE_FAILED"
 
     @property
     def Name(self):
@@ -474,22 +446,12 @@ class Resource(Thing):
     def Online(self, timeout=60):
         """Bring a resource online, with what it depends on. Waits up to `timeout` seconds, and
         returns True if it is still pending."""
-        return self._call(
-            "resource start",
-            {},
-            timeout,
-            {"reads": "state", "until": ["Online"], "unlessRule": "restart"},
-        )
+        return self._call("resource start", {}, timeout)
 
     def Offline(self, timeout=60):
         """Take a resource offline, with what depends on it. Waits up to `timeout` seconds, and
         returns True if it is still pending."""
-        return self._call(
-            "resource stop",
-            {},
-            timeout,
-            {"reads": "state", "until": ["Offline", "Failed"], "unlessRule": "restart"},
-        )
+        return self._call("resource stop", {}, timeout)
 
     def Fail(self):
         """Simulate a failure; it counts like a real one."""
@@ -510,7 +472,6 @@ class ResourceType(Thing):
 
     _asks = "type show"
     _field = "type"
-    _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
     def Name(self):
@@ -538,7 +499,6 @@ class Disk(Thing):
 
     _asks = "disk list"
     _field = "resource"
-    _failure = "MUSTER_RESOURCE_FAILED"
 
     @property
     def Name(self):
@@ -623,7 +583,6 @@ class SharedVolume(Thing):
 
     _asks = "volume list"
     _field = "volume"
-    _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
     def Name(self):
@@ -702,7 +661,6 @@ class FileServer(Thing):
     _asks = "share list"
     _field = None
     _role_field = "role"
-    _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
     def Name(self):
@@ -819,7 +777,6 @@ class IscsiTarget(Thing):
     _asks = "iscsi list"
     _field = "target"
     _role_field = "group"
-    _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
     def Name(self):
@@ -936,7 +893,6 @@ class VirtualMachine(Thing):
 
     _asks = "vm show"
     _field = "group"
-    _failure = "MUSTER_GROUP_FAILED"
 
     @property
     def Name(self):
@@ -981,33 +937,18 @@ class VirtualMachine(Thing):
     def Start(self, node=None, timeout=60):
         """Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout`
         seconds, and returns True if it is still pending."""
-        return self._call(
-            "role start",
-            {"node": node},
-            timeout,
-            {"reads": "state", "until": ["Online"], "unless": "movingTo", "at": "ownerNode"},
-        )
+        return self._call("role start", {"node": node}, timeout)
 
     def Stop(self, mode=None, timeout=60):
         """Take a role offline. `mode`: how a virtual machine is stopped, instead of by its
         OfflineAction. Waits up to `timeout` seconds, and returns True if it is still pending."""
-        return self._call(
-            "role stop",
-            {"mode": mode},
-            timeout,
-            {"reads": "state", "until": ["Offline", "Failed"], "unless": "movingTo"},
-        )
+        return self._call("role stop", {"mode": mode}, timeout)
 
     def Move(self, node=None, migration=None, timeout=60):
         """Move a role to another node. `node`: the target node; default: the best other node.
         `migration`: how a virtual machine moves; without it, live where that is possible. Waits
         up to `timeout` seconds, and returns True if it is still pending."""
-        return self._call(
-            "role move",
-            {"node": node, "migration": migration},
-            timeout,
-            {"reads": "state", "until": ["Online", "Offline"], "unless": "movingTo", "at": "ownerNode"},
-        )
+        return self._call("role move", {"node": node, "migration": migration}, timeout)
 
     def SetHardware(self, memoryMib=None, processors=None, cpuModel=None):
         """Change its hardware, effective at the next start. `memoryMib`: its memory in MiB.
@@ -1083,7 +1024,6 @@ class Network(Thing):
 
     _asks = "network show"
     _field = "network"
-    _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
     def Name(self):
@@ -1120,7 +1060,6 @@ class NetInterface(Thing):
 
     _asks = "interface list"
     _field = None
-    _failure = "MUSTER_NOT_AS_ASKED"
 
     @property
     def Name(self):

@@ -6,8 +6,7 @@ import shlex
 import time
 
 from . import connection as _connection
-from .errors import error
-from .tables import CHECKED_STEADY_MS, STEADY_MS
+from .errors import error, refusal
 
 ASK_EVERY_S = 0.1
 
@@ -27,7 +26,6 @@ class Thing(_Closed):
     _asks = ""
     _field = None
     _role_field = None
-    _failure = ""
 
     def __init__(self, connection, name, cluster=None, role=None):
         self._connection = connection
@@ -76,14 +74,14 @@ class Thing(_Closed):
         if field == "name":
             self._name = value
 
-    def _run(self, command, fields):
+    def _run(self, command, fields, wait=None):
         # These name a virtual disk, which is unique in its role, and no target.
         is_named = self._field is not None and command not in ("iscsi disk grow", "iscsi disk remove")
         own = {self._field: self._name} if is_named and self._field not in fields else {}
         if self._role_field is not None:
             own[self._role_field] = self._read("role")
         given = {name: _plain(value) for name, value in fields.items() if value is not None}
-        return self._connection.run(command, {**own, **given})
+        return self._connection.run(command, {**own, **given}, wait)
 
     def _confirm(self, command, fields, timeout, part):
         """Waits until the server has applied the change. part: the list and the field of what it is about."""
@@ -103,37 +101,12 @@ class Thing(_Closed):
                 raise error("MUSTER_NOT_AS_ASKED", what=what, command=f"muster why {shlex.quote(now['role'])}")
         return False
 
-    def _call(self, command, fields, timeout, settles):
-        self._run(command, fields)
-        until = time.monotonic() + timeout
-        while True:
-            now = self._describe()
-            is_ruled = now["reason"]["rule"] == settles.get("unlessRule")
-            is_on_its_way = is_ruled or now.get(settles.get("unless")) is not None
-            is_there = now[settles["reads"]] in [*settles["until"], "Failed"] and not is_on_its_way
-            if is_there and self._is_steady(now):
-                self._check(now, settles, _plain(fields.get("node")))
-                return False
-            if time.monotonic() >= until:
-                return True
-            time.sleep(ASK_EVERY_S)
-
-    def _is_steady(self, now):
-        """A program that cannot work is online as well, for a moment."""
-        if now["state"] != "Online":
-            return True
-        names = [now["name"]] if "type" in now else now["resources"] if "resources" in now else [now["resource"]]
-        return not any(_may_be_short_lived(self._connection.ask("resource show", name)) for name in names)
-
-    def _check(self, now, settles, node):
-        """Raises an error when it came otherwise than it was asked."""
-        reason = now["reason"]["text"]
-        command = f"muster why {shlex.quote(self._name)}"
-        if now[settles["reads"]] == "Failed" and "Failed" not in settles["until"]:
-            what = f"{self._name}: {reason}"
-            raise error(self._failure, name=self._name, reason=reason, what=what, command=command)
-        if node is not None and "at" in settles and not _same(now[settles["at"]], node):
-            raise error("MUSTER_NOT_AS_ASKED", what=f"{self._name} is not on {node}: {reason}", command=command)
+    def _call(self, command, fields, timeout):
+        """The node waits, by the rules of the command line. Returns whether it is still pending."""
+        problem = self._run(command, fields, timeout)["effect"]["error"]
+        if problem is not None and problem["code"] != "MUSTER_GROUP_PENDING":
+            raise refusal(problem)
+        return problem is not None
 
 
 class Root(Thing):
@@ -316,15 +289,6 @@ class Properties(_Closed, dict):
     def _changed(self):
         missing = object()
         return {name: value for name, value in self.items() if self._before.get(name, missing) != value}
-
-
-def _may_be_short_lived(resource):
-    """Whether a program has only just been started."""
-    own = resource["privateProperties"]
-    if resource["state"] != "Online" or resource["processId"] is None or "HealthCheckUrl" not in own:
-        return False
-    is_checked = (own["HealthCheckUrl"] or own.get("HealthCheckCommand")) and resource["failures"]["count"] == 0
-    return resource["reason"]["forMs"] < (CHECKED_STEADY_MS if is_checked else STEADY_MS)
 
 
 def _at(answer, path):

@@ -3,8 +3,6 @@
 PUBLIC_SOCKET = "/run/muster/api.sock"
 DIRECTORY = "/var/lib/muster"
 # A program that cannot work exits within this time.
-STEADY_MS = 2000
-CHECKED_STEADY_MS = 500
 
 # Question: path.
 QUESTIONS = {

@@ -18,6 +18,7 @@ export interface ChangeQuery {
   readonly dryRun?: "true" | "false";
   readonly timeoutMs?: string;
   readonly force?: "true" | "false";
+  readonly waitMs?: string;
 }
 
 export interface Done {

@@ -1,4 +1,5 @@
 import type { TSchema } from "typebox";
+import { expectedOf } from "../../client/settle.ts";
 import { withAdvice, withStoredValues } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
@@ -10,6 +11,7 @@ import type { Command } from "../../model/commands/index.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { ChangeQuerySchema } from "../schemas/common.ts";
 import { DoneSchema } from "../schemas/explanations.ts";
+import { effectOf, localReader } from "../waiting.ts";
 import { change } from "./answers.ts";
 import type { ChangeQuery } from "./answers.ts";
 import { withHeartbeat } from "./heartbeat.ts";
@@ -79,7 +81,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
         querystring: ChangeQuerySchema,
         response: { 200: ref(DoneSchema), ...failures },
       },
-      handler: async (request) => {
+      handler: async (request, reply) => {
         const { params, body } = request as { readonly params: Values; readonly body: Values };
         const query = request.query as ChangeQuery;
         const isForced = route.method === "DELETE" && "force" in declaration.fields;
@@ -89,13 +91,13 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
           ...(hasBody ? body : {}),
           ...(isForced ? { force: query.force === "true" } : {}),
         } as Command);
-        return withHeartbeat(
-          facade,
-          command,
-          await change(facade, request, command, query).catch((error: unknown) =>
-            Promise.reject(withAdvice(() => facade.state(), error)),
-          ),
+        const reader = localReader(facade, request);
+        const expected = query.waitMs === undefined ? null : await expectedOf(reader, command);
+        const done = await change(facade, request, command, query).catch((error: unknown) =>
+          Promise.reject(withAdvice(() => facade.state(), error)),
         );
+        if (expected === null || !done.done) return withHeartbeat(facade, command, done);
+        return { ...done, effect: await effectOf(reader, { ...expected, at: done.at }, Number(query.waitMs), reply) };
       },
     });
   }

@@ -192,6 +192,16 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   },
 };
 
+/** Answers a query from this node's state. @throws MusterError */
+export function answerQuery<Name extends QueryName>(
+  facade: ServiceFacade,
+  query: Name,
+  name: string,
+  request: FastifyRequest,
+): AnswerOf<Name> | Promise<AnswerOf<Name>> {
+  return readings[query].answer(facade, name, request);
+}
+
 /** A route for every query that is declared. */
 export function queryRoutes(server: ApiServer, facade: ServiceFacade): void {
   for (const [question, { path, words }] of Object.entries(queries)) {

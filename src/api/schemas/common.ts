@@ -50,7 +50,17 @@ export const ReadQuerySchema = Type.Object(
 );
 
 export const ChangeQuerySchema = Type.Object(
-  { dryRun: Type.Optional(Flag), timeoutMs: Type.Optional(Milliseconds), force: Type.Optional(Flag) },
+  {
+    dryRun: Type.Optional(Flag),
+    timeoutMs: Type.Optional(Milliseconds),
+    force: Type.Optional(Flag),
+    waitMs: Type.Optional(
+      Type.String({
+        pattern: "^[0-9]{1,8}$",
+        description: "Wait up to this long for a start, stop, move or drain; the answer then has `effect`.",
+      }),
+    ),
+  },
   closed,
 );
 

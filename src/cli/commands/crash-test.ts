@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { duration } from "../../model/durations.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { resolveReferences } from "../../model/references.ts";
@@ -10,7 +11,7 @@ import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect, connectBeside } from "../connect.ts";
 import { isAnswering, watchAnswers } from "../outage.ts";
-import { duration, json, talk } from "../output.ts";
+import { json, talk } from "../output.ts";
 
 interface CrashOptions extends CommonOptions {
   readonly url?: string;

@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import { ClusterClient } from "../../client/cluster-client.ts";
+import { whereIs } from "../../client/where.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { FAILOVERS_MAX } from "../../model/failovers.ts";
 import type { Failover } from "../../model/failovers.ts";
@@ -10,7 +11,6 @@ import { connect } from "../connect.ts";
 import { data, json, list, moment, table, talk, talkOfMissing } from "../output.ts";
 import { countOption, parseTime, timeOption } from "../times.ts";
 import { failoversText, waterfallText } from "../waterfall-text.ts";
-import { whereIs } from "../where.ts";
 import { pastWhyText } from "../why-text.ts";
 
 interface ListOptions extends CommonOptions {

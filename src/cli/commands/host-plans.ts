@@ -1,4 +1,5 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { nodesOf } from "../../client/where.ts";
 import type { NewCluster } from "../../host/create.ts";
 import { checkNewCluster } from "../../host/create.ts";
 import { dataAtHand, dataNotes } from "../../host/forced-start.ts";
@@ -12,7 +13,6 @@ import { planText } from "../common.ts";
 import { connect } from "../connect.ts";
 import type { MachinePlan } from "../machine-plan.ts";
 import { list } from "../output.ts";
-import { nodesOf } from "../where.ts";
 import { CORE_GROUP } from "./core-group.ts";
 import type { CoreGroup } from "./core-group.ts";
 

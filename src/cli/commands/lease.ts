@@ -1,10 +1,11 @@
 import type { Command as Program } from "commander";
+import { duration } from "../../model/durations.ts";
 import { detectionText } from "../../model/heartbeat.ts";
 import type { LeaseView } from "../../model/views.ts";
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { data, duration, json, list } from "../output.ts";
+import { data, json, list } from "../output.ts";
 
 /** Why this node may serve now, and for how long. */
 export function leaseCommands(program: Program): void {

@@ -1,11 +1,11 @@
 import type { Command as Program } from "commander";
+import { stateWord } from "../../client/where.ts";
 import { networkProperties } from "../../model/properties.ts";
 import { writeValue } from "../../model/property-text.ts";
 import type { NetworkView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
 import { list } from "../output.ts";
-import { stateWord } from "../where.ts";
 
 /** The networks between the nodes, and the nodes' adapters on them. */
 export function networkCommands(program: Program): void {

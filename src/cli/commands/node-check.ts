@@ -1,10 +1,11 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import { duration } from "../../model/durations.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { duration, table, talk } from "../output.ts";
+import { table, talk } from "../output.ts";
 
 /** The node waits 30 s for the checks. */
 const CHECK_LIMIT_MS = 40_000;

@@ -1,14 +1,15 @@
 import type { Command as Program } from "commander";
 import type { NodeAnswer } from "../../client/queries.ts";
+import { stateWord } from "../../client/where.ts";
+import { duration } from "../../model/durations.ts";
 import { machineKindText, UNKNOWN_HYPERVISOR } from "../../model/hypervisors.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { isAbridged } from "../everyday.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
-import { duration, list } from "../output.ts";
+import { list } from "../output.ts";
 import { takingOutText } from "../taking-out.ts";
 import { upgradeLines } from "../upgrade-lines.ts";
-import { stateWord } from "../where.ts";
 import { membershipCommands } from "./membership.ts";
 import { nodeCheckCommand } from "./node-check.ts";
 import { nodeReplaceCommand } from "./node-replace.ts";

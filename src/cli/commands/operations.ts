@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { readDuration } from "../../model/durations.ts";
+import { duration, readDuration } from "../../model/durations.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { OperationView } from "../../model/operations.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
@@ -8,7 +8,7 @@ import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
-import { duration, moment, table, talk } from "../output.ts";
+import { moment, table, talk } from "../output.ts";
 
 const ASK_MS = 500;
 const REPORT_MS = 5_000;

@@ -1,5 +1,6 @@
 import { Command as Program } from "commander";
 import { readProperties } from "../../model/commands/property-words.ts";
+import { duration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { QuorumExplanation } from "../../model/explanations.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
@@ -11,7 +12,7 @@ import type { QuorumView, QuorumWitnessView } from "../../model/views.ts";
 import { asking, changing, print, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { duration, json, table, talk } from "../output.ts";
+import { json, table, talk } from "../output.ts";
 import { readSecret } from "../secrets.ts";
 import { withDiskId } from "../witness-disk.ts";
 

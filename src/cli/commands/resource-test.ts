@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import { parseAgentName } from "../../model/agents.ts";
+import { duration } from "../../model/durations.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
@@ -7,7 +8,7 @@ import type { TrialStep } from "../../monitor/supervisor/trial.ts";
 import { asking, print, timeoutMs } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { duration, talk } from "../output.ts";
+import { talk } from "../output.ts";
 import { loadOwnType, valuesFor } from "../own-type.ts";
 
 interface TestOptions extends CommonOptions {

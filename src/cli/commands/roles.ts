@@ -1,4 +1,5 @@
 import type { Command as Program } from "commander";
+import { stateWord, whereIs } from "../../client/where.ts";
 import { OF_THE_MOMENT } from "../../model/cluster-document.ts";
 import { quoteCommandLine } from "../../model/command-line.ts";
 import { definitionOf, groupProperties, resourceProperties } from "../../model/properties.ts";
@@ -9,7 +10,6 @@ import type { GroupView, ResourceTypeView, ResourceView } from "../../model/view
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
 import { list, table } from "../output.ts";
-import { stateWord, whereIs } from "../where.ts";
 import { crashTestCommand } from "./crash-test.ts";
 import { roleDomainCommands } from "./domain.ts";
 import { createCommand } from "./role-create.ts";

@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { findDisk } from "../../client/disk-choice.ts";
+import { expectedOf } from "../../client/settle.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
@@ -11,7 +12,7 @@ import { asking, changing, print, printPlan, timeoutMs, waiting } from "../commo
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { list, table, talk } from "../output.ts";
-import { placesBefore, settle } from "../settle.ts";
+import { settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
 import { withCephOptions } from "./disk-create-rbd.ts";
 import type { CephOptions } from "./disk-create-rbd.ts";
@@ -109,7 +110,7 @@ async function carryOut(
   wanted: Pick<Sent, "settled" | "noun" | "name"> & { readonly node?: string | undefined },
 ): Promise<boolean> {
   const limitMs = timeoutMs(options);
-  const before = await placesBefore(client, wanted.settled, wanted.name);
+  const before = (await expectedOf(client, command))?.before ?? [];
   const { at, plan } = await client.command(command, { dryRun: options.dryRun === true, timeoutMs: limitMs });
   if (options.dryRun === true) printPlan(options, plan!);
   if (options.dryRun === true || options.wait === false) return false;

@@ -1,10 +1,11 @@
 import type { ClusterAnswer } from "../../client/queries.ts";
+import { stateWord, whereIs } from "../../client/where.ts";
+import { duration } from "../../model/durations.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
 import { LEVEL_WORDS } from "../health.ts";
-import { duration, moment } from "../output.ts";
-import { stateWord, whereIs } from "../where.ts";
+import { moment } from "../output.ts";
 import { cell, span } from "./cells.ts";
 import type { Line, Tone } from "./cells.ts";
 

@@ -14,6 +14,20 @@ export type Settled =
   | "stopped"
   | "started";
 
+/** A command that was sent, with what is needed to wait for its effect (client/settle.ts). */
+export interface Pending {
+  readonly settled: Settled;
+  /** The kind of object: role, resource, node or cluster. */
+  readonly noun: string;
+  readonly name: string;
+  /** The node that was named for a role; null = none was. */
+  readonly node: string | null;
+  /** The nodes of the role before a move. */
+  readonly before: readonly string[];
+  /** The command's position in the log. Failures after it are reported; null = none are. */
+  readonly at: { readonly epoch: number; readonly index: number } | null;
+}
+
 /**
  * A command, declared once: its type, the API's route and schema, the command line, the typed client, the fields of the
  * fuzz tests and the reference follow from it. Who carries it out stands in src/core/commands.

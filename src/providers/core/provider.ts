@@ -1,6 +1,7 @@
 import { closest } from "../../model/commands/closest.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
+import type { Done } from "../../model/explanations.ts";
 import type {
   CimAssociation,
   CimClass,
@@ -31,7 +32,6 @@ export type Ask = (
 export interface ProviderOptions {
   readonly namespaces: readonly Namespace[];
   readonly ask: Ask;
-  readonly sleepMs: (ms: number) => Promise<void>;
 }
 
 export interface Returned {
@@ -41,7 +41,6 @@ export interface Returned {
   readonly returned: number;
 }
 
-const LOOK_EVERY_MS = 250;
 const WAIT_MAX_S = 600;
 
 /**
@@ -181,9 +180,14 @@ export class Provider {
     const given = readArguments(method.name, method.parameters, raws);
     const before = method.isStatic === true ? null : await this.object(namespace, path);
     const requests = (await method.asks?.(given, before?.view, this.#read)) ?? [];
-    const answer = await this.#send(requests);
+    const waitMs = 1_000 * Math.min(WAIT_MAX_S, Number(given["TimeOut"] ?? 0));
+    const answer = await this.#send(
+      waitMs === 0 ? requests : requests.map((one) => ({ ...one, path: `${one.path}?waitMs=${waitMs}` })),
+    );
+    const error = (answer as Partial<Done> | null)?.effect?.error ?? null;
+    // Unfinished work continues after the timeout.
+    if (error !== null && error.code !== "MUSTER_GROUP_PENDING") throw MusterError.fromBody(error);
     const returned = method.returns?.(answer) ?? 0;
-    await this.#wait(method, given, async () => this.#after(namespace, of, before, method, given));
     if (method.answers === undefined) return { method, values: {}, returned };
     const { view } = await this.#after(namespace, of, before, method, given);
     return { method, values: method.answers(view, given), returned };
@@ -292,18 +296,6 @@ export class Provider {
     const path =
       name === undefined ? pathOf(before!) : { className: of.name, keys: [[keysOf(of)[0]!.name, name] as const] };
     return this.object(namespace, path);
-  }
-
-  /** Waits as long as the caller wants. Unfinished work continues afterwards. */
-  async #wait(method: CimMethod, given: Given, look: () => Promise<CimObject>): Promise<void> {
-    const seconds = Math.min(WAIT_MAX_S, Number(given["TimeOut"] ?? 0));
-    if (method.isDone === undefined) return;
-    for (let leftMs = seconds * 1_000; leftMs > 0; leftMs -= LOOK_EVERY_MS) {
-      this.#known.clear();
-      if (method.isDone((await look()).view, given)) return;
-      await this.#options.sleepMs(LOOK_EVERY_MS);
-    }
-    this.#known.clear();
   }
 }
 

@@ -91,8 +91,6 @@ export interface CimMethod<View = unknown> {
   returns?(answer: unknown): number;
   /** The name that the object has afterwards, when that is new. */
   nameAfter?(given: Given): string;
-  /** Whether it has come to its end, for callers who give a TimeOut. @throws MusterError it will not */
-  isDone?(view: View, given: Given): boolean;
   /** Output parameters, from the object as it is afterwards. */
   answers?(view: View, given: Given): Readonly<Record<string, CimValue>>;
 }

@@ -67,8 +67,6 @@ const computerSystem: CimClass<Machine> = {
         if (!STOP_MODES.has(wanted)) throw invalid("RequestedState", "allowed: 2, 3, 4, 6");
         return [command({ verb: "group.offline", group, mode: STOP_MODES.get(wanted) })];
       },
-      isDone: ({ state }, given) =>
-        state === (given["RequestedState"] === RequestedState.Enabled ? "Online" : "Offline"),
     },
   ],
   all,

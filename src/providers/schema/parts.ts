@@ -1,4 +1,3 @@
-import { MusterError } from "../../model/errors.ts";
 import type {
   CimMethod,
   CimParameter,
@@ -123,6 +122,3 @@ export function renaming<View>(ask: (view: View, newName: string) => Request): C
 }
 
 /** Fails the call when what was asked for has failed. */
-export function failed(code: "MUSTER_GROUP_FAILED" | "MUSTER_RESOURCE_FAILED", name: string, text: string): never {
-  throw new MusterError(code, { name, reason: text });
-}

@@ -1,9 +1,10 @@
 import type { Command as Program } from "commander";
+import { duration } from "../../../model/durations.ts";
 import { wholeNumber } from "../../../model/option-values.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { AffinityList, HostConnections, NlbStatus, StayingClient } from "../../../nlb/host/facade.ts";
 import { print } from "../../common.ts";
-import { duration, table, talk } from "../../output.ts";
+import { table, talk } from "../../output.ts";
 import { ask, asksNlb, hostOf, hostQuery, ruleOf } from "./common.ts";
 import type { NlbOptions } from "./common.ts";
 

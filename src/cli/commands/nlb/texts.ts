@@ -1,9 +1,10 @@
+import { duration } from "../../../model/durations.ts";
 import type { HealthLine } from "../../../model/health.ts";
 import type { ClusterParameters, HostParameters } from "../../../nlb/core/parameters.ts";
 import type { HostView, NlbEvent, NlbStatus } from "../../../nlb/host/facade.ts";
 import { HOST_STATE_WORDS, isServing, nlbHealth } from "../../../nlb/host/health.ts";
 import { healthPart, LEVEL_WORDS, nextHelp } from "../../health.ts";
-import { duration, moment, table } from "../../output.ts";
+import { moment, table } from "../../output.ts";
 import { rulesTable } from "./rule-texts.ts";
 
 /** A load balancing cluster, its hosts and events for people: pure. */

@@ -1,6 +1,7 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
 import { machineRequests } from "../../../client/machines.ts";
+import { stateWord } from "../../../client/where.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { namedCommands } from "../../../model/commands/words.ts";
 import type { MachineView } from "../../../model/machine-requests.ts";
@@ -12,7 +13,6 @@ import { connect } from "../../connect.ts";
 import { runCommands } from "../../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../../looking.ts";
 import { table } from "../../output.ts";
-import { stateWord } from "../../where.ts";
 import { consoleCommand } from "./console.ts";
 import { createCommand, setCommand } from "./create.ts";
 import { diskCommands } from "./disks.ts";

@@ -46,7 +46,6 @@ const methods: readonly CimMethod<NodeView>[] = [
         }),
       ];
     },
-    isDone: ({ drainStatus }) => drainStatus !== "InProgress",
   },
   {
     name: "Resume",

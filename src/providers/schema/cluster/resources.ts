@@ -6,7 +6,6 @@ import type { ResourceTypeView, ResourceView } from "../../../model/views.ts";
 import type { CimClass, CimMethod, CimProperty, CimValue, Given, Read } from "../definition.ts";
 import {
   caption,
-  failed,
   flags,
   id,
   nameKey,
@@ -54,17 +53,12 @@ const running: readonly CimMethod<ResourceView>[] = [
     about: "Starts it, with what it needs.",
     parameters: [timeOut],
     asks: (_given, { name }) => [command({ verb: "resource.online", resource: name })],
-    isDone: ({ name, state, reason: { text } }) => {
-      if (state === "Failed") failed("MUSTER_RESOURCE_FAILED", name, text);
-      return state === "Online";
-    },
   },
   {
     name: "TakeOffline",
     about: "Stops it, with what needs it.",
     parameters: [timeOut, flags],
     asks: (_given, { name }) => [command({ verb: "resource.offline", resource: name })],
-    isDone: ({ state }) => state === "Offline",
   },
   {
     name: "FailResource",

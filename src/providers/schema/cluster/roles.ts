@@ -5,7 +5,6 @@ import type { GroupView } from "../../../model/views.ts";
 import type { CimClass, CimMethod, Given } from "../definition.ts";
 import {
   caption,
-  failed,
   flags,
   id,
   nameKey,
@@ -35,25 +34,18 @@ const STATUS: Readonly<Record<GroupState, string>> = {
 
 const ownedBy = "The node that has it.";
 
-function isOnline({ name, state, reason: { text } }: GroupView): boolean {
-  if (state === "Failed") failed("MUSTER_GROUP_FAILED", name, text);
-  return state === "Online";
-}
-
 const methods: readonly CimMethod<GroupView>[] = [
   {
     name: "BringOnline",
     about: "Starts it.",
     parameters: [timeOut, flags],
     asks: (_given, { name }) => [command({ verb: "group.online", group: name })],
-    isDone: isOnline,
   },
   {
     name: "TakeOffline",
     about: "Stops it.",
     parameters: [timeOut, flags],
     asks: (_given, { name }) => [command({ verb: "group.offline", group: name })],
-    isDone: ({ state }) => state === "Offline",
   },
   {
     name: "MoveToNewNode",
@@ -69,7 +61,6 @@ const methods: readonly CimMethod<GroupView>[] = [
       const node = textOf(given, "NodeName");
       return [command({ verb: "group.move", group: name, ...(node === undefined ? {} : { node }) })];
     },
-    isDone: (view) => view.movingTo === null && (view.wantedState === "Offline" || isOnline(view)),
     answers: ({ movingTo, ownerNode }) => ({ NodeName: movingTo ?? ownerNode }),
   },
   {

@@ -6,8 +6,8 @@ import {
   nodeOutcome,
   resourceOutcome,
   roleOutcome,
-} from "../../../src/cli/outcome.ts";
-import type { Asked, Outcome } from "../../../src/cli/outcome.ts";
+} from "../../../src/client/outcome.ts";
+import type { Asked, Outcome } from "../../../src/client/outcome.ts";
 import type { NodeAnswer } from "../../../src/client/queries.ts";
 import * as core from "../../../src/core/index.ts";
 import type { GroupView, HoldView, ResourceView } from "../../../src/model/views.ts";

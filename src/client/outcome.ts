@@ -1,9 +1,7 @@
-import type { NodeAnswer } from "../client/queries.ts";
-import { mayBeShortLived } from "../client/steady.ts";
 import type { Settled } from "../model/commands/declaration.ts";
 import { same } from "../model/identifiers.ts";
 import type { ClusterView, GroupView, ResourceView } from "../model/views.ts";
-import { list } from "./output.ts";
+import type { NodeAnswer } from "./queries.ts";
 import { nodesOf, whereIs } from "./where.ts";
 
 /**
@@ -30,6 +28,13 @@ export interface RoleSeen {
   readonly resources: readonly ResourceView[];
 }
 
+/** A program without a health check is online as soon as it runs. A broken one exits within this time. */
+const STEADY_MS = 2_000;
+
+/** A program that has passed a health check may have answered once and exited, as a daemon does that forks. */
+const CHECKED_STEADY_MS = 500;
+
+const list = (names: readonly string[]): string => names.join(", ");
 const done = (text: string): Outcome => ({ kind: "done", text });
 const failed = (text: string): Outcome => ({ kind: "failed", text });
 const instead = (text: string): Outcome => ({ kind: "instead", text });
@@ -75,6 +80,14 @@ function stopOutcome(seen: RoleSeen, nowMs: number): Outcome {
   if (state === "Offline" || state === "Failed") return done(`${name} is offline`);
   if (wantedState === "Online" && state === "Online") return instead(`${name} is online again: ${reason.text}`);
   return pending(standing(seen, "offline", nowMs));
+}
+
+/** Whether a program has only just been started. After a recent failure, a passed check does not shorten the wait. */
+function mayBeShortLived({ state, processId, reason, failures, privateProperties }: ResourceView): boolean {
+  const { HealthCheckUrl: url, HealthCheckCommand: command } = privateProperties;
+  if (state !== "Online" || processId === null || url === undefined) return false;
+  const isChecked = (url !== "" || command !== "") && failures.count === 0;
+  return reason.forMs < (isChecked ? CHECKED_STEADY_MS : STEADY_MS);
 }
 
 function isOnItsWay({ role, resources }: RoleSeen, settled: Settled): boolean {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { settle } from "../../../src/cli/settle.ts";
 import type { ClusterClient } from "../../../src/client/cluster-client.ts";
+import { settle } from "../../../src/client/settle.ts";
 import * as core from "../../../src/core/index.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import { Driver } from "../core/driver.ts";
@@ -27,7 +27,7 @@ async function whatIsSaid(meanwhile: (driver: Driver) => void, tell?: (text: str
   const client = {
     ask: async (what: string, name: string) =>
       what === "role show" ? core.describeRole(driver.state, name) : core.describeResource(driver.state, name),
-    get: async (_path: string, { query }: { query: { level: string } }) =>
+    listEvents: async (query: { level: string }) =>
       events.filter(({ level }) => query.level === "information" || level !== "information"),
   } as unknown as ClusterClient;
   const sent = {
@@ -38,7 +38,10 @@ async function whatIsSaid(meanwhile: (driver: Driver) => void, tell?: (text: str
     before: ["node1"],
     at: { epoch, index },
   } as const;
-  return settle(client, sent, Number.POSITIVE_INFINITY, tell).then(String, (error: Error) => error.message);
+  return settle(client, sent, { limitMs: Number.POSITIVE_INFINITY, report: tell }).then(
+    String,
+    (error: Error) => error.message,
+  );
 }
 
 test("a move that another one replaced says which", async () => {

@@ -1,0 +1,225 @@
+import type { Pending, Settled } from "../model/commands/declaration.ts";
+import type { Declaration } from "../model/commands/declaration.ts";
+import { commands } from "../model/commands/index.ts";
+import type { Command } from "../model/commands/index.ts";
+import { subjectOf } from "../model/commands/option-words.ts";
+import { duration } from "../model/durations.ts";
+import { MusterError } from "../model/errors.ts";
+import { EventCatalogue } from "../model/events.ts";
+import type { ClusterEvent, EventLevel } from "../model/events.ts";
+import { same } from "../model/identifiers.ts";
+import { quoteWord } from "../model/quote.ts";
+import type { GroupView } from "../model/views.ts";
+import {
+  clusterStartOutcome,
+  clusterStopOutcome,
+  holdOutcome,
+  nodeOutcome,
+  placesOf,
+  resourceOutcome,
+  roleOutcome,
+} from "./outcome.ts";
+import type { Asked, Outcome, RoleSeen } from "./outcome.ts";
+import type { Asker } from "./queries.ts";
+
+/**
+ * The one way to wait until a command has had its effect. The command line and JavaScript run it over the API; the
+ * service runs it on its own state for procedures, Python and CIM.
+ */
+
+/** What waiting reads. */
+export interface Reader extends Asker {
+  /** Oldest first. @param query `level` includes all worse levels; `group` is the name of a role */
+  listEvents(query: EventQuery): Promise<readonly ClusterEvent[]>;
+}
+
+export interface EventQuery {
+  readonly after: string;
+  readonly level: EventLevel;
+  readonly group: string | undefined;
+}
+
+export interface WaitOptions {
+  /** The state is read at least once, also with 0. */
+  readonly limitMs: number;
+  /** Receives each failure on the way, and the progress every ten seconds. */
+  readonly report?: ((text: string) => void) | undefined;
+  /** Acts as the end of the time limit. */
+  readonly signal?: AbortSignal;
+}
+
+const POLL_MS = 40;
+const PROGRESS_EVERY_MS = 10_000;
+const FAILURES_EVERY_MS = 1_000;
+/** A hold begins on each node by itself, a moment later. */
+const HOLD_BEGINS_MS = 1_000;
+
+const sleepMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+/**
+ * What to wait for after a command. Call it before the command is sent, because a move is judged by where the role was.
+ *
+ * @returns null if the command has had all its effect when it is in the log
+ */
+export async function expectedOf(reader: Asker, command: Command): Promise<Omit<Pending, "at"> | null> {
+  const declaration: Declaration = commands[command.verb];
+  const { settles: settled, names } = declaration;
+  if (settled === undefined) return null;
+  const values = command as unknown as Readonly<Record<string, unknown>>;
+  const subject = subjectOf(declaration);
+  const name = subject === null ? "" : String(values[subject]);
+  const noun = names[0]!.name.split(" ")[0]!;
+  const node = noun === "role" && typeof values["node"] === "string" ? values["node"] : null;
+  // If the role does not exist, the command itself is refused.
+  const before = settled === "moved" ? await reader.ask("role show", name).then(placesOf, () => []) : [];
+  return { settled, noun, name, node, before };
+}
+
+/**
+ * Waits until a command has had its effect.
+ *
+ * @returns the outcome without a full stop; empty to use the command's own message
+ * @throws MusterError MUSTER_GROUP_FAILED and MUSTER_RESOURCE_FAILED; MUSTER_NOT_AS_ASKED with what happened instead;
+ *   MUSTER_GROUP_PENDING with the progress so far
+ */
+export async function settle(client: Reader, sent: Pending, options: WaitOptions): Promise<string> {
+  const { limitMs, report = () => undefined, signal } = options;
+  const begunMs = performance.now();
+  let progressMs = begunMs + PROGRESS_EVERY_MS;
+  let isLate = false;
+  const failures = options.report && new Failures(client, sent, report);
+  for (;;) {
+    const isProgressDue = performance.now() >= progressMs;
+    const { kind, text } = await look(client, sent, isLate || isProgressDue);
+    const { noun, name } = sent;
+    await failures?.report(kind !== "pending");
+    if (kind === "done") {
+      if (sent.settled === "onHold") await sleepMs(HOLD_BEGINS_MS);
+      return text;
+    }
+    if (kind === "failed")
+      throw new MusterError(noun === "role" ? "MUSTER_GROUP_FAILED" : "MUSTER_RESOURCE_FAILED", { name, reason: text });
+    if (kind === "instead") {
+      const what = sentence(`${text}${await cause(client, sent)}`);
+      throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: nextOf(sent) });
+    }
+    if (isLate) {
+      const time = duration(performance.now() - begunMs);
+      throw new MusterError("MUSTER_GROUP_PENDING", { summary: sentence(text), time, command: nextOf(sent) });
+    }
+    if (isProgressDue) {
+      report(sentence(text));
+      progressMs = performance.now() + PROGRESS_EVERY_MS;
+    }
+    // Read the state once more, with all details for the report.
+    isLate = performance.now() - begunMs >= limitMs || signal?.aborted === true;
+    if (!isLate) await sleepMs(POLL_MS);
+  }
+}
+
+/** Reports each failure since the command, once: the final state alone may hide that the first attempts failed. */
+class Failures {
+  readonly #client: Reader;
+  readonly #sent: Pending;
+  readonly #tell: (text: string) => void;
+  readonly #reported = new Set<string>();
+  #askMs = performance.now() + FAILURES_EVERY_MS;
+
+  constructor(client: Reader, sent: Pending, tell: (text: string) => void) {
+    this.#client = client;
+    this.#sent = sent;
+    this.#tell = tell;
+  }
+
+  /** @param isLast the command has finished, so it asks even if it has just asked */
+  async report(isLast: boolean): Promise<void> {
+    if (!isLast && performance.now() < this.#askMs) return;
+    // The outcome of the command must not depend on the event log.
+    const events = await eventsSince(this.#client, this.#sent, "warning").catch(() => []);
+    this.#askMs = performance.now() + FAILURES_EVERY_MS;
+    for (const { id, code, text } of events) {
+      if (code !== EventCatalogue.ResourceFailed.code || this.#reported.has(id)) continue;
+      this.#reported.add(id);
+      this.#tell(text);
+    }
+  }
+}
+
+/** Events of the role that the command is about; of all roles if it is about a node or the cluster. */
+async function eventsSince(
+  client: Reader,
+  { noun, name, at }: Pending,
+  level: EventLevel,
+): Promise<readonly ClusterEvent[]> {
+  if (at === null) return [];
+  const role = noun === "resource" ? (await client.ask("resource show", name)).group : noun === "role" ? name : null;
+  const group = role === null ? undefined : (await client.ask("role show", role)).name;
+  return client.listEvents({ after: `${at.epoch}.${at.index}.0`, group, level });
+}
+
+/** The command that shows how far it is. */
+export function nextOf({ noun, name }: Pending): string {
+  return noun === "cluster" ? "muster status" : `muster why ${quoteWord(name)}`;
+}
+
+/** @param isWhole also fetch details that only the report needs */
+function look(client: Reader, { settled, noun, name, node, before }: Pending, isWhole: boolean): Promise<Outcome> {
+  const asked: Asked = { settled, node };
+  switch (noun) {
+    case "role":
+      return roleSeen(client, name, isWhole).then((seen) => roleOutcome(asked, before, seen));
+    case "resource":
+      return lookAtResource(client, settled, name);
+    case "node":
+      return lookAtNode(client, settled, name, isWhole);
+    default:
+      if (settled === "started") return client.ask("role list").then(clusterStartOutcome);
+      return client.ask("cluster show").then(settled === "stopped" ? clusterStopOutcome : holdOutcome);
+  }
+}
+
+async function roleSeen(client: Reader, name: string, isWhole: boolean): Promise<RoleSeen> {
+  const role = await client.ask("role show", name);
+  if (!isWhole && role.state !== "Online" && role.state !== "PartialOnline") return { role, resources: [] };
+  const resources = await Promise.all(role.resources.map((one) => client.ask("resource show", one)));
+  // A program that failed meanwhile would be neither young nor seen to have failed.
+  return { role: await client.ask("role show", name), resources };
+}
+
+async function lookAtResource(client: Reader, settled: Settled, name: string): Promise<Outcome> {
+  const one = await client.ask("resource show", name);
+  const moves = one.state === "Failed" && (await client.ask("role show", one.group)).movingTo !== null;
+  return resourceOutcome(settled, one, moves);
+}
+
+async function lookAtNode(client: Reader, settled: Settled, name: string, isWhole: boolean): Promise<Outcome> {
+  const node = await client.ask("node show", name);
+  if (!isWhole) return nodeOutcome(settled, node, []);
+  const comes = ({ movingTo }: GroupView): boolean => movingTo !== null && same(movingTo, node.name);
+  const leaves = ({ name: role, movingTo }: GroupView): boolean => movingTo !== null && node.groups.includes(role);
+  const roles = await client.ask("role list");
+  const left = roles
+    .filter(settled === "broughtBack" ? comes : leaves)
+    .map(({ name: role }) => roleSeen(client, role, true));
+  return nodeOutcome(settled, node, await Promise.all(left));
+}
+
+/** Explains an unexpected outcome with the last failure since the command, including the program's last line. */
+async function cause(client: Reader, sent: Pending): Promise<string> {
+  const { settled, noun, at } = sent;
+  if (at === null || (noun !== "role" && noun !== "resource")) return "";
+  const events = await eventsSince(client, sent, "warning");
+  const { ResourceFailed, GroupMoveGivenUp, GroupMoving } = EventCatalogue;
+  const last =
+    events.findLast(({ code }) => code === ResourceFailed.code || code === GroupMoveGivenUp.code) ??
+    (settled === "moved"
+      ? (await eventsSince(client, sent, "information"))
+          // Another command took its place, or called it off.
+          .findLast(({ code, id }) => code === GroupMoving.code && !id.startsWith(`${at.epoch}.${at.index}.`))
+      : undefined);
+  return last === undefined ? "" : `. ${last.text}`;
+}
+
+function sentence(text: string): string {
+  return /[.!?]$/.test(text) ? text : `${text}.`;
+}
