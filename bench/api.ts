@@ -8,13 +8,14 @@ import { parseArgs } from "node:util";
 import { ClusterClient } from "../src/client/cluster-client.ts";
 import { LocalCluster } from "../src/launcher/local-cluster.ts";
 import { clusterPaths } from "../src/service/directory/cluster-files.ts";
+import { until } from "../test/support/until.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { pause } from "./support/wait.ts";
 
 /**
- * Measures what change subscribers cost a node: `npm run bench:api [-- --json] [-- --trials 15] [-- --listeners 1000]`.
+ * Measures what change subscribers cost a node: `npm run bench -- api [--json] [--trials 15] [--listeners 1000]`.
  * A cluster of three nodes on this machine; all listeners ask n2, which takes over the role. Each figure alternates
  * with a baseline without listeners.
  */
@@ -29,6 +30,7 @@ const BUSY_MS = 10_000;
 const CHANGE_EVERY_MS = 1_000;
 const POLL_MS = 5;
 const LIMIT_MS = 60_000;
+const PATIENTLY = { limitMs: LIMIT_MS, everyMs: POLL_MS, ignoresErrors: true };
 const TICKS_PER_SECOND = 100;
 
 const results: CaseResult[] = [];
@@ -123,31 +125,31 @@ function processorMs(processId: number): number {
 
 /** The role runs on n1 again, and all nodes are up, before it begins. */
 async function failoverTime(client: ClusterClient): Promise<number> {
-  await until(async () => (await client.ask("node list")).every((node) => node.state === "Up" && node.information));
+  await until(
+    "all nodes are up",
+    async () => (await client.ask("node list")).every((node) => node.state === "Up" && node.information),
+    PATIENTLY,
+  );
   // It is refused until n1 has reported what it runs.
-  await until(async () => {
-    if (await isOnlineOn(client, "n2")) await client.run("role move", { group: "web", node: "n1" });
-    return isOnlineOn(client, "n1");
-  });
+  await until(
+    "the request is accepted",
+    async () => {
+      if (await isOnlineOn(client, "n2")) await client.run("role move", { group: "web", node: "n1" });
+      return isOnlineOn(client, "n1");
+    },
+    PATIENTLY,
+  );
   await pause(500);
   const { information } = await client.ask("node show", "n1");
   const killedMs = performance.now();
   process.kill(information!.processId, "SIGKILL");
-  await until(async () => isOnlineOn(client, "n2"));
+  await until("the role is online on n2", () => isOnlineOn(client, "n2"), PATIENTLY);
   return performance.now() - killedMs;
 }
 
 async function isOnlineOn(client: ClusterClient, node: string): Promise<boolean> {
   const { state, ownerNode } = await client.ask("role show", "web");
   return state === "Online" && ownerNode === node;
-}
-
-async function until(isSo: () => Promise<unknown>): Promise<void> {
-  const limitMs = performance.now() + LIMIT_MS;
-  while (!(await isSo().catch(() => false))) {
-    if (performance.now() > limitMs) throw new Error("the cluster does not get well");
-    await pause(POLL_MS);
-  }
 }
 
 function talk(text: string): void {

@@ -10,7 +10,7 @@ import { goal, print, summarize } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 
 /**
- * How long a management tool waits for a list, and what that costs the node: `npm run bench:cim -- [--json] [--trials
+ * How long a management tool waits for a list, and what that costs the node: `npm run bench -- cim [--json] [--trials
  * 10] [--roles 8000]`. It runs with the options of an installed node. The baseline of the same run is the same list as
  * JSON.
  */

@@ -10,7 +10,7 @@ import { cleanUpAfterExit } from "./support/cleanup.ts";
 import type { Jobs } from "./support/console-node.ts";
 
 /**
- * How quick the console is, in Debian's chromium, and what it costs the node: `npm run bench:console -- [--json]
+ * How quick the console is, in Debian's chromium, and what it costs the node: `npm run bench -- console [--json]
  * [--roles 8000] [--trials 10] [--events 100000]`. 64 nodes with 1,000 roles by default. Times of the page are those of
  * its main thread. The baseline is the same node without a console.
  */

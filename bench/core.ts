@@ -7,7 +7,7 @@ import { goal, print, summarize } from "./report.ts";
 import type { CaseResult, Goal } from "./report.ts";
 
 /**
- * How long decisions take: `npm run bench:core -- [--json] [--trials 20] [--roles 8000] [--before DIRECTORY]`, where
+ * How long decisions take: `npm run bench -- core [--json] [--trials 20] [--roles 8000] [--before DIRECTORY]`, where
  * the directory is a checkout of an earlier build, measured in the same run. 64 nodes with 1,000 roles by default, of
  * three resources each. The baseline of the same run is one read of every record of the state: what any decision would
  * cost that grew with the size of the cluster.

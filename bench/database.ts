@@ -19,8 +19,8 @@ import type { Goal } from "./support/table.ts";
 import { pause } from "./support/wait.ts";
 
 /**
- * Updates of the Cluster Database beside etcd on the same machine in the same run: `sudo npm run bench:database`
- * [-- --trials 5] [-- --only etcd] [-- --against [COMMIT]] [-- --json]. See docs/benchmarks.md.
+ * Updates of the Cluster Database beside etcd on the same machine in the same run: `sudo npm run bench -- database`
+ * [--trials 5] [--only etcd] [--against [COMMIT]] [--json]. See docs/benchmarks.md.
  *
  * They take turns, with a fresh cluster each time; one at a time has the machine.
  */

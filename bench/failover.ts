@@ -1,6 +1,7 @@
 import type { Lab } from "../src/lab/lab.ts";
 import { standardNetworks } from "../src/lab/plan.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
+import { until } from "../test/support/until.ts";
 import { Asker } from "./failover/asker.ts";
 import { FAULTS } from "./failover/contender.ts";
 import type { Contender, ContenderKind, FaultName } from "./failover/contender.ts";
@@ -14,11 +15,11 @@ import { earlierBuild } from "./support/builds.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { busyPercent, memoryMb, processesOf } from "./support/cost.ts";
 import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
-import { pause, until } from "./support/wait.ts";
+import { pause } from "./support/wait.ts";
 
 /**
- * What a client sees of failures and moves, for Muster and its peers in one run: `sudo npm run bench:failover`
- * [-- --trials 10] [-- --only muster] [-- --only "link cut"] [-- --against [COMMIT]] [-- --json]. See
+ * What a client sees of failures and moves, for Muster and its peers in one run: `sudo npm run bench -- failover`
+ * [--trials 10] [--only muster] [--only "link cut"] [--against [COMMIT]] [--json]. See
  * docs/benchmarks.md.
  *
  * One contender at a time has the machine; they take turns, each round in another order, with a fresh cluster each
@@ -71,7 +72,10 @@ async function visit(kind: ContenderKind, networks: number, count: number, round
       await withLab({ hosts: HOSTS, networks: standardNetworks(networks) }, async (lab) => {
         const contender = kind.make(lab);
         await contender.start();
-        await until("the cluster is whole for the first time", START_LIMIT_MS, () => contender.isWhole(), 200);
+        await until("the cluster is whole for the first time", () => contender.isWhole(), {
+          limitMs: START_LIMIT_MS,
+          everyMs: 200,
+        });
         if (!isCostMeasured) {
           await measureCost(lab, kind, contender);
           isCostMeasured = true;

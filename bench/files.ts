@@ -13,7 +13,7 @@ import type { CaseResult } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { needRoot, readOptions, talk } from "./support/options.ts";
 
-/** `sudo npm run bench:files` [-- --trials 3] [-- --json]. See docs/benchmarks.md. */
+/** `sudo npm run bench -- files` [--trials 3] [--json]. See docs/benchmarks.md. */
 
 const TRIALS = 3;
 /** Large enough that the open, which CTDB slows by a few milliseconds, is a small part of a copy. */

@@ -18,8 +18,8 @@ import type { Goal } from "./support/table.ts";
 import { pause } from "./support/wait.ts";
 
 /**
- * What a node costs when nothing happens, beside its peers in the same run: `sudo npm run bench:idle` [-- --only
- * muster] [-- --against [COMMIT]] [-- --json]. See docs/benchmarks.md.
+ * What a node costs when nothing happens, beside its peers in the same run: `sudo npm run bench -- idle` [--only
+ * muster] [--against [COMMIT]] [--json]. See docs/benchmarks.md.
  */
 
 const HOSTS = 3;

@@ -14,7 +14,7 @@ import type { CaseResult, Goal } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 
 /**
- * Figures of a cluster on one machine: `npm run bench:local [-- --json] [-- --trials 15]`.
+ * Figures of a cluster on one machine: `npm run bench -- local [--json] [--trials 15]`.
  * Beside each figure stands a baseline of the same run: what the machine takes for the part
  * that is not ours.
  */

@@ -16,7 +16,7 @@ import { needRoot, readOptions, talk } from "./support/options.ts";
 
 /**
  * A guest on Ceph RBD: migrations beside plain QEMU, and failovers beside Pacemaker with libvirt, on the same hosts.
- * `sudo npm run bench:machines` [-- --trials 5] [-- --json]. See docs/benchmarks.md.
+ * `sudo npm run bench -- machines` [--trials 5] [--json]. See docs/benchmarks.md.
  */
 
 const TRIALS = 5;

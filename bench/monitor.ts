@@ -7,7 +7,7 @@ import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { needRoot, talk } from "./support/options.ts";
 
 /**
- * What many resources cost on one node: `sudo npm run bench:monitor` [-- --json] [-- --seconds 60] [-- --only PART].
+ * What many resources cost on one node: `sudo npm run bench -- monitor` [--json] [--seconds 60] [--only PART].
  * The parts: *applications*, 500 of them at their default intervals; *agents*, how long 200 OCF agents that do nothing
  * take to start, beside Pacemaker with the same; *readiness*, what the checks of 200 roles add to an idle node.
  */

@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import { Balanced } from "../test/nlb/support/balanced.ts";
 import { FOUR } from "../test/nlb/support/traffic.ts";
-import { CANNOT } from "../test/unit/network/lab.ts";
+import { CANNOT } from "../test/unit/network/test-network.ts";
 import { changed, killed, planned } from "./nlb-changes.ts";
 import { figuresOf } from "./nlb-figures.ts";
 import type { Measured, Turn } from "./nlb-figures.ts";
@@ -15,7 +15,7 @@ import { talk } from "./support/options.ts";
 import { withBaseline } from "./support/regression.ts";
 
 /**
- * Network load balancing: `sudo npm run bench:nlb [-- --json] [-- --rounds 5 --seconds 2 --kills 5 --changes 200]`.
+ * Network load balancing: `sudo npm run bench -- nlb [--json] [--rounds 5 --seconds 2 --kills 5 --changes 200]`.
  * `--against [COMMIT]` measures the rates of that build too, and `--only connections` nothing but new connections.
  * Needs haproxy, wrk and nginx with its stream module. All of it is on one machine: hosts, client and dispatcher share
  * its processors.

@@ -7,8 +7,8 @@ import { spreadOf } from "./support/statistics.ts";
 import { figure, table } from "./support/table.ts";
 
 /**
- * Many nodes: 16 real ones on hosts of a lab, 64 in the simulator: `sudo npm run bench:scale` [-- --trials 3]
- * [-- --only simulated] [-- --only real] [-- --json]. See docs/benchmarks.md.
+ * Many nodes: 16 real ones on hosts of a lab, 64 in the simulator: `sudo npm run bench -- scale` [--trials 3]
+ * [--only simulated] [--only real] [--json]. See docs/benchmarks.md.
  */
 
 const REAL_NODES = 16;

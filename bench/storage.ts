@@ -16,7 +16,7 @@ import { needRoot, readOptions, talk } from "./support/options.ts";
 
 /**
  * PostgreSQL on an iSCSI disk, under Muster and then under Pacemaker on the same hosts:
- * `sudo npm run bench:storage` [-- --trials 3] [-- --json]. See docs/benchmarks.md.
+ * `sudo npm run bench -- storage` [--trials 3] [--json]. See docs/benchmarks.md.
  */
 
 const TRIALS = 3;

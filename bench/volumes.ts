@@ -4,7 +4,7 @@ import { chosen, needRoot, readOptions } from "./support/options.ts";
 import { measureCephfs } from "./volumes/cephfs.ts";
 import { measureNfs } from "./volumes/nfs.ts";
 
-/** `sudo npm run bench:volumes` [-- --only nfs] [-- --trials 3] [-- --json]. See docs/benchmarks.md. */
+/** `sudo npm run bench -- volumes` [--only nfs] [--trials 3] [--json]. See docs/benchmarks.md. */
 
 const TRIALS = 3;
 const ENGINES = { nfs: measureNfs, cephfs: measureCephfs };

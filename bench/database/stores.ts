@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
+import { until } from "../../test/support/until.ts";
 import { apiOf, formCluster, socketOf, viewOf } from "../failover/muster.ts";
 import type { Build } from "../support/builds.ts";
 import { succeed } from "../support/run.ts";
-import { until } from "../support/wait.ts";
 
 /** What is compared: stores of three members each, on hosts of a lab, with their files on the same disk. */
 
@@ -30,10 +30,14 @@ export const musterStore = (build: Build, kind: Exclude<Speech, "etcd">): Store 
   async start(lab) {
     await formCluster(lab, "standard", build);
     let orderer: string | null = null;
-    await until("there is an orderer", LIMIT_MS, async () => {
-      orderer = (await viewOf(lab, "n1"))?.orderer ?? null;
-      return orderer !== null;
-    });
+    await until(
+      "there is an orderer",
+      async () => {
+        orderer = (await viewOf(lab, "n1"))?.orderer ?? null;
+        return orderer !== null;
+      },
+      { limitMs: LIMIT_MS, everyMs: 10 },
+    );
     // The keys of all writers lie below this one.
     await apiOf(lab, orderer!).send("POST", "/v1/database/batch", {
       body: { operations: [{ operation: "set", key: "bench/0", value: { type: "number", value: 0 } }] },
@@ -54,7 +58,6 @@ export const ETCD_STORE: Store = {
     let leader: LabHost | null = null;
     await until(
       "etcd has a leader",
-      LIMIT_MS,
       async () => {
         leader =
           (await Promise.all(lab.hosts.map(async (host) => ((await isLeader(host)) ? host : null)))).find(
@@ -62,7 +65,7 @@ export const ETCD_STORE: Store = {
           ) ?? null;
         return leader !== null;
       },
-      200,
+      { limitMs: LIMIT_MS, everyMs: 200 },
     );
     return { host: leader!, kind: "etcd", where: `127.0.0.1:${CLIENT_PORT}` };
   },

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { Lab } from "../../src/lab/lab.ts";
 import { nowMs } from "../../test/lab/support/clock.ts";
-import { until } from "../support/wait.ts";
+import { until } from "../../test/support/until.ts";
 import type { Reply } from "./outage.ts";
 import { ADDRESS, PORT } from "./role.ts";
 
@@ -75,10 +75,14 @@ export class Asker {
    */
   async first(sinceMs: number, limitMs: number, wanted: (reply: Reply) => boolean): Promise<Reply> {
     let found: Reply | undefined;
-    await until("the client gets the answer it waits for", limitMs, async () => {
-      found = this.#replies.find((reply) => reply.begunMs >= sinceMs && wanted(reply));
-      return found !== undefined;
-    });
+    await until(
+      "the client gets the answer it waits for",
+      async () => {
+        found = this.#replies.find((reply) => reply.begunMs >= sinceMs && wanted(reply));
+        return found !== undefined;
+      },
+      { limitMs, everyMs: 10 },
+    );
     return found!;
   }
 }

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
 import { sendSignal } from "../../src/lab/processes.ts";
-import { until } from "../support/wait.ts";
+import { until } from "../../test/support/until.ts";
 import type { Contender, FaultName, OwnFault } from "./contender.ts";
 import { ADDRESS, DEVICE, PORT, PREFIX_BITS, SERVER } from "./role.ts";
 
@@ -37,8 +37,10 @@ export class Keepalived implements Contender {
       this.#startProgram(host);
       this.#startDaemon(host);
     }
-    await until("keepalived runs on all nodes", LIMIT_MS, async () =>
-      this.#lab.hosts.every((host) => host.processId(DAEMON) !== null),
+    await until(
+      "keepalived runs on all nodes",
+      async () => this.#lab.hosts.every((host) => host.processId(DAEMON) !== null),
+      { limitMs: LIMIT_MS, everyMs: 10 },
     );
   }
 
@@ -97,7 +99,10 @@ export class Keepalived implements Contender {
     if (fault === "node killed") await this.#lab.powerOn(node);
     if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
     if (fault === "clean stop")
-      await until("keepalived has stopped", LIMIT_MS, async () => host.processId(DAEMON) === null);
+      await until("keepalived has stopped", async () => host.processId(DAEMON) === null, {
+        limitMs: LIMIT_MS,
+        everyMs: 10,
+      });
     this.#startProgram(host);
     if (fault === "node killed" || fault === "clean stop" || fault === "service crashed") this.#startDaemon(host);
   }

@@ -6,10 +6,10 @@ import type { Lab } from "../../src/lab/lab.ts";
 import { quoteCommandLine } from "../../src/model/command-line.ts";
 import type { Failover } from "../../src/model/failovers.ts";
 import type { ClusterView } from "../../src/model/views.ts";
+import { until } from "../../test/support/until.ts";
 import { THIS_BUILD, commandOf } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
 import { succeed } from "../support/run.ts";
-import { until } from "../support/wait.ts";
 import type { Contender, FaultName, OwnFault } from "./contender.ts";
 import { ADDRESS, PORT, SERVER } from "./role.ts";
 import { stepsOf } from "./steps.ts";
@@ -111,7 +111,10 @@ export class Muster implements Contender {
     if (fault === "node killed") await this.#lab.powerOn(node);
     if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
     if (fault === "clean stop")
-      await until("the service has exited", WHOLE_LIMIT_MS, async () => host.processId(SERVICE) === null);
+      await until("the service has exited", async () => host.processId(SERVICE) === null, {
+        limitMs: WHOLE_LIMIT_MS,
+        everyMs: 10,
+      });
     if (fault === "node killed" || fault === "service crashed" || fault === "clean stop")
       await muster(this.#lab, node, "node", "start");
   }
@@ -134,10 +137,14 @@ export async function joinNode(lab: Lab, through: string, name: string): Promise
 
 /** @throws Error */
 export async function untilUp(lab: Lab, count: number): Promise<void> {
-  await until(`${count} nodes are up`, WHOLE_LIMIT_MS, async () => {
-    const view = await viewOf(lab, "n1");
-    return view?.state === "Active" && view.nodesUp === count;
-  });
+  await until(
+    `${count} nodes are up`,
+    async () => {
+      const view = await viewOf(lab, "n1");
+      return view?.state === "Active" && view.nodesUp === count;
+    },
+    { limitMs: WHOLE_LIMIT_MS, everyMs: 10 },
+  );
 }
 
 /** Runs the command on a host. @returns what it printed @throws Error with its error output when it failed */

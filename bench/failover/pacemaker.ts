@@ -2,8 +2,9 @@ import { writeFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { corosyncConfiguration } from "../../src/engine/corosync/configuration.ts";
 import type { Lab, LabHost } from "../../src/lab/lab.ts";
+import { until } from "../../test/support/until.ts";
 import { succeed } from "../support/run.ts";
-import { pause, until } from "../support/wait.ts";
+import { pause } from "../support/wait.ts";
 import type { Contender, FaultName, OwnFault } from "./contender.ts";
 import { ADDRESS, DEVICE, PORT, PREFIX_BITS, SERVER } from "./role.ts";
 
@@ -41,11 +42,10 @@ export class Pacemaker implements Contender {
     await Promise.all(this.#lab.hosts.map((host) => this.#startNode(host)));
     await until(
       "Pacemaker is up on all nodes",
-      LIMIT_MS,
       async () =>
         /<node [^>]*online="true"/.test((await this.#look()) ?? "") &&
         (await this.#online()) === this.#lab.hosts.length,
-      200,
+      { limitMs: LIMIT_MS, everyMs: 200 },
     );
     await succeed(
       this.#lab.hosts[0]!,
@@ -71,9 +71,8 @@ export class Pacemaker implements Contender {
     if (host.processId(COROSYNC) === null) host.spawn(["corosync", "-f"], { detached: true, stdio: "ignore" }).unref();
     await until(
       `corosync answers on ${host.name}`,
-      LIMIT_MS,
       async () => (await host.run(["corosync-cfgtool", "-s"], { timeoutMs: TOOL_LIMIT_MS })).code === 0,
-      50,
+      { limitMs: LIMIT_MS, everyMs: 50 },
     );
     host.spawn(["pacemakerd"], { detached: true, stdio: "ignore" }).unref();
   }
@@ -168,7 +167,10 @@ export class Pacemaker implements Contender {
     if (fault === "node killed") await this.#lab.powerOn(node);
     if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
     if (fault === "clean stop")
-      await until("Pacemaker has stopped", LIMIT_MS, async () => host.processId(DAEMONS) === null, 100);
+      await until("Pacemaker has stopped", async () => host.processId(DAEMONS) === null, {
+        limitMs: LIMIT_MS,
+        everyMs: 100,
+      });
     if (fault === "planned move") await succeed(host, ["crm_resource", "--clear", "--resource", "web"], TOOL_LIMIT_MS);
     if (fault === "node killed" || fault === "clean stop" || fault === "service crashed") await this.#startNode(host);
     // Without this the next crash of the program would be judged together with this one.

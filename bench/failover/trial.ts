@@ -1,6 +1,7 @@
 import type { Lab } from "../../src/lab/lab.ts";
 import { nowMs } from "../../test/lab/support/clock.ts";
-import { pause, until } from "../support/wait.ts";
+import { until } from "../../test/support/until.ts";
+import { pause } from "../support/wait.ts";
 import type { Asker } from "./asker.ts";
 import { inject } from "./contender.ts";
 import type { Contender, FaultName } from "./contender.ts";
@@ -36,7 +37,7 @@ const LOOK_MS = 200;
 
 /** One fault from a whole cluster to what the client sees of it. @throws Error when the role is not served again */
 export async function trial(lab: Lab, contender: Contender, asker: Asker, fault: FaultName): Promise<TrialResult> {
-  await until("the cluster is whole", WHOLE_LIMIT_MS, () => contender.isWhole(), LOOK_MS);
+  await until("the cluster is whole", () => contender.isWhole(), { limitMs: WHOLE_LIMIT_MS, everyMs: LOOK_MS });
   const waiter = SILENT.includes(fault) ? await Waiter.begin(lab) : null;
   await pause(SETTLE_MS_MIN + Math.random() * (SETTLE_MS_MAX - SETTLE_MS_MIN));
   asker.forget();

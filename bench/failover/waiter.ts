@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { Lab } from "../../src/lab/lab.ts";
-import { until } from "../support/wait.ts";
+import { until } from "../../test/support/until.ts";
 import { ADDRESS, PORT } from "./role.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../test/lab/support/programs/waiting.ts", import.meta.url));
@@ -30,13 +30,16 @@ export class Waiter {
 
   static async begin(lab: Lab): Promise<Waiter> {
     const waiter = new Waiter(lab);
-    await until("a client waits", CONNECT_LIMIT_MS, async () => waiter.#isWaiting);
+    await until("a client waits", async () => waiter.#isWaiting, { limitMs: CONNECT_LIMIT_MS, everyMs: 10 });
     return waiter;
   }
 
   /** @returns when the client stopped waiting; null = it still waits */
   async end(): Promise<number | null> {
-    await until("the client is freed", WAITED_MS_MAX, async () => this.#endedMs !== null).catch(() => undefined);
+    await until("the client is freed", async () => this.#endedMs !== null, {
+      limitMs: WAITED_MS_MAX,
+      everyMs: 10,
+    }).catch(() => undefined);
     this.#process.kill("SIGKILL");
     return this.#endedMs;
   }

@@ -17,10 +17,12 @@ export async function startCtdb(lab: Lab, isTuned: boolean): Promise<void> {
   const clustered =
     "[global]\nclustering = yes\nnetbios name = hand\nvfs objects = fileid\nfileid:algorithm = fsname\n";
   for (const host of lab.hosts) {
-    await sh(host, "cat > /etc/ctdb/ctdb.conf", `${conf}[legacy]\nrealtime scheduling = false\n`);
-    await sh(host, "cat > /etc/ctdb/ctdb.tunables", tunables);
-    await sh(host, "cat > /etc/ctdb/nodes", lab.hosts.map((one) => `${addressOf(lab, one.name)}\n`).join(""));
-    await sh(host, "cat > /etc/samba/smb.conf", clustered + share(`${MOUNT}/${name}`));
+    await sh(host, "cat > /etc/ctdb/ctdb.conf", { input: `${conf}[legacy]\nrealtime scheduling = false\n` });
+    await sh(host, "cat > /etc/ctdb/ctdb.tunables", { input: tunables });
+    await sh(host, "cat > /etc/ctdb/nodes", {
+      input: lab.hosts.map((one) => `${addressOf(lab, one.name)}\n`).join(""),
+    });
+    await sh(host, "cat > /etc/samba/smb.conf", { input: clustered + share(`${MOUNT}/${name}`) });
     await sh(
       host,
       `mkdir -p ${MOUNT} /run/ctdb /run/samba; rm -f /etc/ctdb/events/legacy/*

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { corosyncConfiguration } from "../../src/engine/corosync/configuration.ts";
 import { COROSYNC_ENVIRONMENT } from "../../src/engine/corosync/daemon.ts";
 import type { Lab } from "../../src/lab/lab.ts";
-import { until } from "../support/wait.ts";
+import { until } from "../../test/support/until.ts";
 
 const LIMIT_MS = 60_000;
 const TOOL_LIMIT_MS = 10_000;
@@ -39,11 +39,10 @@ export async function startCorosync(lab: Lab, tokenMs: number): Promise<void> {
   for (const host of lab.hosts)
     await until(
       `all nodes are members on ${host.name}`,
-      LIMIT_MS,
       async () => {
         const { stdout } = await host.run(["corosync-cmapctl", "runtime.members"], { timeoutMs: TOOL_LIMIT_MS });
         return stdout.match(/\.status .*= joined/g)?.length === lab.hosts.length;
       },
-      200,
+      { limitMs: LIMIT_MS, everyMs: 200 },
     );
 }

@@ -1,5 +1,6 @@
 import type { Lab } from "../../src/lab/lab.ts";
 import { PROFILES } from "../../src/model/heartbeat.ts";
+import { until } from "../../test/support/until.ts";
 import { ETCD_STORE } from "../database/stores.ts";
 import { Keepalived } from "../failover/keepalived.ts";
 import { formCluster, muster, viewOf } from "../failover/muster.ts";
@@ -7,7 +8,6 @@ import { Pacemaker } from "../failover/pacemaker.ts";
 import { ADDRESS, PORT, SERVER } from "../failover/role.ts";
 import { THIS_BUILD, commandOf } from "../support/builds.ts";
 import type { Build } from "../support/builds.ts";
-import { until } from "../support/wait.ts";
 import { startCorosync } from "./corosync.ts";
 
 /** What is compared when nothing happens: each on three hosts with two links, as installed. */
@@ -55,7 +55,7 @@ export const IDLE_KINDS: readonly IdleKind[] = [
     start: async (lab) => {
       const keepalived = new Keepalived(lab, { advertisementSeconds: 1 });
       await keepalived.start();
-      await until("one host has the address", LIMIT_MS, () => keepalived.isWhole(), 200);
+      await until("one host has the address", () => keepalived.isWhole(), { limitMs: LIMIT_MS, everyMs: 200 });
     },
   },
   {
@@ -94,5 +94,8 @@ async function checkNodesUp(lab: Lab): Promise<void> {
 async function startEmbedded(lab: Lab, build: Build): Promise<void> {
   const host = lab.hosts[0]!;
   host.spawn([...commandOf(build), "try", "--nodes", "1", "--", ...PROGRAM], DETACHED).unref();
-  await until("the role runs", LIMIT_MS, async () => host.processId(/^\S+ \S+server\.mjs/) !== null, 200);
+  await until("the role runs", async () => host.processId(/^\S+ \S+server\.mjs/) !== null, {
+    limitMs: LIMIT_MS,
+    everyMs: 200,
+  });
 }

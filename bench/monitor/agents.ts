@@ -1,10 +1,11 @@
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { LabHost } from "../../src/lab/lab.ts";
+import { until } from "../../test/support/until.ts";
 import { apiOf, formCluster } from "../failover/muster.ts";
 import { Pacemaker } from "../failover/pacemaker.ts";
 import { succeed } from "../support/run.ts";
-import { pause, until } from "../support/wait.ts";
+import { pause } from "../support/wait.ts";
 import { onOneHost, startRoles } from "./one-host.ts";
 
 /**
@@ -33,9 +34,9 @@ export function pacemakerStarts(count: number): Promise<number> {
     await pacemaker.start();
     const isIdle = async (): Promise<boolean> =>
       /S_IDLE/.test(await succeed(host, ["crmadmin", "--status", host.name], TOOL_LIMIT_MS).catch(() => ""));
-    await until("Pacemaker has asked all agents", LIMIT_MS, isIdle, 1_000);
+    await until("Pacemaker has asked all agents", isIdle, { limitMs: LIMIT_MS, everyMs: 1_000 });
     await pause(QUIET_MS);
-    await until("Pacemaker is idle", LIMIT_MS, isIdle, 1_000);
+    await until("Pacemaker is idle", isIdle, { limitMs: LIMIT_MS, everyMs: 1_000 });
     return startAll(host, count, async () => {
       await succeed(
         host,
@@ -76,7 +77,7 @@ async function startAll(host: LabHost, count: number, command: () => Promise<voi
   const startedMs = performance.now();
   const asked = command();
   const started = (): number => readdirSync(filesOf(host)).filter((name) => /^d\d+$/.test(name)).length;
-  await until(`${count} agents are started`, LIMIT_MS, async () => started() === count, 50);
+  await until(`${count} agents are started`, async () => started() === count, { limitMs: LIMIT_MS, everyMs: 50 });
   const seconds = (performance.now() - startedMs) / 1_000;
   await asked;
   return seconds;

@@ -2,8 +2,9 @@ import { readFileSync } from "node:fs";
 import type { ClusterView } from "../../src/model/views.ts";
 import { monotonicMs } from "../../src/platform/clock.ts";
 import { readProcess } from "../../src/platform/process-table.ts";
+import { until } from "../../test/support/until.ts";
 import { apiOf, formCluster } from "../failover/muster.ts";
-import { pause, until } from "../support/wait.ts";
+import { pause } from "../support/wait.ts";
 import { onOneHost, startRoles } from "./one-host.ts";
 
 /** What many generic applications cost the resource monitor of a node, as it is installed. */
@@ -45,7 +46,7 @@ export function applicationsCost(count: number, seconds: number): Promise<Cost> 
     await startRoles(api, names);
     const areOnline = async (): Promise<boolean> =>
       (await api.get<ClusterView>("/v1/cluster", { timeoutMs: LIMIT_MS })).groupsOnline >= count;
-    await until(`${count} applications are online`, LIMIT_MS, areOnline, 500);
+    await until(`${count} applications are online`, areOnline, { limitMs: LIMIT_MS, everyMs: 500 });
     const startSeconds = (monotonicMs() - startedMs) / 1_000;
     await pause(QUIET_MS);
     const computedMs = (): number => readProcess(monitor)?.computedMs ?? Number.NaN;

@@ -5,9 +5,11 @@ import { READINESS_INTERVAL_MS } from "../../src/model/readiness.ts";
 import type { ReadinessView } from "../../src/model/readiness.ts";
 import { monotonicMs } from "../../src/platform/clock.ts";
 import { LabCluster } from "../../test/lab/support/cluster.ts";
-import { installUnit, sh, writeUnit } from "../../test/lab/support/units.ts";
+import { installUnit, writeUnit } from "../../test/lab/support/units.ts";
 import { withLab } from "../../test/lab/support/with-lab.ts";
-import { pause, until } from "../support/wait.ts";
+import { sh } from "../../test/support/sh.ts";
+import { until } from "../../test/support/until.ts";
+import { pause } from "../support/wait.ts";
 
 /** What readiness checks add to an idle node: all its processes, systemd and D-Bus included, with and without them. */
 export interface ReadinessCost {
@@ -34,11 +36,15 @@ export function readinessCost(count: number): Promise<ReadinessCost> {
       await api.send("POST", "/v1/groups", { body: { name } });
       await api.send("POST", "/v1/resources", { body: { name, group: name, ...resourceOf(name, number) } });
     }
-    await until("all are checked", 120_000, async () => {
-      const [view] = await api.get<ReadinessView[]>("/v1/readiness");
-      if (view!.problems.length > 0) throw new Error(JSON.stringify(view!.problems[0]));
-      return view!.isChecked;
-    });
+    await until(
+      "all are checked",
+      async () => {
+        const [view] = await api.get<ReadinessView[]>("/v1/readiness");
+        if (view!.problems.length > 0) throw new Error(JSON.stringify(view!.problems[0]));
+        return view!.isChecked;
+      },
+      { limitMs: 120_000, everyMs: 10 },
+    );
     const withChecks = await percentOf(host);
     for (const name of names)
       await api.send("PATCH", `/v1/resources/${name}`, { body: { properties: { CheckReadiness: 0 } } });

@@ -6,10 +6,11 @@ import type { Lab } from "../../src/lab/lab.ts";
 import { standardNetworks } from "../../src/lab/plan.ts";
 import { nowMs } from "../../test/lab/support/clock.ts";
 import { withLab } from "../../test/lab/support/with-lab.ts";
+import { until } from "../../test/support/until.ts";
 import { apiOf, joinNode, muster, untilUp } from "../failover/muster.ts";
 import { busyPercent, memoryMb, processesOf } from "../support/cost.ts";
 import { talk } from "../support/options.ts";
-import { pause, until } from "../support/wait.ts";
+import { pause } from "../support/wait.ts";
 
 /** Nodes as they are, on hosts of a lab that share this machine. */
 
@@ -90,8 +91,11 @@ async function form(lab: Lab, joinMs: number[]): Promise<void> {
 async function makeRoles(lab: Lab, roles: number, file: string): Promise<void> {
   const api = apiOf(lab, "n1");
   await api.send("PATCH", "/v1/cluster", { body: { properties: { QuarantineThreshold: 0 } } });
-  await until("the type 'Marker' is known", LIMIT_MS, async () =>
-    (await api.get<readonly { readonly name: string }[]>("/v1/resource-types")).some(({ name }) => name === "Marker"),
+  await until(
+    "the type 'Marker' is known",
+    async () =>
+      (await api.get<readonly { readonly name: string }[]>("/v1/resource-types")).some(({ name }) => name === "Marker"),
+    { limitMs: LIMIT_MS, everyMs: 10 },
   );
   const names = Array.from({ length: roles }, (_, number) => `role-${number}`);
   await Promise.all(
@@ -122,7 +126,6 @@ async function loseNode(
   > => api.get("/v1/groups");
   await until(
     `all roles are on ${node}`,
-    LIMIT_MS,
     async () => {
       const elsewhere = (await groups()).filter(
         (group) => group.name.startsWith("role-") && (group.state !== "Online" || group.ownerNode !== node),
@@ -133,7 +136,7 @@ async function loseNode(
       }
       return elsewhere.length === 0;
     },
-    500,
+    { limitMs: LIMIT_MS, everyMs: 500 },
   );
   await pause(QUIET_MS / 2);
   const fromMs = nowMs();
@@ -147,7 +150,10 @@ async function loseNode(
     }
     return first;
   };
-  await until(`${roles} roles are online elsewhere`, LIMIT_MS, async () => marksElsewhere().size === roles, 100);
+  await until(`${roles} roles are online elsewhere`, async () => marksElsewhere().size === roles, {
+    limitMs: LIMIT_MS,
+    everyMs: 100,
+  });
   const times = [...marksElsewhere().values()].map((atMs) => atMs - fromMs);
   await lab.powerOn(node);
   await muster(lab, node, "node", "start");

@@ -4,7 +4,7 @@ import { until } from "../../src/lab/commands.ts";
 import { Lab } from "../../src/lab/lab.ts";
 import { sendSignal } from "../../src/lab/processes.ts";
 import { labPrefix } from "../../test/lab/support/with-lab.ts";
-import { CANNOT, removeOf } from "../../test/unit/network/lab.ts";
+import { CANNOT, removeOf } from "../../test/unit/network/test-network.ts";
 import { DISK, diskPrefix } from "./cleanup.ts";
 
 /** Runs after a benchmark has exited (cleanup.ts): `cleanup-main.ts PROCESS_ID TMPDIR`. */

@@ -7,7 +7,7 @@ import type { Risks } from "../../src/model/health.ts";
 import { FacadeOfCore } from "../../test/unit/api/facade.ts";
 
 /**
- * The node of `bench:console`: the real core and API, without programs. It has a process of its own, because the one
+ * The node of `bench -- console`: the real core and API, without programs. It has a process of its own, because the one
  * that drives the browser is notified of every message that a page gets. NODES ROLES TOKEN
  */
 const [nodes = "", roles = "", token = ""] = process.argv.slice(2);

@@ -36,12 +36,12 @@ export class PacemakerCluster {
     await Promise.all(lab.hosts.map(({ name }) => pacemaker.startNode(name)));
     await pacemaker.#until("all nodes of Pacemaker are online", () => pacemaker.#areOnline());
     const script = `cibadmin --replace --scope resources --xml-pipe`;
-    await sh(lab.hosts[0]!, script, resources);
+    await sh(lab.hosts[0]!, script, { input: resources });
     return pacemaker;
   }
 
   async startNode(name: string): Promise<void> {
-    await sh(this.#lab.host(name), this.#prepare + START_SCRIPT, corosyncText(this.#lab, this.#tokenMs));
+    await sh(this.#lab.host(name), this.#prepare + START_SCRIPT, { input: corosyncText(this.#lab, this.#tokenMs) });
   }
 
   /** Waits until all these resources run. @returns the node of the first */
@@ -65,7 +65,7 @@ export class PacemakerCluster {
       this.#status = await sh(this.#lab.hosts[0]!, "crm_mon -1 --inactive --output-as=xml || :");
       return holds();
     };
-    await until(what, look, LOOK_MS).catch((error: unknown) => {
+    await until(what, look, { everyMs: LOOK_MS }).catch((error: unknown) => {
       throw new Error(`${(error as Error).message}\n${this.#status}`);
     });
   }

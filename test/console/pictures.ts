@@ -9,8 +9,8 @@ import { breakDown, furnish, OBJECTS } from "./support/furnish.ts";
 import { runUpdate } from "./support/update-run.ts";
 
 /**
- * Takes the pictures in docs/console, at a lab cluster: `npm run docs:console`, as root. With a directory as its
- * argument, it also saves every page there, on a desktop and a phone, in a healthy and in a broken cluster.
+ * Takes the pictures in docs/console, at a lab cluster: `node test/console/pictures.ts`, as root. With a directory as
+ * its argument, it also saves every page there, on a desktop and a phone, in a healthy and in a broken cluster.
  */
 
 const DOCS = fileURLToPath(new URL("../../docs/console/", import.meta.url));

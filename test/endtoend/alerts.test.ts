@@ -146,7 +146,7 @@ test("each event arrives once, although the receiver is away for a while and who
       const count = (status: string): number => text.split(`"status":"${status}"`).length - 1;
       return count("resolved") >= 2 && count("resolved") === count("problem") && text;
     },
-    90_000,
+    { limitMs: 90_000 },
   );
   assert.equal(told.match(/"status":"problem".*"code":1069/g)?.length, 1, "three crashes are one incident");
   assert.match(told, /^\{"text":"demo, error: .*\n(error|critical) n[123]\n/);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import type { LabHost } from "../../src/lab/lab.ts";
-import { sh } from "../lab/support/site.ts";
+import { sh } from "../support/sh.ts";
 import { PASSWORD, smbclient } from "./smb.ts";
 
 /** The permissions and named streams of files, with Samba's own clients. */

@@ -11,7 +11,7 @@ export const ADD_USER = `useradd --no-create-home alice || :
 export const share = (path: string): string => `[docs]\npath = ${path}\nread only = no\nforce user = root\n`;
 
 export async function startPlainSamba(host: LabHost, path: string): Promise<void> {
-  await sh(host, "cat > /etc/samba/smb.conf", `[global]\nsmb ports = ${PLAIN_PORT}\n${share(path)}`);
+  await sh(host, "cat > /etc/samba/smb.conf", { input: `[global]\nsmb ports = ${PLAIN_PORT}\n${share(path)}` });
   await sh(host, `mkdir -p /run/samba ${path}; ${ADD_USER}; smbd ${QUIET}`);
   await sh(host, `until ss -Htln sport = :${PLAIN_PORT} | grep -q .; do sleep 0.1; done`);
 }

@@ -25,11 +25,9 @@ async function run(lab: Lab, address: string, port: number): Promise<{ passed: n
 export async function torture(lab: Lab): Promise<void> {
   const nodes = `{ 0 : ${addressOf(lab, "n1")}, 1 : ${addressOf(lab, "n2")} }`;
   const rule = `ip daddr ${BOTH} dnat to numgen inc mod 2 map ${nodes}`;
-  await sh(
-    lab.client,
-    "nft -f -",
-    `table ip both { chain output { type nat hook output priority -100; ${rule}; }; }\n`,
-  );
+  await sh(lab.client, "nft -f -", {
+    input: `table ip both { chain output { type nat hook output priority -100; ${rule}; }; }\n`,
+  });
   await startPlainSamba(lab.host("n3"), `${PATH}/plain`);
   const [plain, across] = await Promise.all([run(lab, addressOf(lab, "n3"), PLAIN_PORT), run(lab, BOTH, 445)]);
   for (const [name, { passed, failed }] of Object.entries({ "on a plain Samba": plain, "across two nodes": across }))

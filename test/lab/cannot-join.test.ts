@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sleepMs } from "../../src/platform/clock.ts";
+import { sh } from "../support/sh.ts";
 import { LabCluster } from "./support/cluster.ts";
-import { sh } from "./support/units.ts";
 import { withLab } from "./support/with-lab.ts";
 
 test("a node that cannot catch up is not up, says why, lets views rest, and joins when the port is open", async () => {

@@ -6,7 +6,8 @@ import { test } from "node:test";
 import type { DiskView } from "../../src/model/disks.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { checkSafety } from "../support/safety.ts";
-import { Site, sh } from "./support/site.ts";
+import { sh } from "../support/sh.ts";
+import { Site } from "./support/site.ts";
 
 /** A shared device without a fence, with real mounts on machines with systemd. */
 

@@ -4,7 +4,8 @@ import { DATABASE_SERVERS } from "../../src/model/database-templates.ts";
 import type { DatabaseServer } from "../../src/model/database-templates.ts";
 import { checkSafety } from "../support/safety.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
-import { Site, sh } from "./support/site.ts";
+import { sh } from "../support/sh.ts";
+import { Site } from "./support/site.ts";
 
 /** The templates for database servers, with Debian's builds, on a disk without a fence. */
 

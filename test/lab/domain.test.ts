@@ -7,9 +7,10 @@ import type { DomainView } from "../../src/model/domain.ts";
 import { copyAll, grantToGroups, restrictFolder, takeOver, Visitor } from "../files/permissions.ts";
 import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import type { Sampled } from "../support/sample.ts";
+import { sh } from "../support/sh.ts";
 import type { LabCluster } from "./support/cluster.ts";
 import { BASE, CREATE_COMPUTERS, FULL_CONTROL, LabDomain } from "./support/domain.ts";
-import { Site, sh } from "./support/site.ts";
+import { Site } from "./support/site.ts";
 
 /** A cluster and its file servers in the domain of a real Samba controller. The steps build on each other. */
 

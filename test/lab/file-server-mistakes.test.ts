@@ -5,8 +5,9 @@ import { test } from "node:test";
 import { LAB_DOMAIN } from "../../src/lab/domain.ts";
 import { PASSWORD, smbclient, withPassword } from "../files/smb.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
+import { sh } from "../support/sh.ts";
 import { BASE, CREATE_COMPUTERS, LabDomain } from "./support/domain.ts";
-import { Site, sh } from "./support/site.ts";
+import { Site } from "./support/site.ts";
 
 /** What administrators and users get wrong with a file server. */
 

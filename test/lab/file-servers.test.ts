@@ -9,8 +9,9 @@ import { allow, copyAll, FULL, NO_DELETE, STRANGER, Visitor } from "../files/per
 import { connectAs, PASSWORD, smbclient, withPassword } from "../files/smb.ts";
 import { checkSafety } from "../support/safety.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
+import { sh } from "../support/sh.ts";
 import { assertListenersDocumented } from "./support/listeners.ts";
-import { Site, sh } from "./support/site.ts";
+import { Site } from "./support/site.ts";
 
 /** File servers with Debian's Samba and nfs-ganesha, on disks without a fence. */
 

@@ -30,17 +30,17 @@ describe("what a node finds wrong with itself", () => {
           );
         });
       };
-      const until = (what: string, holds: () => Promise<boolean>): Promise<void> =>
+      const untilReported = (what: string, holds: () => Promise<boolean>): Promise<void> =>
         cluster.until(what, holds, () => last);
-      await until("nothing is broken", () => all(null, "well", "atRisk"));
+      await untilReported("nothing is broken", () => all(null, "well", "atRisk"));
 
       await context.test("a firewall without the port for datagrams", async () => {
         const mend = await datagramsBlocked(scene, "n3");
-        await until("all know it", () => all(/do not reach n3[^\n]*3344/, "broken"));
+        await untilReported("all know it", () => all(/do not reach n3[^\n]*3344/, "broken"));
         const events = await cluster.api("n1").get<ClusterEvent[]>("/v1/events?level=warning");
         assert.ok(events.some(({ code, node }) => code === EventCatalogue.NodeProblem.code && node === "n3"));
         await mend?.();
-        await until("it is over", () => all(null, "well", "atRisk"));
+        await untilReported("it is over", () => all(null, "well", "atRisk"));
       });
 
       await context.test("real-time priority that the system refuses", async () => {
@@ -51,18 +51,18 @@ describe("what a node finds wrong with itself", () => {
           await cluster.untilUp("n1", names.length);
         };
         await start("setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice");
-        await until("all know it", () => all(/refused real-time priority to corosync and its lease/, "broken"));
+        await untilReported("all know it", () => all(/refused real-time priority to corosync and its lease/, "broken"));
         assert.match(await cluster.muster("n1", "node", "show", "n3"), /add the capability SYS_NICE/);
         await start();
-        await until("it is over", () => all(null, "well", "atRisk"));
+        await untilReported("it is over", () => all(null, "well", "atRisk"));
       });
 
       await context.test("a witness on a directory that each node has for itself", async () => {
         for (const name of names) await lab.host(name).run(["mkdir", "-p", "/var/lib/witness"]);
         await cluster.muster("n1", "witness", "set", "fileShare", "SharePath=/var/lib/witness");
-        await until("all know it", () => all(/does not see what other nodes wrote to the witness/, "broken"));
+        await untilReported("all know it", () => all(/does not see what other nodes wrote to the witness/, "broken"));
         await cluster.muster("n1", "witness", "remove");
-        await until("it is over", () => all(null, "well", "atRisk"));
+        await untilReported("it is over", () => all(null, "well", "atRisk"));
       });
     });
   });
@@ -70,12 +70,12 @@ describe("what a node finds wrong with itself", () => {
   test("one network only is a risk, until that is accepted", async () => {
     await withLab({ hosts: 3, networks: standardNetworks(1) }, async (lab) => {
       const cluster = await LabCluster.create(lab);
-      const until = (level: HealthLevel): Promise<void> =>
+      const untilLevel = (level: HealthLevel): Promise<void> =>
         cluster.until(`it is ${level}`, async () => (await cluster.view("n1"))?.health.level === level);
-      await until("atRisk");
+      await untilLevel("atRisk");
       assert.match(await cluster.muster("n2", "status"), /only through 'Network 1'.*\n.*muster network link --help/);
       await cluster.muster("n1", "cluster", "set", "AcceptedRisk=1");
-      await until("well");
+      await untilLevel("well");
     });
   });
 });

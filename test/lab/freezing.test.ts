@@ -9,6 +9,7 @@ import { IGNORE_ROOT_PROFILE } from "../support/login.ts";
 import { checkSafety } from "../support/safety.ts";
 import { sampleOf } from "../support/sample.ts";
 import type { Sampled } from "../support/sample.ts";
+import { sh } from "../support/sh.ts";
 import { nowMs } from "./support/clock.ts";
 import { expectExit } from "./support/exits.ts";
 import { MONITOR } from "./support/faults.ts";
@@ -16,7 +17,7 @@ import { checkHeartbeats, parseHeartbeats } from "./support/heartbeats.ts";
 import type { Heartbeat } from "./support/heartbeats.ts";
 import { SERVICE_PATTERN, sleep } from "./support/scene.ts";
 import { Site } from "./support/site.ts";
-import { sh, writeUnit } from "./support/units.ts";
+import { writeUnit } from "./support/units.ts";
 
 /** Programs, units and agents whose node loses its lease (docs/safety.md, "Frozen programs"). */
 

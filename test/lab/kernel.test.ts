@@ -2,26 +2,16 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { Lab } from "../../src/lab/lab.ts";
-import type { LabHost } from "../../src/lab/lab.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
+import { shWith } from "../support/sh.ts";
+import { untilWith } from "../support/until.ts";
 import { withLab } from "./support/with-lab.ts";
 
 /** The commands and faults of a lab whose hosts have their own kernel. No cluster runs here. */
 
-async function sh(host: LabHost, script: string): Promise<string> {
-  const { code, stdout, stderr } = await host.run(["sh", "-c", script], { timeoutMs: PATIENCE_MS });
-  assert.equal(code, 0, `${script}: ${stderr}`);
-  return stdout.trim();
-}
-
-async function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadlineMs = Date.now() + PATIENCE_MS;
-  while (!(await holds())) {
-    assert.ok(Date.now() < deadlineMs, what);
-    await sleepMs(200);
-  }
-}
+const sh = shWith({ limitMs: PATIENCE_MS });
+const until = untilWith({ everyMs: 200 });
 
 async function answers(lab: Lab, host: string): Promise<boolean> {
   return (await lab.client.run(["ping", "-c1", "-W2", host])).code === 0;
@@ -40,11 +30,11 @@ async function programs(lab: Lab): Promise<void> {
   assert.equal((await sh(n1, "head -c 3000000 /dev/zero")).length, 3_000_000);
   assert.notEqual(await sh(n1, "uname -r"), await sh(lab.client, "uname -r"));
   const exit = once(n1.spawn(["sleep", "1234"], { stdio: "ignore" }), "exit");
-  await eventually("it runs", () => n1.processId(/^sleep 1234/) !== null);
+  await until("it runs", () => n1.processId(/^sleep 1234/) !== null);
   await lab.kill("n1", "sleep 1234", "SIGTERM");
   assert.deepEqual(await exit, [null, "SIGTERM"]);
   await assert.rejects(n1.run(["sleep", "4321"], { timeoutMs: 3_000 }), { code: "MUSTER_TIMEOUT" });
-  await eventually("it is killed at its time limit", () => n1.processId("sleep 4321") === null);
+  await until("it is killed at its time limit", () => n1.processId("sleep 4321") === null);
 }
 
 async function network(lab: Lab): Promise<void> {
@@ -55,11 +45,11 @@ async function network(lab: Lab): Promise<void> {
   assert.equal(await sh(n1, "cat /sys/class/net/eth0/carrier /sys/class/net/eth1/carrier"), "1\n0");
   await lab.heal();
   assert.equal(await sh(n1, "cat /sys/class/net/eth1/carrier"), "1");
-  await eventually("it answers after the cut", () => answers(lab, "n1"));
+  await until("it answers after the cut", () => answers(lab, "n1"));
   await lab.pause("n1");
   assert.equal(await answers(lab, "n1"), false);
   await lab.resume("n1");
-  await eventually("it answers after the pause", () => answers(lab, "n1"));
+  await until("it answers after the pause", () => answers(lab, "n1"));
 }
 
 async function disks(lab: Lab): Promise<void> {
@@ -75,7 +65,7 @@ async function disks(lab: Lab): Promise<void> {
   await lab.heal("storage");
   await assert.rejects(lab.breakDisk("disk2", "error"), /no disk 'disk2'/);
   await lab.cut("n1", { from: "storage", network: "net0" });
-  await eventually("one path fails", async () => /failed[^]*active ready/.test(await sh(n1, "multipath -ll")));
+  await until("one path fails", async () => /failed[^]*active ready/.test(await sh(n1, "multipath -ll")));
   assert.match(await sh(n1, readDisk(lab)), /^hello/);
   await lab.heal();
 }
@@ -88,7 +78,7 @@ async function power(lab: Lab): Promise<void> {
   assert.equal(await sh(n1, "cat /srv/synced /srv/cached || :"), "1");
   assert.match(await sh(n1, readDisk(lab)), /^hello/);
   n1.spawn(["sh", "-c", "echo b > /proc/sysrq-trigger"], { stdio: "ignore" });
-  await eventually("a reset switches it off", () => !n1.isOn);
+  await until("a reset switches it off", () => !n1.isOn);
 }
 
 test("hosts with their own kernel", (t) =>

@@ -3,8 +3,9 @@ import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { checkSafety } from "../support/safety.ts";
+import { sh } from "../support/sh.ts";
 import { LabCluster } from "./support/cluster.ts";
-import { UnitCopies, installUnit, sh, writeUnit } from "./support/units.ts";
+import { UnitCopies, installUnit, writeUnit } from "./support/units.ts";
 import { withLab } from "./support/with-lab.ts";
 
 const LOGS = ["/var/lib/muster/nodes/*/service.log", "/var/lib/muster/output/*.log"];

@@ -12,26 +12,18 @@ import type { LabHost } from "../../src/lab/lab.ts";
 import { isAlive, identify, processState, processesOfLab } from "../../src/lab/processes.ts";
 import { labPaths } from "../../src/lab/record.ts";
 import { MusterError } from "../../src/model/errors.ts";
-import { PATIENCE_MS } from "../support/patience.ts";
+import { until } from "../support/until.ts";
 import { uniqueLabName, withLab } from "./support/with-lab.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const LAB_MODULE = new URL("../../src/lab/lab.ts", import.meta.url).href;
-
-async function until(what: string, ready: () => Promise<boolean> | boolean): Promise<void> {
-  const deadline = Date.now() + PATIENCE_MS;
-  while (!(await ready())) {
-    assert.ok(Date.now() < deadline, `not within ${PATIENCE_MS} ms: ${what}`);
-    await sleep(20);
-  }
-}
 
 async function ping(from: LabHost, to: string): Promise<boolean> {
   return (await from.run(["ping", "-c", "1", "-W", "0.3", "-q", to])).code === 0;
 }
 
 /** A neighbour that was given up is asked for again only after a while: nothing here is expected at once. */
-function reaches(from: LabHost, to: string): Promise<void> {
+function reaches(from: LabHost, to: string): Promise<unknown> {
   return until(`${from.name} reaches ${to}`, () => ping(from, to));
 }
 

@@ -3,8 +3,9 @@ import { copyFileSync } from "node:fs";
 import { test } from "node:test";
 import { PROTOCOL_VERSION, version } from "../../src/model/version.ts";
 import type { NodeInformation } from "../../src/model/views.ts";
+import { sh } from "../support/sh.ts";
 import { musterPackage, previousPackage } from "./support/muster-package.ts";
-import { inHost, sh } from "./support/units.ts";
+import { inHost } from "./support/units.ts";
 import { checkEvidence, describeEvidence } from "./support/update-evidence.ts";
 import { BUSY_MACHINE, FEW_ROLES, UpdateSite } from "./support/update-site.ts";
 

@@ -4,7 +4,8 @@ import { ResourceStatus } from "../../src/model/states.ts";
 import type { ResourceView } from "../../src/model/views.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { checkSafety } from "../support/safety.ts";
-import { Site, sh } from "./support/site.ts";
+import { sh } from "../support/sh.ts";
+import { Site } from "./support/site.ts";
 import { SUBJECTS, installOn, installShared } from "./support/type-subjects.ts";
 import type { Case, Subject } from "./support/type-subjects.ts";
 

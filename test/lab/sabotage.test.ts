@@ -7,8 +7,9 @@ import { sleepMs } from "../../src/platform/clock.ts";
 import { Random } from "../simulation/random.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { SEED } from "../support/seed.ts";
+import { sh } from "../support/sh.ts";
 import { LabCluster } from "./support/cluster.ts";
-import { installUnit, sh, writeUnit } from "./support/units.ts";
+import { installUnit, writeUnit } from "./support/units.ts";
 import { withLab } from "./support/with-lab.ts";
 
 /**

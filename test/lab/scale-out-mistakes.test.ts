@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { addressOf, createScaleOut, SCALE_OUT_LAB, untilServing } from "../files/scale-out.ts";
 import { smbclient, withPassword } from "../files/smb.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
+import { sh } from "../support/sh.ts";
 import { LabCluster } from "./support/cluster.ts";
-import { sh } from "./support/site.ts";
 import { withLab } from "./support/with-lab.ts";
 
 /** What administrators get wrong with a Scale-Out File Server. */

@@ -5,8 +5,8 @@ import { copyAll, grantToGroups, PUT, restrictFolder, takeOver, Visitor } from "
 import type { Team } from "../files/permissions.ts";
 import { addressOf, createScaleOut, leaderOf, SCALE_OUT_LAB, untilServing } from "../files/scale-out.ts";
 import { withPassword } from "../files/smb.ts";
+import { sh } from "../support/sh.ts";
 import { LabCluster } from "./support/cluster.ts";
-import { sh } from "./support/site.ts";
 import { withLab } from "./support/with-lab.ts";
 
 /** The permissions and named streams of a Scale-Out File Server on CephFS, and its CTDB after a conflict of leaders. */

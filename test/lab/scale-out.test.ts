@@ -7,8 +7,8 @@ import { connectAs, PASSWORD } from "../files/smb.ts";
 import type { SmbClient } from "../files/smb.ts";
 import { torture } from "../files/torture.ts";
 import { checkSafety } from "../support/safety.ts";
+import { sh } from "../support/sh.ts";
 import { LabCluster } from "./support/cluster.ts";
-import { sh } from "./support/site.ts";
 import { withLab } from "./support/with-lab.ts";
 
 /** The Scale-Out File Server with real CTDB, Samba and Ceph. */

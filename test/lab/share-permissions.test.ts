@@ -4,7 +4,8 @@ import { allow, copyAll, FULL, grantToGroups, MODIFY, PUT, restrictFolder } from
 import { takeOver, Visitor } from "../files/permissions.ts";
 import type { Team } from "../files/permissions.ts";
 import { withPassword } from "../files/smb.ts";
-import { Site, sh } from "./support/site.ts";
+import { sh } from "../support/sh.ts";
+import { Site } from "./support/site.ts";
 
 /** The permissions and named streams of a File Server, with Debian's Samba and nfs-ganesha. */
 

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { IS_SAMPLE } from "../support/sample.ts";
+import { sh } from "../support/sh.ts";
 import { output } from "./support/lab-packages.ts";
-import { inHost, sh } from "./support/units.ts";
+import { inHost } from "./support/units.ts";
 import { checkEvidence, describeEvidence, gapsOf } from "./support/update-evidence.ts";
 import { BUSY_MACHINE, FEW_ROLES, FULL_UPDATE, TEN_ROLES, UpdateSite } from "./support/update-site.ts";
 

@@ -26,7 +26,9 @@ const inDirectory = (site: MachineSite, { name }: TestMachine, script: string): 
 
 async function stop(site: MachineSite, { name }: TestMachine, mode = "turnOff"): Promise<void> {
   await site.send("POST", `/groups/${name}/offline`, { mode });
-  await until(`${name} is offline`, async () => (await site.cluster.group("n1", name)).state === "Offline", 100);
+  await until(`${name} is offline`, async () => (await site.cluster.group("n1", name)).state === "Offline", {
+    everyMs: 100,
+  });
 }
 
 /** @returns why the machine has not started */
@@ -125,7 +127,9 @@ async function forgedAddresses(site: MachineSite): Promise<void> {
   const node = host.addresses[0]!.ipv4;
   await sh(client, "for file in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 > $file; done");
   assert.deepEqual([await isBelieved(node), await isBelieved(ROLE_ADDRESS)], [false, true]);
-  await until("the drop is reported", async () => /UnfilteredNetworks\+=net0/.test(await site.muster("events")), 500);
+  await until("the drop is reported", async () => /UnfilteredNetworks\+=net0/.test(await site.muster("events")), {
+    everyMs: 500,
+  });
 
   await site.muster("role", "create", "web", "--address", ROLE_ADDRESS, "--", "sleep", "infinity");
   await until("a new role's address is protected", async () => !(await isBelieved(ROLE_ADDRESS)));

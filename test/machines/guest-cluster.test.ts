@@ -37,7 +37,7 @@ const READ = "dd if=/dev/sda bs=512 count=1 iflag=direct 2>/dev/null | head -1";
 async function startTarget(host: LabHost, initiators: readonly string[]): Promise<string> {
   const entryPoints = [fileURLToPath(new URL("support/target-main.ts", import.meta.url))];
   const { outputFiles } = await build({ entryPoints, bundle: true, write: false, platform: "node", format: "esm" });
-  await sh(host, "cat > /tmp/target.mjs", outputFiles[0]!.text);
+  await sh(host, "cat > /tmp/target.mjs", { input: outputFiles[0]!.text });
   const { ipv4 } = host.addresses[0]!;
   const server = host.spawn([process.execPath, "/tmp/target.mjs", ipv4, ...initiators], { stdio: "pipe" });
   let output = "";
@@ -70,11 +70,9 @@ async function setUp(cluster: LabCluster): Promise<void> {
 
 async function guestOf({ lab }: LabCluster, name: Name): Promise<(script: string) => Promise<string>> {
   const guest = new GuestClient(lab.client, addressOf(name));
-  await until(
-    `${name} has its disk`,
-    async () => (await guest.attempt("ls /dev/sda", ANSWER_MS)) === "/dev/sda",
-    1_000,
-  );
+  await until(`${name} has its disk`, async () => (await guest.attempt("ls /dev/sda", ANSWER_MS)) === "/dev/sda", {
+    everyMs: 1_000,
+  });
   return async (script) => (await guest.run(script)).split("\n").at(-1)!;
 }
 

@@ -109,7 +109,7 @@ async function reach(trial: Trial, phase: Phase, source: string, target: string)
   const qemuOfTarget = (): number | null => site.lab.host(target).processId(`-uuid ${trial.machine.uuid}`);
   let held: number | null = null;
   const hold = async (): Promise<void> => {
-    await until(`${QEMU_PROGRAM} runs on ${target}`, () => (held = qemuOfTarget()) !== null, 1);
+    await until(`${QEMU_PROGRAM} runs on ${target}`, () => (held = qemuOfTarget()) !== null, { everyMs: 1 });
     sendSignal(held!, "SIGSTOP");
   };
   const holding = phase === "preparing" ? hold() : null;
@@ -147,7 +147,7 @@ export async function frozenOwner(trial: Trial, losesWatch: boolean): Promise<st
   if (losesWatch) {
     frozen.kill(`-uuid ${machine.uuid}`, "SIGSTOP");
     const isGone = async (): Promise<boolean> => (await sh(lab.client, `rbd status ${image}`)).includes("none");
-    await until("the watch has expired", isGone, 1_000);
+    await until("the watch has expired", isGone, { everyMs: 1_000 });
   }
   await lab.pause(frozen.name);
   copies.frozen(frozen.name);
@@ -172,7 +172,7 @@ export async function frozenOwner(trial: Trial, losesWatch: boolean): Promise<st
     if ((await site.cluster.view(frozen.name)) === null) await site.cluster.try(frozen.name, "node", "start");
     return (await site.cluster.view(owner))?.nodesUp === lab.hosts.length;
   };
-  await until(`${frozen.name} has returned`, hasReturned, 500);
+  await until(`${frozen.name} has returned`, hasReturned, { everyMs: 500 });
   await untilActive(lab.host(owner));
   return `the guest booted on ${owner}; the write of the copy on ${frozen.name} was refused`;
 }

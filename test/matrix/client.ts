@@ -54,7 +54,7 @@ export class Client {
       stored = new Set(stdout.split(/\s+/).map(Number));
       return code === 0;
     };
-    await until(`${this.#endpoint.address} returns its data`, read, ASK_MS);
+    await until(`${this.#endpoint.address} returns its data`, read, { everyMs: ASK_MS });
     return acknowledged.filter((number) => !stored.has(number));
   }
 

@@ -116,7 +116,9 @@ export class Site {
     await this.cluster.muster("n1", "cluster", "create", "--name", "lab", "--profile", PROFILE);
     for (const [at, node] of nodes.entries()) {
       if (at > 0) await this.cluster.join("n1", node);
-      await until(`${node} is up`, async () => (await this.ask<ClusterView>("/cluster"))?.nodesUp === at + 1, ASK_MS);
+      await until(`${node} is up`, async () => (await this.ask<ClusterView>("/cluster"))?.nodesUp === at + 1, {
+        everyMs: ASK_MS,
+      });
     }
     // The same node is lost again and again on purpose.
     await this.muster("cluster set QuarantineThreshold=0");
@@ -205,7 +207,7 @@ export class Site {
 
   async #untilHealthy(): Promise<void> {
     let why: string | null = null;
-    await until("healthy", async () => (why = await this.whyUnhealthy()) === null, ASK_MS).catch(() =>
+    await until("healthy", async () => (why = await this.whyUnhealthy()) === null, { everyMs: ASK_MS }).catch(() =>
       assert.fail(`the cluster is not healthy before the fault: ${why}`),
     );
   }

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { CANNOT } from "../unit/network/lab.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 import { Balanced } from "./support/balanced.ts";
 
 const MUSTER = fileURLToPath(new URL("../../bin/muster.js", import.meta.url));

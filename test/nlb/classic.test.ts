@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CANNOT, until } from "../unit/network/lab.ts";
+import { until } from "../support/until.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 import { Balanced } from "./support/balanced.ts";
 import { FOUR, broken, byHost, sources } from "./support/traffic.ts";
 import type { Outcome } from "./support/traffic.ts";
 
-/** With heartbeats of a second everything takes ten times as long: `npm run soak:nlb-long` has the time. */
-const skip =
-  CANNOT === false && process.env["NLB_LONG"] === undefined ? "takes a minute: npm run soak:nlb-long" : CANNOT;
+/** With heartbeats of a second everything takes ten times as long: it runs only with NLB_LONG, as in `test:all`. */
+const skip = CANNOT === false && process.env["NLB_LONG"] === undefined ? "takes a minute: set NLB_LONG=1" : CANNOT;
 const PATIENCE_MS = 60_000;
 
 test(
@@ -30,7 +30,7 @@ test(
       await until(
         "the rule is in force",
         async () => ((await cluster.snapshot()).map?.owners.length === 1 ? true : null),
-        PATIENCE_MS,
+        { limitMs: PATIENCE_MS },
       );
       await cluster.settled();
       const { heartbeatPeriodMs } = (await cluster.status()).cluster;

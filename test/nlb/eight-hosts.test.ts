@@ -7,7 +7,8 @@ import { bucketOf } from "../../src/nlb/core/hash.ts";
 import type { NlbMap } from "../../src/nlb/core/map.ts";
 import { ruleKey, ruleSeed } from "../../src/nlb/core/parameters.ts";
 import { checkSafety } from "../support/safety.ts";
-import { CANNOT, until } from "../unit/network/lab.ts";
+import { until } from "../support/until.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 import { Balanced } from "./support/balanced.ts";
 import { CHI_SQUARE_MAX, FOUR, chiSquare } from "./support/traffic.ts";
 import type { Client, Tally } from "./support/traffic.ts";
@@ -74,7 +75,7 @@ describe("a cluster of eight hosts", { skip: CANNOT }, () => {
         (await mapOf()).reports.every((reports) => reports.every(({ value }, place) => value === wanted[place]))
           ? true
           : null,
-      PATIENT_MS,
+      { limitMs: PATIENT_MS },
     );
     await cluster.settled();
   };

@@ -8,7 +8,8 @@ import { processesOfLab } from "../../src/lab/processes.ts";
 import { labPaths, readRecord } from "../../src/lab/record.ts";
 import type { NlbStatus } from "../../src/nlb/host/facade.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
-import { CANNOT, until } from "../unit/network/lab.ts";
+import { until } from "../support/until.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 
 const MAIN = fileURLToPath(new URL("../../bin/muster.js", import.meta.url));
 const NAME = `nlb-${process.pid}`;

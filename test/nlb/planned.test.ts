@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkSafety } from "../support/safety.ts";
-import { CANNOT } from "../unit/network/lab.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 import { describePlanned, formPlanned, plannedChanges } from "./support/planned.ts";
 
 const SEED = 3;
-/** `npm run soak:nlb` makes two hundred, of more kinds. */
+/** `npm run soak -- nlb` makes two hundred, of more kinds. */
 const CHANGES = 20;
 
 test(

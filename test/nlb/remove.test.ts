@@ -4,7 +4,8 @@ import { after, before, describe, test } from "node:test";
 import { filterTable } from "../../src/nlb/filter/ruleset.ts";
 import type { NlbEvent } from "../../src/nlb/host/facade.ts";
 import { hostPaths } from "../../src/nlb/host/files.ts";
-import { CANNOT, until } from "../unit/network/lab.ts";
+import { until } from "../support/until.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 import { Balanced } from "./support/balanced.ts";
 import { FOUR } from "./support/traffic.ts";
 

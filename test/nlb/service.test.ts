@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, test } from "node:test";
 import { checkSafety } from "../support/safety.ts";
-import { CANNOT } from "../unit/network/lab.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 import { Balanced } from "./support/balanced.ts";
 import { CHI_SQUARE_MAX, FOUR, SIX, broken, byHost, chiSquare, sources } from "./support/traffic.ts";
 import type { Outcome, Traffic } from "./support/traffic.ts";

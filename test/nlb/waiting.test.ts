@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CANNOT, until } from "../unit/network/lab.ts";
+import { until } from "../support/until.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 import { Balanced } from "./support/balanced.ts";
 import { FOUR, SIX, sources } from "./support/traffic.ts";
 

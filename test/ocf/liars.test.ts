@@ -7,7 +7,8 @@ import type { ResourceRecord } from "../../src/model/objects.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
 import { typeOfAgent } from "../../src/resources/ocf/metadata.ts";
 import { checkSafety } from "../support/safety.ts";
-import { CLEAR_ENVIRONMENT, Workbench, runs, until, untilGone } from "../unit/monitor/helpers.ts";
+import { until } from "../support/until.ts";
+import { CLEAR_ENVIRONMENT, Workbench, runs, untilGone } from "../unit/monitor/helpers.ts";
 import type { StateReport, TestHost } from "../unit/monitor/helpers.ts";
 
 /** Agents that are wrong in all the ways in which agents have been seen to be wrong. */

@@ -8,6 +8,7 @@ import koffi from "koffi";
 import { createObserver, observeForSupervisor, statusLine, takeSupervisor } from "../../src/host/notify.ts";
 import { openDatagram } from "../../src/platform/datagram.ts";
 import type { ServiceStatus } from "../../src/service/facade.ts";
+import { until } from "../support/until.ts";
 
 const base = mkdtempSync(join(tmpdir(), "muster-notify-"));
 after(() => rmSync(base, { recursive: true, force: true }));
@@ -50,14 +51,10 @@ class Receiver {
     }
   }
 
-  async until(text: string): Promise<string[]> {
+  async untilReceived(text: string): Promise<void> {
     const messages: string[] = [];
-    for (let round = 0; round < 200; round++) {
-      messages.push(...this.read());
-      if (messages.includes(text)) return messages;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-    throw new Error(`'${text}' did not come; ${JSON.stringify(messages)} did`);
+    const hasArrived = (): boolean => (messages.push(...this.read()), messages.includes(text));
+    await until(() => `'${text}' is among ${JSON.stringify(messages)}`, hasArrived, { limitMs: 4_000, everyMs: 20 });
   }
 
   close(): void {
@@ -191,8 +188,8 @@ describe("telling systemd", () => {
       child.kill("SIGKILL");
       receiver.close();
     });
-    await receiver.until("READY=1\nSTATUS=Starting: a test");
-    await receiver.until("WATCHDOG=1");
+    await receiver.untilReceived("READY=1\nSTATUS=Starting: a test");
+    await receiver.untilReceived("WATCHDOG=1");
     child.kill("SIGUSR2");
     // Its last one may still be on its way.
     await new Promise((resolve) => setTimeout(resolve, 500));

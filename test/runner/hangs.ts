@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { renameSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
-import { Lab } from "../unit/network/lab.ts";
+import { TestNetwork } from "../unit/network/test-network.ts";
 
 /**
  * What a suite must not be: it makes a namespace and a process, and never exits. Not found by the suites;
@@ -12,7 +12,7 @@ test("ends at once", () => {});
 
 describe("hangs", () => {
   test("with a namespace and a process", async () => {
-    const { namespace } = new Lab(1).machine(1);
+    const { namespace } = new TestNetwork(1).machine(1);
     const child = spawn("sleep", ["100000"], { detached: true, stdio: "ignore" });
     // Give the runner time to learn of this test before it is killed, even on a busy machine.
     await new Promise((resolve) => setTimeout(resolve, 2_000));

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { hasEnded } from "../../scripts/testing/leftovers.ts";
 import { Progress, ROOT, runSuite } from "../../scripts/testing/run-suite.ts";
-import { CANNOT, until } from "../unit/network/lab.ts";
+import { until } from "../support/until.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 
 const STILL_SECONDS_MAX = 600;
 const nodeTest = (name: string): string[] => [

@@ -38,10 +38,10 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
   },
   lease: {
     play: (seed) => runLeaseSeed(seed).error,
-    replay: (seed) => `npm run simulate:lease -- --seed ${seed} --trace`,
+    replay: (seed) => `node test/simulation/lease/main.ts --seed ${seed} --trace`,
   },
   nlb: {
     play: (seed) => runNlbSeed(seed).error,
-    replay: (seed) => `npm run simulate:nlb -- --seed ${seed} --trace`,
+    replay: (seed) => `node test/simulation/nlb/main.ts --seed ${seed} --trace`,
   },
 };

@@ -8,7 +8,7 @@ import type { GroupView, NodeView, ResourceView } from "../../src/model/views.ts
 import { Random } from "../simulation/random.ts";
 
 /**
- * Real processes under random faults, for as long as you like: `npm run soak:local -- --seconds
+ * Real processes under random faults, for as long as you like: `npm run soak -- local --seconds
  * 600 --seed 7`. Services, monitors and the role's program are killed and stopped at random and
  * the role is moved. The role binds no port and appends its process id to a file: two copies at
  * one time would show as ids that take turns. The choices follow from the seed, the timing does not.

@@ -52,9 +52,7 @@ async function administer(cluster: LabCluster): Promise<void> {
   const fenced = await sh(host, client);
   await sh(storage, `ceph osd blocklist add ${fenced}`);
   const mounted = async () => (await sh(host, `! mountpoint -q /srv/data || ${client} || :`)).trim();
-  await until(
-    "the role restarts with a new client",
-    async () => !["", fenced.trim()].includes(await mounted()),
-    ASK_MS,
-  );
+  await until("the role restarts with a new client", async () => !["", fenced.trim()].includes(await mounted()), {
+    everyMs: ASK_MS,
+  });
 }

@@ -22,7 +22,7 @@ test("with a disk witness, the loss of the standby does not stop the owner's rol
     await cluster.muster("n1", "witness", "set", "disk", `Device=${lab.storage!.disks[0]!.device}`, "--timeout", "2m");
     await cluster.muster("n1", ..."role create app --preferred-owners n2 --timeout 2m -- sleep infinity".split(" "));
     const hasVote = async (): Promise<boolean> => (await ask<QuorumView>(owner, "/v1/quorum"))?.witness?.vote === 1;
-    await until("the witness votes", hasVote, ASK_MS);
+    await until("the witness votes", hasVote, { everyMs: ASK_MS });
     const before = await sh(owner, "pidof sleep");
 
     await lab.powerOff("n1");
@@ -30,7 +30,7 @@ test("with a disk witness, the loss of the standby does not stop the owner's rol
       const view = await ask<ClusterView>(owner, "/v1/cluster");
       return view?.state === "Active" && view.nodesUp === 1 && view.groupsOnline === view.groups;
     };
-    await until("the owner continues alone", isAlone, ASK_MS);
+    await until("the owner continues alone", isAlone, { everyMs: ASK_MS });
     assert.equal(await sh(owner, "pidof sleep"), before);
   }),
 );

@@ -5,9 +5,10 @@ import type { Lab } from "../../src/lab/lab.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { ROOT, Sandbox } from "../endtoend/support/sandbox.ts";
 import { Site } from "../lab/support/site.ts";
-import { installUnit, sh } from "../lab/support/units.ts";
+import { installUnit } from "../lab/support/units.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
+import { sh } from "../support/sh.ts";
 import { runExamples } from "./examples.ts";
 import type { Shell } from "./examples.ts";
 

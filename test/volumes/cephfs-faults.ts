@@ -39,7 +39,7 @@ async function losesLock(name: string, victim: LabHost, survivor: LabHost, fault
   assert.equal(await old(`${LOCKS.fcntl}, os.write(f, b'unsynced')`), "(None, 8)");
   const faultMs = performance.now();
   await fault();
-  await until("its lock is free", async () => (await next(LOCKS.fcntl)) === "None", LOOK_MS);
+  await until("its lock is free", async () => (await next(LOCKS.fcntl)) === "None", { everyMs: LOOK_MS });
   const found = await next("os.pread(f, 9, 0)");
   checkSafety("lost write", () => assert.equal(found, "b'unsynced'"));
   assert.equal(await next("os.pwrite(f, b'survivor', 0), os.fsync(f)"), "(8, None)");
@@ -74,7 +74,7 @@ export async function frozenCoordinator(cluster: LabCluster): Promise<void> {
   assert.equal(await bystander("os.write(f, b'!'), os.fsync(f)"), "(1, None)");
   await sh(frozen, "echo outside > /run/by-hand/outside; sync /run/by-hand/outside; umount /run/by-hand");
   signal("SIGCONT");
-  await until("its mount is discarded", async () => (await old("1")) === "undefined", LOOK_MS);
+  await until("its mount is discarded", async () => (await old("1")) === "undefined", { everyMs: LOOK_MS });
   await bringBack(cluster, frozen);
   assert.equal(await sh(frozen, `cat ${PATH}/frozen ${PATH}/outside`), "survivoroutside\n");
 }
@@ -91,7 +91,7 @@ export async function evictedMount(cluster: LabCluster): Promise<void> {
   const restarts = async (): Promise<boolean> =>
     (await host.run(["test", "-s", `${PATH}/pid`])).code === 0 &&
     (await ask<GroupView>(host, "/v1/groups/app"))?.state === "Online";
-  await until("the role runs again, and there is a new mount", restarts, LOOK_MS);
+  await until("the role runs again, and there is a new mount", restarts, { everyMs: LOOK_MS });
   assert.ok(await isFencedForYears(cluster, client));
   await cluster.muster("n1", "role", "delete", "app", "--force");
 }
@@ -123,7 +123,7 @@ export async function lostMds(cluster: LabCluster): Promise<void> {
   const activeMds = (): Promise<string> => sh(lab.client, `ceph fs get ${FILE_SYSTEM} | grep '^up'`);
   const [before, client] = [await activeMds(), await clientOn(lost)];
   lost.kill("muster-cephfs", "SIGKILL");
-  await until("its mount is fenced", () => isFencedForYears(cluster, client), LOOK_MS);
+  await until("its mount is fenced", () => isFencedForYears(cluster, client), { everyMs: LOOK_MS });
   await untilActive(survivor);
   assert.equal(await activeMds(), before);
   await losesLock("mds", lost, survivor, () => lab.powerOff(lost.name));
@@ -155,10 +155,10 @@ export async function mistakesAndRemoval(cluster: LabCluster): Promise<void> {
   assert.match(await failureOf("none"), /Ceph has no file system 'none'/);
   assert.match(await failureOf(FILE_SYSTEM, "--ceph-conf", "/none.conf"), /none.conf is missing/);
   const key = await sh(lab.client, `ceph fs authorize ${FILE_SYSTEM} client.plain / rw`);
-  for (const host of lab.hosts) await sh(host, "cat > /etc/ceph/ceph.client.plain.keyring", key);
+  for (const host of lab.hosts) await sh(host, "cat > /etc/ceph/ceph.client.plain.keyring", { input: key });
   assert.match(await failureOf(FILE_SYSTEM, "--ceph-user", "plain"), /lacks rights in Ceph.*ceph auth caps/);
   await cluster.muster("n1", "volume", "remove", VOLUME);
   const isClean = async (host: LabHost): Promise<boolean> =>
     host.processId("ceph-fuse") === null && (await sh(host, "ls /ClusterStorage")) === "";
-  for (const host of lab.hosts) await until("nothing is left", () => isClean(host), LOOK_MS);
+  for (const host of lab.hosts) await until("nothing is left", () => isClean(host), { everyMs: LOOK_MS });
 }

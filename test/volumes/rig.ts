@@ -28,7 +28,7 @@ export async function untilActive(through: LabHost): Promise<string> {
       volume?.coordinator != null && volume.nodes.filter(({ state }) => state === "Active").length === HOSTS.length
     );
   };
-  await until("the volume is active on all nodes", isActive, ASK_MS).catch((error: Error) => {
+  await until("the volume is active on all nodes", isActive, { everyMs: ASK_MS }).catch((error: Error) => {
     throw new Error(`${error.message}: ${JSON.stringify(volume)}`);
   });
   return volume!.coordinator!;

@@ -226,7 +226,7 @@ export class Launcher {
         if (problem.length > 0) throw new Error(problem.join("; "));
         return true;
       },
-      limitMs,
+      { limitMs },
     );
   }
 

@@ -147,14 +147,14 @@ export class Sandbox {
 
   /** Proves that no process, no socket and no temporary file of this sandbox is left. */
   async assertNothingLeft(): Promise<void> {
-    await until("no process is left", () => this.processes().length === 0, 30_000).catch(() => {
+    await until("no process is left", () => this.processes().length === 0, { limitMs: 30_000 }).catch(() => {
       assert.deepEqual(
         this.processes().map((processId) => `${processId} ${commandLine(processId).join(" ")}`),
         [],
         "processes are left",
       );
     });
-    await until("no socket is left", () => this.#sockets().length === 0, 10_000).catch(() =>
+    await until("no socket is left", () => this.#sockets().length === 0, { limitMs: 10_000 }).catch(() =>
       assert.deepEqual(this.#sockets(), [], "sockets are left"),
     );
     assert.deepEqual(readdirSync(this.path("tmp")), [], "temporary files are left");

@@ -7,7 +7,8 @@ import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { claimUnit, claimedUnits, endRoleUnits } from "../../../src/monitor/processes/role-units.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { Workbench, runs, until } from "../../unit/monitor/helpers.ts";
+import { until } from "../../support/until.ts";
+import { Workbench, runs } from "../../unit/monitor/helpers.ts";
 import type { TestHost } from "../../unit/monitor/helpers.ts";
 import { ServiceProcess } from "../../unit/monitor/service.ts";
 
@@ -20,7 +21,7 @@ const COPIES = "/run/copies";
 const OVERLAP = "/run/overlap";
 let generation = 0;
 
-function sh(command: string): { readonly code: number | null; readonly text: string } {
+function outcomeOf(command: string): { readonly code: number | null; readonly text: string } {
   const { status, stdout, stderr } = spawnSync("sh", ["-c", command], { encoding: "utf8" });
   return { code: status, text: stdout + stderr };
 }
@@ -34,11 +35,11 @@ function unit(name: string, ...lines: readonly string[]): string {
 }
 
 function stateOf(name: string): string {
-  return sh(`systemctl show --property=ActiveState --value ${name}`).text.trim();
+  return outcomeOf(`systemctl show --property=ActiveState --value ${name}`).text.trim();
 }
 
 function mainProcess(name: string): number {
-  return Number(sh(`systemctl show --property=MainPID --value ${name}`).text);
+  return Number(outcomeOf(`systemctl show --property=MainPID --value ${name}`).text);
 }
 
 let bench: Workbench;
@@ -75,7 +76,7 @@ after(async () => {
   await Promise.all(services.map((one) => one.end()));
   await bench.close();
   assert.deepEqual(claimedUnits(), [], "no unit belongs to a role any more");
-  assert.equal(sh("systemctl list-units --no-legend 'muster-*'").text, "", "no lifeline is left");
+  assert.equal(outcomeOf("systemctl list-units --no-legend 'muster-*'").text, "", "no lifeline is left");
 });
 
 function service(ServiceName: string, more: PropertyBag = {}): ResourceRecord {
@@ -121,7 +122,7 @@ describe("a service of systemd in a role", () => {
     assert.deepEqual(claimedUnits(), []);
     await until(
       "the unit to be as its file says",
-      () => !sh("systemctl show words").text.includes("MUSTER_ROLE_TOKEN"),
+      () => !outcomeOf("systemctl show words").text.includes("MUSTER_ROLE_TOKEN"),
     );
   });
 
@@ -133,12 +134,12 @@ describe("a service of systemd in a role", () => {
 
   test("each refusal of systemd has its own words", async () => {
     unit("masked");
-    sh(`ln -sf /dev/null ${UNITS}/masked.service; systemctl daemon-reload`);
+    outcomeOf(`ln -sf /dev/null ${UNITS}/masked.service; systemctl daemon-reload`);
     writeFileSync(`${UNITS}/manual.service`, "[Unit]\nRefuseManualStart=yes\n[Service]\nExecStart=/bin/true\n");
     unit("enabled", "[Install]", "WantedBy=multi-user.target");
-    sh("systemctl enable enabled");
+    outcomeOf("systemctl enable enabled");
     unit("beside");
-    sh("systemctl start beside");
+    outcomeOf("systemctl start beside");
     const problem = async (ServiceName: string): Promise<string | null | undefined> =>
       host.host.examine({ type: "Generic Service", privateProperties: { ServiceName } });
     assert.match((await problem("masked")) ?? "", /is masked\. Allow it: systemctl unmask masked\.service/);
@@ -175,14 +176,14 @@ describe("when it ends, or somebody else has a hand in it", () => {
     assert.match(await failure(ends), /ends\.service exited by itself, with code 0/);
     const stopped = service(unit("stopped"));
     assert.equal(await start(stopped), null);
-    sh("systemctl stop stopped");
+    outcomeOf("systemctl stop stopped");
     assert.match(await failure(stopped), /stopped\.service was stopped, and not by the cluster/);
   });
 
   test("a restart by hand, as upgrades of packages do it, is no failure", async () => {
     const resource = service(unit("upgraded"));
     assert.equal(await start(resource), null);
-    sh("systemctl restart upgraded");
+    outcomeOf("systemctl restart upgraded");
     const process_ = mainProcess("upgraded");
     await sleepMs(500);
     assert.equal(host.reports.findLast(({ resource: id }) => id === "upgraded")?.state, "online");
@@ -194,8 +195,10 @@ describe("when it ends, or somebody else has a hand in it", () => {
   test("a stop and a start by hand, as scripts do it, is no failure either", async () => {
     const resource = service(unit("scripted"));
     assert.equal(await start(resource), null);
-    assert.equal(sh("systemctl stop scripted; sleep 0.3; systemctl start scripted").code, 0);
-    await until("the restart to be noticed", () => bench.output("scripted").includes("It runs again"), 20_000);
+    assert.equal(outcomeOf("systemctl stop scripted; sleep 0.3; systemctl start scripted").code, 0);
+    await until("the restart to be noticed", () => bench.output("scripted").includes("It runs again"), {
+      limitMs: 20_000,
+    });
     assert.equal(host.reports.findLast(({ resource: id }) => id === "scripted")?.state, "online");
     assert.match(readFileSync(`/proc/${mainProcess("scripted")}/environ`, "latin1"), /MUSTER_ROLE_TOKEN=/);
     await stop(resource);
@@ -206,7 +209,7 @@ describe("when it ends, or somebody else has a hand in it", () => {
       "leaves",
       "ExecStart=/bin/sh -c 'su - games -s /bin/sh -c \"echo \\$\\$ >/tmp/left; exec sleep 1000\" & exec sleep 1000'",
     );
-    sh("rm -f /tmp/left");
+    outcomeOf("rm -f /tmp/left");
     const resource = service("leaves");
     assert.equal(await start(resource), null);
     const left = await until(
@@ -225,14 +228,14 @@ describe("when it ends, or somebody else has a hand in it", () => {
     const stopped = stop(resource);
     await until("it to stop", () => stateOf("slow") === "deactivating");
     // Starting it now cancels the cluster's job.
-    sh("systemctl start --no-block slow");
+    outcomeOf("systemctl start --no-block slow");
     await stopped;
     assert.equal(stateOf("slow"), "inactive");
     assert.ok(!runs(process_));
     const cancelled = service(unit("cancelled", "ExecStartPre=/bin/sleep 5"));
     const started = start(cancelled);
     await until("it to start", () => stateOf("cancelled") === "activating");
-    sh("systemctl stop cancelled");
+    outcomeOf("systemctl stop cancelled");
     assert.match((await started) ?? "", /cancelled\.service/);
   });
 });
@@ -287,7 +290,7 @@ describe("when its monitor or its service is gone", () => {
   test("an order that reaches systemd after the end of its monitor is refused", async () => {
     const token = { clusterId: bench.clusterId, resource: "late", generation: 1 };
     claimUnit({ unit: `${unit("late")}.service`, lifeline: "muster-late.scope", token });
-    assert.notEqual(sh("systemctl start late").code, 0);
+    assert.notEqual(outcomeOf("systemctl start late").code, 0);
     assert.equal(stateOf("late"), "inactive");
     assert.equal(await endRoleUnits(({ resource }) => resource === "late"), "ended");
     assert.equal(await endRoleUnits(({ resource }) => resource === "late"), "none");

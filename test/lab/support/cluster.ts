@@ -8,7 +8,8 @@ import { ErrorCatalogue } from "../../../src/model/errors.ts";
 import type { Profile } from "../../../src/model/heartbeat.ts";
 import type { ClusterView, GroupView, NodeView } from "../../../src/model/views.ts";
 import { noteAdvice } from "../../support/advice.ts";
-import { OutOfPatience, PATIENCE_MS } from "../../support/patience.ts";
+import { PATIENCE_MS } from "../../support/patience.ts";
+import { until } from "../../support/until.ts";
 
 const NOT_REACHABLE = ErrorCatalogue.MUSTER_NOT_REACHABLE.exitCode;
 const STILL_STARTING = ErrorCatalogue.MUSTER_TIMEOUT.exitCode;
@@ -167,10 +168,6 @@ export class LabCluster {
   }
 
   async until(what: string, holds: () => Promise<boolean>, tell: () => string = () => ""): Promise<void> {
-    const deadlineMs = Date.now() + PATIENCE_MS;
-    while (!(await holds())) {
-      if (Date.now() > deadlineMs) throw new OutOfPatience(`not within ${PATIENCE_MS / 1_000} s: ${what} ${tell()}`);
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-    }
+    await until(() => `${what} ${tell()}`, holds, { everyMs: LOOK_MS });
   }
 }

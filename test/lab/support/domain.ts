@@ -1,6 +1,6 @@
 import { LAB_DOMAIN } from "../../../src/lab/domain.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
-import { sh } from "./site.ts";
+import { sh } from "../../support/sh.ts";
 
 export const BASE = "DC=lab,DC=test";
 /** SDDL, with SID for the one who gets the right. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { LabHost } from "../../../src/lab/lab.ts";
-import { sh } from "./site.ts";
+import { sh } from "../../support/sh.ts";
 
 /** Compares the sockets of a node with the table of ports in SECURITY.md. */
 

@@ -6,9 +6,9 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import { sh } from "../../support/sh.ts";
 import { output, stagePackage } from "./lab-packages.ts";
 import type { LabPackage } from "./lab-packages.ts";
-import { sh } from "./units.ts";
 
 const SERVER = fileURLToPath(new URL("./programs/file-server.ts", import.meta.url));
 const PORT = 8080;

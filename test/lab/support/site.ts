@@ -3,10 +3,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { LabHost } from "../../../src/lab/lab.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { ClusterEvent, EventName } from "../../../src/model/events.ts";
 import { checkSafety } from "../../support/safety.ts";
+import { sh } from "../../support/sh.ts";
 import { LabCluster } from "./cluster.ts";
 import { SharedDisk } from "./shared-disk.ts";
 import { installUnit } from "./units.ts";
@@ -87,10 +87,4 @@ export class Site {
     await this.cluster.until(`${name} is off`, async () => !host.isOn);
     await this.cluster.lab.powerOff(name);
   }
-}
-
-export async function sh(host: LabHost, command: string): Promise<string> {
-  const { code, stdout, stderr } = await host.run(["sh", "-c", command], { timeoutMs: 60_000 });
-  assert.equal(code, 0, `${host.name}$ ${command}\n${stdout}${stderr}`);
-  return stdout.trim();
 }

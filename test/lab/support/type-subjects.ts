@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LabHost } from "../../../src/lab/lab.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { sh } from "./site.ts";
+import { sh } from "../../support/sh.ts";
 import type { Site } from "./site.ts";
 import { inHost } from "./units.ts";
 

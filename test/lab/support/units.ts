@@ -1,4 +1,3 @@
-import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -16,13 +15,6 @@ export function installUnit(host: LabHost, root = HERE("../../..")): void {
     .replaceAll("/usr/bin/muster", command)
     .replace("[Service]", `[Service]${built === undefined ? "" : `\nEnvironment=MUSTER_BUILT=${built}`}`);
   writeFileSync(inHost(host, "/etc/systemd/system/muster.service"), text);
-}
-
-/** What the shell command printed. Fails the test if it failed. */
-export async function sh(host: LabHost, command: string): Promise<string> {
-  const { code, stdout, stderr } = await host.run(["sh", "-c", command], { timeoutMs: 60_000 });
-  assert.equal(code, 0, `${host.name}$ ${command}\n${stdout}${stderr}`);
-  return stdout.trim();
 }
 
 /** A unit with these lines in its section [Service]. */

@@ -43,7 +43,9 @@ export class GuestClient {
   }
 
   async untilReady(): Promise<void> {
-    await until(`the guest ${this.address} serves`, async () => (await this.attempt(":", 1_500)) !== null, 100);
+    await until(`the guest ${this.address} serves`, async () => (await this.attempt(":", 1_500)) !== null, {
+      everyMs: 100,
+    });
   }
 
   /** Changes with every boot. */

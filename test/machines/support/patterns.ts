@@ -45,9 +45,9 @@ export class Copy {
     return this.#qmp.execute(command, args, { limitMs: LIMIT_MS });
   }
 
-  untilMigration(holds: (status: string) => boolean): Promise<void> {
+  untilMigration(holds: (status: string) => boolean): Promise<unknown> {
     const look = async (): Promise<boolean> => holds((await this.execute<MigrationInfo>("query-migrate")).status ?? "");
-    return until(`the migration from ${this.host.name} has reached its next phase`, look, LOOK_MS);
+    return until(`the migration from ${this.host.name} has reached its next phase`, look, { everyMs: LOOK_MS });
   }
 }
 

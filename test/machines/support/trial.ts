@@ -61,7 +61,7 @@ export class Trial {
   async untilRole(what: string, holds: (role: GroupView) => boolean): Promise<GroupView> {
     let role: GroupView | null = null;
     const look = async (): Promise<boolean> => (role = await this.role().catch(() => null)) !== null && holds(role);
-    await until(`${this.machine.name} ${what}`, look, LOOK_MS).catch((error: Error) => {
+    await until(`${this.machine.name} ${what}`, look, { everyMs: LOOK_MS }).catch((error: Error) => {
       throw new Error(`${error.message}: ${role?.state} on ${role?.ownerNode}: ${role?.reason.text}`);
     });
     return role!;
@@ -87,7 +87,7 @@ export class Trial {
         found = (await this.#migrations().catch(() => [])).find(({ id }) => !known.includes(id));
         return found !== undefined && found.status !== "running";
       };
-      await until("the migration has finished", isOver, LOOK_MS).catch(async (error: Error) => {
+      await until("the migration has finished", isOver, { everyMs: LOOK_MS }).catch(async (error: Error) => {
         throw new Error(`${error.message}: ${(await this.role()).reason.text}`);
       });
       return found!;
@@ -105,7 +105,9 @@ export class Trial {
 
   /** Waits for an event about the machine. */
   async untilEvent(name: EventName, text: RegExp): Promise<void> {
-    await until(`the event ${text}`, async () => (await this.events(name)).some((one) => text.test(one)), 300);
+    await until(`the event ${text}`, async () => (await this.events(name)).some((one) => text.test(one)), {
+      everyMs: 300,
+    });
   }
 
   /** The texts of the machine's events of this kind. */
@@ -121,7 +123,7 @@ export class Trial {
     const script = "cat /proc/sys/kernel/random/boot_id";
     const isNew = async (): Promise<boolean> =>
       ((await this.machine.guest.attempt(script, 1_500)) ?? bootId) !== bootId;
-    await until("the guest has booted again", isNew, LOOK_MS);
+    await until("the guest has booted again", isNew, { everyMs: LOOK_MS });
   }
 
   async #migrations(): Promise<OperationView[]> {

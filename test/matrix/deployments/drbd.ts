@@ -76,7 +76,7 @@ export const drbd: Deployment = {
 
   prepare(host, { build }) {
     const serve = `node ${build.root}/bin/muster.js witness serve --listen 3345 --directory /var/lib/muster/witness`;
-    if (host.name === "witness") return sh(host, `cat > /run/witness; ${START_WITNESS}`, `exec ${serve}`);
+    if (host.name === "witness") return sh(host, `cat > /run/witness; ${START_WITNESS}`, { input: `exec ${serve}` });
     const create = `dmsetup create ${COPY.mapping} --uuid LVM-${host.name} --table '${COPY.table}'`;
     return sh(host, `modprobe dm-mod; DM_DISABLE_UDEV=1 ${create}`);
   },

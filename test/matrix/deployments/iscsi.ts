@@ -86,7 +86,9 @@ export const iscsi: Deployment = {
   // docs/how-to/disks.md: by default, I/O fails after a minute without a path.
   async prepare(host, { nodes }) {
     if (!nodes.includes(host.name)) return;
-    await sh(host, "cat >> /etc/multipath.conf; multipathd reconfigure", "overrides {\n  no_path_retry queue\n}\n");
+    await sh(host, "cat >> /etc/multipath.conf; multipathd reconfigure", {
+      input: "overrides {\n  no_path_retry queue\n}\n",
+    });
   },
 
   async setUp(site) {

@@ -21,19 +21,17 @@ type Muster = (line: string) => Promise<string>;
 
 async function replicated(cluster: LabCluster, muster: Muster): Promise<void> {
   const { lab } = cluster;
-  const untilWhole = (): Promise<void> =>
+  const untilWhole = (): Promise<unknown> =>
     until(
       "both copies are complete",
       async () =>
         (await ask<DiskView[]>(lab.host("n1"), "/v1/disks"))?.[0]?.copies.every((one) => one.isComplete) === true,
-      ASK_MS,
+      { everyMs: ASK_MS },
     );
-  const untilRole = (what: string, holds: (role: GroupView) => boolean): Promise<void> =>
-    until(
-      what,
-      () => ask<GroupView>(lab.host("n1"), "/v1/groups/files").then((role) => role !== null && holds(role)),
-      ASK_MS,
-    );
+  const untilRole = (what: string, holds: (role: GroupView) => boolean): Promise<unknown> =>
+    until(what, () => ask<GroupView>(lab.host("n1"), "/v1/groups/files").then((role) => role !== null && holds(role)), {
+      everyMs: ASK_MS,
+    });
   const checkFile = async (host: string): Promise<void> => {
     const text = await sh(lab.host(host), "cat /srv/data/file");
     checkSafety("lost write", () => assert.equal(text, "kept\n"));
@@ -70,11 +68,9 @@ async function replicated(cluster: LabCluster, muster: Muster): Promise<void> {
   await lab.powerOn("n1");
   await cluster.try("n1", "node", "start");
   await untilRole("the role waits for the other copy", (role) => role.ownerNode === "n1" && role.state !== "Online");
-  await until(
-    "it says what helps",
-    async () => (await cluster.try("n1", "why", "files")).stdout.includes("use-copy"),
-    ASK_MS,
-  );
+  await until("it says what helps", async () => (await cluster.try("n1", "why", "files")).stdout.includes("use-copy"), {
+    everyMs: ASK_MS,
+  });
   await muster("disk use-copy data --node n1");
   await untilRole("the role is online", (role) => role.state === "Online");
   await checkFile("n1");
@@ -100,7 +96,7 @@ async function reserved(cluster: LabCluster, muster: Muster): Promise<void> {
   await muster(`witness set disk Device=${witness} --timeout 2m`);
   const hasCopy = async (): Promise<boolean> =>
     (await cluster.try("n2", "cluster", "restore", "--from-witness", witness!, "--dry-run")).code === 0;
-  await until("the witness has a copy of the database", hasCopy, ASK_MS);
+  await until("the witness has a copy of the database", hasCopy, { everyMs: ASK_MS });
   // With the vote of the witness, the last node keeps quorum.
   for (const [lost, left] of [
     ["n3", 2],
@@ -111,7 +107,7 @@ async function reserved(cluster: LabCluster, muster: Muster): Promise<void> {
       const view = await ask<{ state: string; nodesUp: number }>(lab.host("n1"), "/v1/cluster");
       return view?.state === "Active" && view.nodesUp === left;
     };
-    await until(`the cluster goes on without ${lost}`, isActive, ASK_MS);
+    await until(`the cluster goes on without ${lost}`, isActive, { everyMs: ASK_MS });
     await muster("quorum show");
   }
   await muster("role start files --timeout 2m");

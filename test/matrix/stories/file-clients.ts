@@ -61,7 +61,7 @@ async function ownerOf(client: LabHost, notOn = ""): Promise<string> {
     role = await ask<GroupView>(client, "/v1/groups/files");
     return role?.state === "Online" && role.ownerNode !== notOn;
   };
-  await until("the file server is online", isOnline, ASK_MS);
+  await until("the file server is online", isOnline, { everyMs: ASK_MS });
   return role!.ownerNode!;
 }
 
@@ -99,7 +99,7 @@ async function restart(cluster: LabCluster, name: string): Promise<void> {
   await cluster.try(name, "node", "start");
   const isUp = async (): Promise<boolean> =>
     (await ask<NodeView>(cluster.host("n3"), `/v1/nodes/${name}`))?.state === "Up";
-  await until(`${name} is up`, isUp, ASK_MS);
+  await until(`${name} is up`, isUp, { everyMs: ASK_MS });
 }
 
 async function play(lab: Lab): Promise<void> {
@@ -108,7 +108,7 @@ async function play(lab: Lab): Promise<void> {
   const locker = await openIn(client, "/mnt/nfs/locked");
   assert.equal(await locker(LOCKS.fcntl), "None");
   const copies = Object.keys(MOUNTS).map((protocol) => startCopy(client, protocol));
-  const untilCopied = (count: number): Promise<void> =>
+  const untilCopied = (count: number): Promise<unknown> =>
     until(`${count} files are copied`, () => copies.every(({ done }) => done >= count));
   for (const [round, fault] of ["none", "move", "power-off", "cut"].entries()) {
     const owner = await ownerOf(client);
@@ -131,7 +131,7 @@ async function play(lab: Lab): Promise<void> {
   }
   const owner = lab.host(await ownerOf(client));
   for (const share of ["docs", "builds"]) {
-    const equal = await sh(owner, `python3 - /srv/data/${share}`, CHECK);
+    const equal = await sh(owner, `python3 - /srv/data/${share}`, { input: CHECK });
     checkSafety("lost write", () => assert.equal(Number(equal), FILES, share));
   }
   assert.equal(await sh(owner, "stat -c %u /srv/data/docs/* | sort -u"), "70001\n");

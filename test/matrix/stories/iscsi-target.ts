@@ -43,19 +43,19 @@ async function ownerOtherThan(client: LabHost, former: string): Promise<string> 
     role = await ask<GroupView>(client, "/v1/groups/san");
     return role?.state === "Online" && role.ownerNode !== former;
   };
-  await until("the role is online", isOnline, ASK_MS);
+  await until("the role is online", isOnline, { everyMs: ASK_MS });
   return role!.ownerNode!;
 }
 
-function untilReplicated(client: LabHost): Promise<void> {
+function untilReplicated(client: LabHost): Promise<unknown> {
   const isWhole = async (): Promise<boolean> =>
     (await ask<DiskView[]>(client, "/v1/disks"))?.[0]?.copies.every((one) => one.isComplete) === true;
-  return until("both copies are complete", isWhole, ASK_MS);
+  return until("both copies are complete", isWhole, { everyMs: ASK_MS });
 }
 
 async function createTarget(cluster: LabCluster, client: LabHost): Promise<IscsiTargetView> {
   const address = client.addresses[0]!.ipv4.replace(/\d+$/, "62");
-  await sh(client, "cat > /tmp/secret", SECRET);
+  await sh(client, "cat > /tmp/secret", { input: SECRET });
   await muster(cluster, "disk create data --copy n1:/dev/ubdb --copy n2:/dev/ubdb --timeout 3m");
   await muster(cluster, `role create san --template iscsi-target --disk data --address ${address} --timeout 3m`);
   await muster(cluster, `iscsi target add db --initiators ${INITIATOR} --chap-user n3 --chap-secret-file /tmp/secret`);
@@ -130,7 +130,9 @@ async function play(cluster: LabCluster): Promise<void> {
     // The hosts have no systemd that would start the service.
     if ((await ask(lab.host(owner), "/v1/cluster")) === null) await cluster.try(owner, "node", "start");
     const left = "ls /sys/kernel/config/target/iscsi 2> /dev/null | grep iqn || grep /srv/data /proc/mounts || :";
-    await until(`${owner} has no target and no mount`, async () => (await sh(lab.host(owner), left)) === "", ASK_MS);
+    await until(`${owner} has no target and no mount`, async () => (await sh(lab.host(owner), left)) === "", {
+      everyMs: ASK_MS,
+    });
     console.log(`${name}: from ${owner} to ${next}. The copy went on, and the reservation is there.`);
   }
   await untilReplicated(client);
@@ -138,7 +140,7 @@ async function play(cluster: LabCluster): Promise<void> {
   const sessions = (): Promise<string> => sh(client, "grep -c 'is operational after recovery' /var/log/iscsid.log");
   const before = await sessions();
   await lab.kill(owner, /monitor-main/);
-  await until("the initiator has logged in again", async () => (await sessions()) !== before, ASK_MS);
+  await until("the initiator has logged in again", async () => (await sessions()) !== before, { everyMs: ASK_MS });
   await checkLun(client, target);
   const check = `umount /mnt/lun; blockdev --flushbufs /dev/sda; e2fsck -fn /dev/sda; mount /dev/sda /mnt/lun
     diff -r --exclude=lost+found /tmp/files /mnt/lun; umount /mnt/lun; iscsiadm -m session --logout`;

@@ -52,7 +52,7 @@ async function ownerOfRole(lab: Lab, through: string, notOn = ""): Promise<strin
     role = await ask<GroupView>(lab.host(through), "/v1/groups/app");
     return role?.state === "Online" && role.ownerNode !== notOn;
   };
-  await until("the role is online", isOnline, ASK_MS);
+  await until("the role is online", isOnline, { everyMs: ASK_MS });
   return role!.ownerNode!;
 }
 
@@ -104,7 +104,7 @@ async function breakDisk(lab: Lab, workload: Workload, fault: DiskFault): Promis
   await lab.breakDisk(lab.storage!.disks[0]!.name, fault);
   const hasFailed = async (): Promise<boolean> =>
     ![undefined, "Online"].includes((await ask<GroupView>(through, `/v1/groups/${VOLUME}%20volume`))?.state);
-  await until("the disk has failed", hasFailed, ASK_MS);
+  await until("the disk has failed", hasFailed, { everyMs: ASK_MS });
   await lab.heal();
   const healedMs = Date.now();
   await untilActive(through);
@@ -141,7 +141,7 @@ async function killMonitor(lab: Lab, owner: string): Promise<void> {
   const mountNow = (): Promise<string> => sh(host, `grep -v muster-volume /proc/mounts | grep ' ${PATH} ' || :`);
   const before = await mountNow();
   await lab.kill(host.name, /monitor-main/);
-  await until("the volume is mounted anew", async () => !["", before].includes(await mountNow()), ASK_MS);
+  await until("the volume is mounted anew", async () => !["", before].includes(await mountNow()), { everyMs: ASK_MS });
   await untilActive(host);
   await ownerOfRole(lab, "n1");
   console.log(`killed monitor of ${owner}: the volume is mounted again`);

@@ -11,8 +11,9 @@ import type { BalancerSnapshot } from "../../../src/nlb/host/messages.ts";
 import { noteAdvice } from "../../support/advice.ts";
 import { whenInterrupted } from "../../support/interrupted.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
-import { Lab, run, until } from "../../unit/network/lab.ts";
-import type { Remote } from "../../unit/network/lab.ts";
+import { until } from "../../support/until.ts";
+import { TestNetwork, run } from "../../unit/network/test-network.ts";
+import type { Remote } from "../../unit/network/test-network.ts";
 
 export interface FormOptions {
   readonly hosts?: number;
@@ -48,7 +49,7 @@ const SYNACKS = "answers";
  * and a client behind which there are many addresses. The client's kernel notes which host answers which request.
  */
 export class Balanced {
-  readonly lab: Lab;
+  readonly lab: TestNetwork;
   readonly size: number;
   readonly servers: Remote[] = [];
   readonly client: Remote;
@@ -62,7 +63,7 @@ export class Balanced {
     this.#command = command;
     this.#patienceMs = patienceMs;
     this.size = hosts;
-    this.lab = new Lab(hosts + spare + 1);
+    this.lab = new TestNetwork(hosts + spare + 1);
     this.#clientNumber = hosts + spare + 1;
     this.client = this.lab.remote(this.#clientNumber, new URL("./client.ts", import.meta.url));
   }
@@ -273,7 +274,7 @@ export class Balanced {
           ? true
           : null;
       },
-      this.#patienceMs,
+      { limitMs: this.#patienceMs },
     );
   }
 

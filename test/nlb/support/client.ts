@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { serve } from "../../unit/network/lab.ts";
+import { serve } from "../../unit/network/test-network.ts";
 import { Datagrams, countClients, countDatagrams } from "./many.ts";
 import { Talks } from "./talks.ts";
 import type { Client, Outcome, Traffic } from "./traffic.ts";

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { DEFAULT_RULE } from "../../../src/nlb/core/parameters.ts";
 import type { NlbEvent } from "../../../src/nlb/host/facade.ts";
 import { Random } from "../../simulation/random.ts";
-import { until } from "../../unit/network/lab.ts";
+import { until } from "../../support/until.ts";
 import { Balanced } from "./balanced.ts";
 import type { Silence } from "./many.ts";
 import type { TalksOutcome } from "./talks.ts";

@@ -2,7 +2,7 @@ import { createSocket } from "node:dgram";
 import { createServer } from "node:http";
 import type { Server } from "node:http";
 import { createServer as createPlainServer } from "node:net";
-import { serve } from "../../unit/network/lab.ts";
+import { serve } from "../../unit/network/test-network.ts";
 
 /** A web server on a host: reports which host it is, counts whom it accepted, and has a long download. */
 

@@ -37,10 +37,12 @@ async function play(cluster: Launcher, { type, prepare, values = [], serves, bre
   const isThere = (): boolean => shell(`{ ${serves}; } > /dev/null 2>&1`, place);
   const find = (): Promise<ResourceView> => client.ask("resource show", name);
   const reaches = (state: string): Promise<unknown> =>
-    until(`${name} is ${state}`, async () => (await find()).state === state, 180_000).catch(async (error: Error) => {
-      const { state: found, reason } = await find();
-      throw new Error(`${error.message}: it is ${found}. ${reason.text}`);
-    });
+    until(`${name} is ${state}`, async () => (await find()).state === state, { limitMs: 180_000 }).catch(
+      async (error: Error) => {
+        const { state: found, reason } = await find();
+        throw new Error(`${error.message}: it is ${found}. ${reason.text}`);
+      },
+    );
   const began = performance.now();
   const times: string[] = [];
   const note = (what: string): number => times.push(`${what} ${((performance.now() - began) / 1000).toFixed(1)} s`);
@@ -53,7 +55,7 @@ async function play(cluster: Launcher, { type, prepare, values = [], serves, bre
   await done("resource", "create", name, "--role", name, "--type", type, ...given, ...polls);
   await done("role", "start", name);
   await reaches("Online");
-  await until(`${name} serves`, isThere, 20_000);
+  await until(`${name} serves`, isThere, { limitMs: 20_000 });
   note("online");
 
   const { id } = await find();
@@ -73,7 +75,7 @@ async function play(cluster: Launcher, { type, prepare, values = [], serves, bre
   await until(
     `${name} is back`,
     async () => (await find()).failures.count > 0 && (await find()).state === "Online" && isThere(),
-    60_000,
+    { limitMs: 60_000 },
   ).catch(async (error: Error) => {
     throw new Error(`${error.message}: ${(await find()).state}, ${(await find()).reason.text}`);
   });

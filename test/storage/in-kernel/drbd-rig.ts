@@ -9,7 +9,7 @@ import { namesOf, statusOf } from "../../../src/storage/drivers/drbd/status.ts";
 import { releaseVolume } from "../../../src/storage/volume.ts";
 import { take } from "./every-driver.ts";
 import type { Rig } from "./every-driver.ts";
-import { log, nextClaimant, sh, until } from "./support.ts";
+import { log, nextClaimant, shHere, until } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
 /** Both sides of a replicated disk in one kernel, each with the keeper that the service would run. */
@@ -76,7 +76,7 @@ export class Side implements TestNode {
   }
 
   setTable(table = `0 ${this.#sectors} linear ${this.raw} 0`): Promise<string> {
-    return sh(`${DM} load ${this.name} --table '${table}'; ${DM} resume --nolockfs --noflush ${this.name}`);
+    return shHere(`${DM} load ${this.name} --table '${table}'; ${DM} resume --nolockfs --noflush ${this.name}`);
   }
 
   grow(): Promise<string> {
@@ -85,7 +85,7 @@ export class Side implements TestNode {
   }
 
   hang(): Promise<string> {
-    return sh(`${DM} suspend --nolockfs --noflush ${this.name}`);
+    return shHere(`${DM} suspend --nolockfs --noflush ${this.name}`);
   }
 }
 
@@ -107,11 +107,11 @@ let isCut = false;
 /** Silently drops what the two sides send each other. */
 export async function cut(): Promise<void> {
   isCut = true;
-  await sh([a, b].map(({ address }) => `ip rule add pref 10 to ${address} blackhole`).join("\n"));
+  await shHere([a, b].map(({ address }) => `ip rule add pref 10 to ${address} blackhole`).join("\n"));
 }
 
 export async function heal(): Promise<void> {
-  if (isCut) await sh("ip rule del pref 10; ip rule del pref 10");
+  if (isCut) await shHere("ip rule del pref 10; ip rule del pref 10");
   isCut = false;
 }
 
@@ -140,9 +140,11 @@ function tick(): void {
 }
 
 export async function setUp(): Promise<void> {
-  await sh(`modprobe dm-mod; ip rule add pref 100 lookup local; ip rule del pref 0`);
-  for (const { name, raw } of [a, b]) await sh(`${DM} create ${name} --table '0 ${SECTORS} linear ${raw} 0'`);
-  await sh(`for name in a b; do ln -sf /dev/$(${DM} info -c --noheadings -o blkdevname $name) /dev/mapper/$name; done`);
+  await shHere(`modprobe dm-mod; ip rule add pref 100 lookup local; ip rule del pref 0`);
+  for (const { name, raw } of [a, b]) await shHere(`${DM} create ${name} --table '0 ${SECTORS} linear ${raw} 0'`);
+  await shHere(
+    `for name in a b; do ln -sf /dev/$(${DM} info -c --noheadings -o blkdevname $name) /dev/mapper/$name; done`,
+  );
   log.copies = [a.copy, b.copy];
   const fresh = log.copies.map((copy) => ({ copy, force: false, version: 0 }));
   setCopies({ complete: [a.copy], chosen: a.copy, fresh });

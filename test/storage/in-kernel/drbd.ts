@@ -22,7 +22,7 @@ import {
   log,
   nextClaimant,
   readWord,
-  sh,
+  shHere,
   succeeds,
   until,
   volumeOf,
@@ -52,7 +52,7 @@ async function obstacleOn(side: Side): Promise<string> {
 
 /** A struck copy is overwritten also after a split brain, so only the kernel's log shows that there was one. */
 async function assertNoSplitBrain(): Promise<void> {
-  const text = await sh("dmesg");
+  const text = await shHere("dmesg");
   assert.match(text, /drbd_sync_handshake/);
   assert.doesNotMatch(text, /split-brain/i);
 }
@@ -101,10 +101,10 @@ describe("drbd: the fence", () => {
   });
 
   test("rule 4: the writes that the loser holds fail, and it rejoins without a split brain", async () => {
-    await sh("dmesg --clear");
+    await shHere("dmesg --clear");
     const claimant = nextClaimant(a, { format: "force" });
     const { path } = await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
-    await sh(`${writeScript(`${path}/file`, "old")}; sync -f ${path}`);
+    await shHere(`${writeScript(`${path}/file`, "old")}; sync -f ${path}`);
     await a.stopService();
     await cut();
     // Both reach the local disk before DRBD notices the cut.
@@ -129,14 +129,14 @@ describe("drbd: failed and lost copies", () => {
   afterEach(() => rig.reset());
 
   test("an owner that wakes up after it has lost the disk unmounts it, and rejoins without a split brain", async () => {
-    await sh("dmesg --clear");
+    await shHere("dmesg --clear");
     const claimant = nextClaimant(a, { format: "force" });
     const { path } = await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
     await a.stopService();
     await cut();
     // The unmount begins before DRBD has noticed anything.
     const released = releaseVolume(a.disk, claimant, null, () => undefined);
-    await sh(`echo late > ${path}/file || :`);
+    await shHere(`echo late > ${path}/file || :`);
     const winner = await take(b);
     assert.ok(await writeWord(winner.device, "winner"));
     await heal();
@@ -170,7 +170,7 @@ describe("drbd: stale copies", () => {
     await until("b has noticed the cut", () => b.status!.connection === "WFConnection");
     await Promise.all([a.stopService(), b.stopService()]);
     await Promise.all([a.awaitPeer(b), b.awaitPeer(a)]);
-    await sh(`drbdsetup detach ${a.names.minor} --force`);
+    await shHere(`drbdsetup detach ${a.names.minor} --force`);
     await heal();
     await until("DRBD has refused the connection", () => a.status!.connection === "StandAlone");
     checkSafety("lost write", () => assert.equal(hasData(a.status!), false));
@@ -185,7 +185,7 @@ describe("drbd: stale copies", () => {
     await a.stopService();
     await a.awaitPeer(b);
     await a.setTable(`0 ${SECTORS} error`);
-    await sh(`drbdsetup detach ${a.names.minor} --force`);
+    await shHere(`drbdsetup detach ${a.names.minor} --force`);
     await heal();
     await until("they are connected", () => a.status!.connection === "Connected");
     a.restartService();
@@ -252,7 +252,7 @@ describe("drbd: administration", () => {
   test("a verification finds a block that differs, and a copy is rebuilt", async () => {
     const { signal } = new AbortController();
     await b.shutDown();
-    await sh(writeScript(b.raw, "rotten"));
+    await shHere(writeScript(b.raw, "rotten"));
     b.restartService();
     await until("b is back", () => b.status?.connection === "Connected");
     await a.settle();
@@ -284,7 +284,7 @@ describe("drbd: administration", () => {
   });
 
   test("a copy that was promoted by hand loses its writes to the next start, and is demoted", async () => {
-    await sh(`drbdsetup primary ${a.names.minor}`);
+    await shHere(`drbdsetup primary ${a.names.minor}`);
     const owner = await take(b);
     const isAcknowledged = await writeWord(a.names.device, "by hand");
     checkSafety("two owners", () => assert.equal(isAcknowledged, false));
@@ -306,7 +306,7 @@ describe("drbd: administration", () => {
     b.restartService();
     await until("b is back", () => b.status?.disk === "UpToDate");
     await b.shutDown();
-    await sh(`wipefs -aq /dev/mapper/b; mkfs.ext4 -qF /dev/mapper/b`);
+    await shHere(`wipefs -aq /dev/mapper/b; mkfs.ext4 -qF /dev/mapper/b`);
     b.restartService();
     await until("it is refused", () => /holds no copy of this disk/.test(b.keeper.problem?.text ?? ""));
     setCopies({ complete: [a.copy], fresh: [{ copy: b.copy, force: false, version: 8 }] });
@@ -330,7 +330,7 @@ describe("drbd: the shared secret", () => {
       lines.filter((line) => line.includes(SECRET)),
       [],
     );
-    assert.ok((await sh(`drbdsetup show ${a.names.resource}`)).includes(`"${SECRET}"`));
+    assert.ok((await shHere(`drbdsetup show ${a.names.resource}`)).includes(`"${SECRET}"`));
   });
 
   for (const address of ["127.0.0.9", "::1"])
@@ -338,15 +338,18 @@ describe("drbd: the shared secret", () => {
       const names = { resource: "spare", minor: "7809", device: "/dev/drbd7809" };
       const [local, remote] = [endpointOf(address, "7808"), endpointOf(address, "7809")];
       const shown = `drbdsetup show --show-defaults spare; drbdsetup disconnect '${local}' '${remote}' --force`;
-      await sh("drbdsetup new-resource spare; drbdsetup new-minor spare 7809 0");
+      await shHere("drbdsetup new-resource spare; drbdsetup new-minor spare 7809 0");
       try {
         await connect(names, { local, remote }, SECRET, false);
         await assert.rejects(connect(names, { local, remote }, SECRET, false), /another DRBD resource has this node's/);
         const options = `--protocol=C --ping-int=2 --ping-timeout=10 --timeout=15 --connect-int=2 --ko-count=2 \
           --verify-alg=sha256 --cram-hmac-alg=sha256 --shared-secret=${SECRET}`;
-        assert.equal(await sh(shown), await sh(`drbdsetup connect spare '${local}' '${remote}' ${options}; ${shown}`));
+        assert.equal(
+          await shHere(shown),
+          await shHere(`drbdsetup connect spare '${local}' '${remote}' ${options}; ${shown}`),
+        );
       } finally {
-        await sh("drbdsetup down spare");
+        await shHere("drbdsetup down spare");
       }
       await assert.rejects(connect(names, { local, remote }, SECRET, false), /its DRBD resource does not exist/);
     });
@@ -354,6 +357,6 @@ describe("drbd: the shared secret", () => {
 
 test("a logical volume has an id that a reboot does not change", async () => {
   const uuid = `LVM-${"a".repeat(64)}`;
-  await sh(`DM_DISABLE_UDEV=1 dmsetup create volume --uuid ${uuid} --table '0 2048 error'`);
+  await shHere(`DM_DISABLE_UDEV=1 dmsetup create volume --uuid ${uuid} --table '0 2048 error'`);
   assert.match(findDevice(uuid).path, /^\/dev\/dm-\d+$/);
 });

@@ -8,7 +8,7 @@ import { drivers } from "../../../src/storage/drivers/index.ts";
 import { isInUse } from "../../../src/storage/mounts.ts";
 import { releaseVolume, takeVolume, whyNotWritable } from "../../../src/storage/volume.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { nextClaimant, readWord, sh, succeeds, volumeOf, work, workOf, writeWord } from "./support.ts";
+import { nextClaimant, readWord, shHere, succeeds, volumeOf, work, workOf, writeWord } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
 /** What `src/storage/contract.ts` asks of every driver. The file of each engine calls {@link testDriver}. */
@@ -150,7 +150,7 @@ function testFailover({ a, b }: Rig, fileSystem: FileSystem): void {
     assert.equal(await winner.unmount(), null);
 
     const back = await take(a);
-    await sh(
+    await shHere(
       `blockdev --flushbufs ${back.device}; ${fileSystem === "xfs" ? "xfs_repair -n" : "e2fsck -fn"} ${back.device}`,
     );
     const again = await mount(a, fileSystem, back.claimant);

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { initiatorScript, targetScript } from "../../../src/lab/kernel/iscsi.ts";
 import { attributeOf } from "../../../src/storage/devices.ts";
-import { sh } from "./support.ts";
+import { shHere } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
 /**
@@ -23,7 +23,7 @@ export interface ScsiNode extends TestNode {
 }
 
 export async function startTarget(): Promise<void> {
-  await sh(`
+  await shHere(`
     modprobe -a dm-multipath dm-round-robin xfs
     dmsetup --noudevsync create ${BACKING} --table "0 $(blockdev --getsz /dev/ubdb) linear /dev/ubdb 0"
     dmsetup mknodes
@@ -31,10 +31,10 @@ export async function startTarget(): Promise<void> {
 }
 
 export async function logIn(name: string): Promise<ScsiNode> {
-  const lines = (await sh(initiatorScript({ name, portals: PORTALS }))).split("\n");
+  const lines = (await shHere(initiatorScript({ name, portals: PORTALS }))).split("\n");
   const [first, second] = lines.map((line) => basename(line));
   const groups = [first, second].map((path) => `round-robin 0 1 1 /dev/${path} 1`).join(" ");
-  const minor = await sh(`
+  const minor = await shHere(`
     dmsetup --noudevsync create ${name} --uuid mpath-${name} \
       --table "0 ${attributeOf(first!, "size")} multipath 1 queue_if_no_path 0 2 1 ${groups}"
     dmsetup info -c --noheadings -o minor ${name}`);
@@ -43,11 +43,11 @@ export async function logIn(name: string): Promise<ScsiNode> {
 
 /** As the kernel leaves a path whose connection is lost. */
 export async function failPath({ map }: ScsiNode, path: string): Promise<void> {
-  await sh(`echo offline > /sys/block/${path}/device/state; dmsetup message ${map} 0 fail_path /dev/${path}`);
+  await shHere(`echo offline > /sys/block/${path}/device/state; dmsetup message ${map} 0 fail_path /dev/${path}`);
 }
 
 export async function restorePath({ map }: ScsiNode, path: string): Promise<void> {
-  await sh(`echo running > /sys/block/${path}/device/state; dmsetup message ${map} 0 reinstate_path /dev/${path}`);
+  await shHere(`echo running > /sys/block/${path}/device/state; dmsetup message ${map} 0 reinstate_path /dev/${path}`);
 }
 
 /** A script for a command that must not be lost to a pending unit attention. */
@@ -85,7 +85,7 @@ export async function resetNodes(nodes: readonly ScsiNode[]): Promise<void> {
       dmsetup --noudevsync resume ${map}; blockdev --setrw ${disk.id}; umount /srv/${name} 2> /dev/null || :`,
   );
   const path = nodes[0]!.paths[0];
-  await sh(`
+  await shHere(`
     rm -rf ${SHIM} ${SHIM}.used; dmsetup --noudevsync resume ${BACKING}
     ${each.join("\n")}
     ${persistScript(path, "--out --register-ignore --param-sark=1")}

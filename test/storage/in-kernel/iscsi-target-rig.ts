@@ -6,7 +6,7 @@ import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import type { PrivateValues, Remedy, ResourceContext } from "../../../src/monitor/resource-type.ts";
 import { iscsiTargetServer as type } from "../../../src/resources/iscsi-target/index.ts";
 import { runTool } from "../../../src/storage/tools.ts";
-import { sh, succeeds, until } from "./support.ts";
+import { shHere, succeeds, until } from "./support.ts";
 
 /** Roles with an iSCSI Target Server, driven as a resource monitor does it, and initiators, all in one kernel. */
 
@@ -59,7 +59,7 @@ export class Role {
 
   /** Starts on an empty disk. */
   async create(settings: Partial<IscsiSettings>, mkfs = "mkfs.ext4 -qF"): Promise<void> {
-    await sh(`${mkfs} ${this.#device}; mkdir -p ${this.path}`);
+    await shHere(`${mkfs} ${this.#device}; mkdir -p ${this.path}`);
     this.set({ targets: [], disks: [], secrets: new Map(), ...settings });
     await this.start();
     assert.equal(this.trouble, null);
@@ -80,7 +80,7 @@ export class Role {
 
   async start(): Promise<void> {
     [this.trouble, this.failure] = [null, null];
-    await sh(`mountpoint -q ${this.path} || mount ${this.#device} ${this.path}`);
+    await shHere(`mountpoint -q ${this.path} || mount ${this.#device} ${this.path}`);
     this.#state = await type.open!(this.#context);
     await type.online(this.#context, this.#state);
     this.#timer = setInterval(() => type.looksAlive!(this.#context, this.#state), 200);
@@ -100,7 +100,7 @@ export class Role {
     assert.equal(await type.clear!(this.#context, this.#state), null);
     assert.equal(this.remedy, null);
     this.#state = null;
-    await sh(`umount ${this.path}`);
+    await shHere(`umount ${this.path}`);
   }
 
   /** As when its monitor is killed. */
@@ -109,20 +109,20 @@ export class Role {
     this.#state = null;
     const { code, errors } = await runTool(this.remedy!.command, this.remedy!.words, 60_000);
     assert.equal(code, 0, errors);
-    await sh(`umount ${this.path}`);
+    await shHere(`umount ${this.path}`);
   }
 
   /** The next start has only what has reached the device by now. */
   async crash(): Promise<void> {
     await this.stopChecks();
-    await sh(`dd if=${this.#device} of=/tmp/image bs=1M iflag=direct conv=sparse status=none`);
+    await shHere(`dd if=${this.#device} of=/tmp/image bs=1M iflag=direct conv=sparse status=none`);
     await this.kill();
-    await sh(`dd if=/tmp/image of=${this.#device} bs=1M oflag=direct status=none`);
+    await shHere(`dd if=/tmp/image of=${this.#device} bs=1M oflag=direct status=none`);
   }
 }
 
 export async function startInitiators(): Promise<void> {
-  await sh(`
+  await shHere(`
     modprobe -a iscsi_tcp sd_mod sg; mkdir -p /etc/iscsi /run/lock/iscsi
     echo InitiatorName=${iqnOf("default")} > /etc/iscsi/initiatorname.iscsi
     setsid --fork iscsid --foreground < /dev/null > /var/log/iscsid.log 2>&1
@@ -142,7 +142,7 @@ export async function logIn(
   const portal = address.includes(":") ? `[${address}]` : address;
   const node = `iscsiadm -m node -T ${iqnOf(target)} -p ${portal}:3260,1 -I ${initiator}`;
   const settings = Object.entries(auth).map(([name, value]) => `-n node.session.auth.${name} -v ${value}`);
-  await sh(`${node} -o new; ${node} -o update -n node.session.initial_login_retry_max -v 1 ${settings.join(" ")}`);
+  await shHere(`${node} -o new; ${node} -o update -n node.session.initial_login_retry_max -v 1 ${settings.join(" ")}`);
   return succeeds(`${node} --login`);
 }
 
@@ -178,7 +178,7 @@ export async function connect(initiator: string, role: Role, target: string): Pr
 /** Waits for the session, and takes pending unit attentions first. */
 export async function persist(device: string, words: string): Promise<string> {
   await until(`${device} answers`, () => succeeds(`sg_turs ${device} || [ $? = 24 ]`));
-  return sh(`sg_persist --no-inquiry ${words} ${device}`);
+  return shHere(`sg_persist --no-inquiry ${words} ${device}`);
 }
 
 /** Such as "0xa 0xb, held by 0xa: Write Exclusive". */

@@ -7,7 +7,7 @@ import { ROOT, STORES, whyNoTarget } from "../../../src/resources/iscsi-target/c
 import { checkSafety } from "../../support/safety.ts";
 import { connect, deviceOf, diskOf, findDevice, iqnOf, logIn, logOut, MIB, persist } from "./iscsi-target-rig.ts";
 import { reservationsOf, Role, startInitiators, targetOf } from "./iscsi-target-rig.ts";
-import { readWord, sh, until, writeWord } from "./support.ts";
+import { readWord, shHere, until, writeWord } from "./support.ts";
 
 const san = new Role("san", "/dev/ubdb", "127.0.0.21");
 const other = new Role("other", "/dev/ubdc", "::1");
@@ -17,7 +17,7 @@ const ONE = { targets: [db], disks: [data] };
 const HELD_BY_A = "0xa 0xb, held by 0xa: Write Exclusive";
 
 const wwidOn = (device: string): string => readFileSync(`/sys/block/${device.slice(5)}/device/wwid`, "utf8").trim();
-const sizeOf = async (device: string): Promise<number> => Number(await sh(`blockdev --getsize64 ${device}`));
+const sizeOf = async (device: string): Promise<number> => Number(await shHere(`blockdev --getsize64 ${device}`));
 
 /** a and b register, and a reserves. */
 async function reserve(aptpl: "--param-aptpl" | "", type = 1): Promise<readonly [string, string]> {
@@ -45,8 +45,8 @@ afterEach(async () => {
 });
 
 test("a kernel without the modules is named as the reason", async () => {
-  await sh("mkdir -p /usr/local/sbin; ln -s /bin/false /usr/local/sbin/modprobe");
-  const reason = await whyNoTarget().finally(() => sh("rm /usr/local/sbin/modprobe"));
+  await shHere("mkdir -p /usr/local/sbin; ln -s /bin/false /usr/local/sbin/modprobe");
+  const reason = await whyNoTarget().finally(() => shHere("rm /usr/local/sbin/modprobe"));
   assert.match(reason ?? "", /kernel has no module target_core_mod/);
   assert.equal(await whyNoTarget(), null);
 });
@@ -65,14 +65,14 @@ test("identity, data and the last preemption survive a crash", async () => {
   await checkRefused(a);
   const word = await readWord(b);
   checkSafety("lost write", () => assert.equal(word, "kept"));
-  assert.match(await sh(`sg_vpd --page=di ${b}`), new RegExp(wwidOf(data.serial).slice(1)));
+  assert.match(await shHere(`sg_vpd --page=di ${b}`), new RegExp(wwidOf(data.serial).slice(1)));
   assert.ok(await writeWord(b, "second"));
 });
 
 test("on XFS too, writes and registrations are durable when they are acknowledged", async () => {
   await onXfs.create(ONE, "modprobe xfs; mkfs.xfs -qf");
   const a = await connect("a", onXfs, "db");
-  assert.equal(await sh(`cat /sys/block/${a.slice(5)}/queue/write_cache`), "write through");
+  assert.equal(await shHere(`cat /sys/block/${a.slice(5)}/queue/write_cache`), "write through");
   await onXfs.stopChecks();
   assert.ok(await writeWord(a, "kept"));
   await persist(a, "--out --register --param-sark=a --param-aptpl");
@@ -114,7 +114,7 @@ test("a reservation of type 8 is restored from the kernel's file, and from the c
   await san.start();
   assert.equal(await reservationsOf(a), held);
   await san.stop();
-  await sh(`mount /dev/ubdb ${san.path}; : > ${san.path}/iscsi/reservations/${data.serial}.aptpl`);
+  await shHere(`mount /dev/ubdb ${san.path}; : > ${san.path}/iscsi/reservations/${data.serial}.aptpl`);
   await san.start();
   assert.equal(await reservationsOf(a), held);
 });
@@ -122,14 +122,14 @@ test("a reservation of type 8 is restored from the kernel's file, and from the c
 test("only listed initiators log in, and a removed one loses its session and reservation for good", async () => {
   await san.create(ONE);
   const discover = (name: string) =>
-    sh(`iscsiadm -m discovery -t st -p ${san.address} -I ${name} -o nonpersistent || :`);
+    shHere(`iscsiadm -m discovery -t st -p ${san.address} -I ${name} -o nonpersistent || :`);
   assert.equal(await logIn("c", san, "db"), false);
   assert.equal(await discover("c"), "");
   assert.equal(await discover("a"), `${san.address}:3260,1 ${db.iqn}`);
   const [, b] = await reserve("--param-aptpl");
   await san.change({ targets: [{ ...db, initiators: ["b", "c"].map(iqnOf) }] });
   assert.ok(await writeWord(await connect("c", san, "db"), "new"));
-  assert.doesNotMatch(await sh(`cat ${ROOT}/iscsi/${db.iqn}/tpgt_1/acls/*/info`), /muster:a\b/);
+  assert.doesNotMatch(await shHere(`cat ${ROOT}/iscsi/${db.iqn}/tpgt_1/acls/*/info`), /muster:a\b/);
   await san.change({ targets: [db] });
   await san.stop();
   await san.start();
@@ -168,11 +168,11 @@ test("disks are added, grown and removed in a session, and one that does not fit
   assert.match(san.trouble ?? "", /^virtual disk 'huge': the role's disk has only \d+M free/);
   assert.equal(existsSync(`${san.path}/iscsi/huge.img`), false);
   assert.ok(statSync(`${san.path}/iscsi/data.img`).blocks * 512 >= 8 * MIB);
-  await sh("iscsiadm -m session --rescan");
+  await shHere("iscsiadm -m session --rescan");
   assert.equal(await sizeOf(await deviceOf("a", "db", 3)), 512 * MIB);
   assert.equal(findDevice("a", "db", 1), null);
   assert.equal(await sizeOf(a), 8 * MIB);
-  await sh(`dd if=/dev/zero of=${a} bs=1M seek=7 count=1 oflag=direct status=none`);
+  await shHere(`dd if=/dev/zero of=${a} bs=1M seek=7 count=1 oflag=direct status=none`);
   const removed = await deviceOf("a", "db", 3);
   assert.deepEqual(await san.change({ disks: [grown] }), ["Online", "Online"]);
   assert.equal(san.trouble, null);
@@ -190,7 +190,7 @@ test("disks are added, grown and removed in a session, and one that does not fit
 test("a missing file is reported, and not replaced by an empty disk", async () => {
   await san.create(ONE);
   await san.stop();
-  await sh(`mount /dev/ubdb ${san.path}; rm ${san.path}/iscsi/data.img`);
+  await shHere(`mount /dev/ubdb ${san.path}; rm ${san.path}/iscsi/data.img`);
   await san.start();
   assert.match(san.trouble ?? "", /data.img is missing/);
   assert.equal(existsSync(`${san.path}/iscsi/data.img`), false);
@@ -218,7 +218,7 @@ test("it fails when its port is taken, or when another program disables its targ
   await assert.rejects(san.create(ONE), /cannot listen on 127.0.0.21:3260/).finally(() => listener.close());
   await san.stop();
   await san.start();
-  await sh(`echo 0 > ${ROOT}/iscsi/${db.iqn}/tpgt_1/enable`);
+  await shHere(`echo 0 > ${ROOT}/iscsi/${db.iqn}/tpgt_1/enable`);
   await until("it has failed", () => san.failure !== null);
   assert.match(san.failure!, /another program has changed the target/);
 });

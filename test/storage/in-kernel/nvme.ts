@@ -7,13 +7,13 @@ import { createNvmeDriver, nvmeDriver } from "../../../src/storage/drivers/nvme/
 import { readRegistrations } from "../../../src/storage/drivers/scsi/persist.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { persistScript, PORTALS, startTarget } from "./iscsi-rig.ts";
-import { nextClaimant, readWord, sh, work, writeWord } from "./support.ts";
+import { nextClaimant, readWord, shHere, work, writeWord } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
 /** Linux 6.1 has no NVMe target with reservations. So the disk is a SCSI disk, and sg_persist reads its keys. */
 
 async function logIn(name: string): Promise<TestNode> {
-  const device = basename(await sh(initiatorScript({ name, portals: PORTALS.slice(0, 1) })));
+  const device = basename(await shHere(initiatorScript({ name, portals: PORTALS.slice(0, 1) })));
   return { name, disk: { driver: "nvme", id: `/dev/${device}`, settings: {} } };
 }
 
@@ -45,7 +45,7 @@ test("a registered node replaces its key, and removes a stranger", async () => {
   const earlier = await take(b);
   const later = await take(b);
   assert.equal((await earlier.check())?.isLost, true);
-  await sh(persistScript(basename(a.disk.id), "--out --register --param-sark=abc"));
+  await shHere(persistScript(basename(a.disk.id), "--out --register --param-sark=abc"));
   assert.match((await later.check())?.text ?? "", /key 0xabc.*removed/);
   assert.equal(await writeWord(a.disk.id, "stranger"), false);
 });

@@ -9,7 +9,7 @@ import { releaseVolume, takeVolume, unblockVolume } from "../../../src/storage/v
 import { checkSafety } from "../../support/safety.ts";
 import { take } from "./every-driver.ts";
 import { createImage, devices, mapByHand, MONITOR, nodesOf, reset } from "./rbd-rig.ts";
-import { nextClaimant, sh, succeeds, volumeOf, work, writeWord } from "./support.ts";
+import { nextClaimant, shHere, succeeds, volumeOf, work, writeWord } from "./support.ts";
 
 const MIB = 1_048_576;
 
@@ -29,19 +29,19 @@ describe("rbd: faults and administration", () => {
     assert.match(await why({ settings: { usr: "x" } }), /usr=x is none of user=NAME/);
     assert.match(await why({ settings: { conf: "/none" } }), /^\/none is missing.*generate-minimal-conf$/);
     assert.match(await why({ settings: { user: "x" } }), /no key of client.x.*ceph auth get-or-create client.x mon/);
-    await sh("ceph-authtool --create-keyring --gen-key --name client.x /etc/ceph/ceph.client.x.keyring");
+    await shHere("ceph-authtool --create-keyring --gen-key --name client.x /etc/ceph/ceph.client.x.keyring");
     assert.match(await why({ settings: { user: "x" } }), /refuses the key of client.x/);
-    await sh("rbd create --size 4M --image-feature exclusive-lock,journaling journal");
+    await shHere("rbd create --size 4M --image-feature exclusive-lock,journaling journal");
     assert.match(await why({ id: "rbd:rbd/journal" }), /feature disable rbd\/journal journaling$/);
-    await sh("mv /usr/bin/rados /usr/bin/rados.away");
+    await shHere("mv /usr/bin/rados /usr/bin/rados.away");
     const missing = await why({});
-    await sh("mv /usr/bin/rados.away /usr/bin/rados");
+    await shHere("mv /usr/bin/rados.away /usr/bin/rados");
     assert.match(missing, /no program 'rados'.*apt install ceph-common$/);
   });
 
   test("a key with too few rights is found before the first start writes", async () => {
     const create = (user: string, pool: string) =>
-      sh(`ceph auth get-or-create client.${user} mon 'profile rbd' osd 'profile rbd pool=${pool}' \
+      shHere(`ceph auth get-or-create client.${user} mon 'profile rbd' osd 'profile rbd pool=${pool}' \
         > /etc/ceph/ceph.client.${user}.keyring`);
     await create("elsewhere", "other");
     assert.match(await why({ settings: { user: "elsewhere" } }), /lacks rights.*ceph auth caps client.elsewhere/);
@@ -70,11 +70,11 @@ describe("rbd: faults and administration", () => {
 
   test("rbd_blocklist_expire_seconds is reported, and does not keep a disk from moving", async () => {
     assert.deepEqual((await inspect(a.disk)).warnings, []);
-    await sh("rbd config image set data rbd_blocklist_expire_seconds 60");
+    await shHere("rbd config image set data rbd_blocklist_expire_seconds 60");
     const [warning = ""] = (await inspect(a.disk)).warnings;
     assert.ok(await writeWord((await take(a)).device, "loser"));
     assert.ok(await writeWord((await take(b)).device, "winner"));
-    await sh(warning.replace(/^rbd_blocklist_expire_seconds is set.*To remove it: /, ""));
+    await shHere(warning.replace(/^rbd_blocklist_expire_seconds is set.*To remove it: /, ""));
     assert.deepEqual((await inspect(a.disk)).warnings, []);
   });
 });
@@ -88,7 +88,7 @@ describe("rbd: a mounted disk", () => {
     const { path, number } = await takeVolume(volumeOf(node, "ext4"), claimant, work);
     await unblockVolume(node.disk, claimant, work.log);
     writeFileSync(`${path}/file`, "healthy", { flush: true });
-    await sh(`ip route add blackhole ${MONITOR}`);
+    await shHere(`ip route add blackhole ${MONITOR}`);
     const write = succeeds(`dd if=/dev/zero of=${path}/file bs=4096 count=1 conv=fsync`);
     const problem = await rbdDriver.check(node.disk, claimant);
     assert.deepEqual([problem?.isLost, problem?.text.startsWith("Ceph does not answer")], [false, true]);

@@ -10,7 +10,7 @@ import { addOwner, readOwners, startOf } from "../../../src/storage/drivers/rbd/
 import { checkSafety } from "../../support/safety.ts";
 import { take } from "./every-driver.ts";
 import { blocklist, clientOf, createImage, devices, interceptCeph, mapByHand, nodesOf, reset } from "./rbd-rig.ts";
-import { log, nextClaimant, readWord, sh, until, work, writeWord } from "./support.ts";
+import { log, nextClaimant, readWord, shHere, until, work, writeWord } from "./support.ts";
 
 /** The six rules of the fence, numbered as in docs/safety.md. */
 
@@ -30,8 +30,8 @@ describe("rbd: the blocklist", () => {
   test("rules 1, 3 and 5: one client is fenced, for ten years, before the next one exists", async () => {
     const loser = await take(a);
     // It has the same address, user and options, so the kernel would share the owner's client if it were allowed to.
-    await sh("rbd create --size 4M other");
-    const options = /crush_location=[^, ]+/.exec(await sh("cat /sys/bus/rbd/devices/0/config_info"))![0];
+    await shHere("rbd create --size 4M other");
+    const options = /crush_location=[^, ]+/.exec(await shHere("cat /sys/bus/rbd/devices/0/config_info"))![0];
     const bystander = await mapByHand("other", `osd_request_timeout=90,${options}`);
     interceptCeph("real; code=$?; ls /sys/bus/rbd/devices | wc -l > /tmp/mapped; exit $code");
     const winner = await take(b);
@@ -48,7 +48,7 @@ describe("rbd: the blocklist", () => {
   test("rule 2: a short entry is replaced, and nothing is mapped unless the date is read back", async () => {
     const loser = await take(a);
     const client = clientOf(loser.device);
-    await sh(`ceph osd blocklist add ${client}`);
+    await shHere(`ceph osd blocklist add ${client}`);
     interceptCeph("grep -v ' rm ' | real");
     await assert.rejects(take(b), /did not keep the former owner .* ceph osd blocklist rm /);
     assert.equal(await rbdDriver.deviceOf(b.disk), null);
@@ -63,11 +63,11 @@ describe("rbd: the record of clients", () => {
   afterEach(reset);
 
   test("rule 4: a client that no longer has the lock is fenced from the log alone, and from Ceph alone", async () => {
-    for (const lose of [() => sh("rados -p rbd rm muster.data"), () => (log.ledger = EMPTY_LEDGER)]) {
+    for (const lose of [() => shHere("rados -p rbd rm muster.data"), () => (log.ledger = EMPTY_LEDGER)]) {
       const loser = await take(a);
       assert.deepEqual(log.ledger.clients, [clientOf(loser.device)]);
       // Every such command takes the lock and releases it.
-      assert.equal(await sh(`rbd snap create data@${loser.claimant.generation}; rbd lock list data`), "");
+      assert.equal(await shHere(`rbd snap create data@${loser.claimant.generation}; rbd lock list data`), "");
       await lose();
       await take(b);
       await assertFenced(loser.device);
@@ -130,7 +130,7 @@ describe("rbd: what is on the blocklist", () => {
       [b, foreign, 3_600],
     ] as const) {
       await addOwner(image, { ...startOf(nextClaimant(node)), client });
-      await sh(`ceph osd blocklist add ${client} ${FENCE_MS / 1_000 - ageSeconds}`);
+      await shHere(`ceph osd blocklist add ${client} ${FENCE_MS / 1_000 - ageSeconds}`);
     }
     await take(a);
     await until("the record of the client is removed", async () => !(await owners()).includes(gone));

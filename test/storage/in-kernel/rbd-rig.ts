@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { attributeOf } from "../../../src/storage/devices.ts";
-import { sh } from "./support.ts";
+import { shHere } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
 /** Two nodes in one kernel that share an image of the lab's Ceph. Each has its own user, and so its own devices. */
@@ -21,13 +21,13 @@ export function nodesOf(image: string, settings: Record<string, string> = {}): {
 
 /** Like a formatted one, the image has its first block. Reading one that was never written needs no OSD. */
 export async function createImage(image: string, options = ""): Promise<void> {
-  await sh(`rbd create --size 320M ${options} ${image}`);
-  await sh(`dd if=/dev/zero of=${await mapByHand(image)} bs=4096 count=1 oflag=direct status=none`);
+  await shHere(`rbd create --size 320M ${options} ${image}`);
+  await shHere(`dd if=/dev/zero of=${await mapByHand(image)} bs=4096 count=1 oflag=direct status=none`);
   await reset();
 }
 
 export function mapByHand(image: string, options = "noshare"): Promise<string> {
-  return sh(`rbd device map --id muster --options noudev,${options} ${image}`);
+  return shHere(`rbd device map --id muster --options noudev,${options} ${image}`);
 }
 
 export function devices(): string[] {
@@ -40,7 +40,7 @@ export function clientOf(device: string): string {
 
 /** The years until each entry expires. */
 export async function blocklist(): Promise<Map<string, number>> {
-  const lines = (await sh("ceph osd blocklist ls")).split("\n").map((line) => line.split(" "));
+  const lines = (await shHere("ceph osd blocklist ls")).split("\n").map((line) => line.split(" "));
   return new Map(lines.map(([client, until]) => [client!, (Date.parse(until!) - Date.now()) / (365 * 86_400_000)]));
 }
 
@@ -53,6 +53,6 @@ export function interceptCeph(script: string): void {
 
 export async function reset(): Promise<void> {
   rmSync(WRAPPER, { force: true });
-  await sh(`ip route del blackhole ${MONITOR} || :; umount /srv/a || :; umount /srv/b || :`);
+  await shHere(`ip route del blackhole ${MONITOR} || :; umount /srv/a || :; umount /srv/b || :`);
   for (const name of devices()) writeFileSync("/sys/bus/rbd/remove_single_major", `${name.slice(3)} force`);
 }

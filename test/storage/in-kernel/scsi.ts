@@ -17,17 +17,18 @@ import { take, testDriver } from "./every-driver.ts";
 import { trial } from "./fence-test.ts";
 import { BACKING, failPath, intercept, logIn, persistScript, PORTALS, resetNodes, restorePath } from "./iscsi-rig.ts";
 import { startTarget, takeScript } from "./iscsi-rig.ts";
-import { nextClaimant, readWord, sh, succeeds, until, volumeOf, work, writeScript, writeWord } from "./support.ts";
+import { nextClaimant, readWord, shHere, succeeds, until, volumeOf, work, writeScript, writeWord } from "./support.ts";
 import type { TestNode } from "./support.ts";
 
 await startTarget();
 const a = await logIn("a");
 const b = await logIn("b");
 const reset = () => resetNodes([a, b]);
-const protect = async ({ disk }: TestNode) => void (await sh(`blockdev --setro ${disk.id}`));
+const protect = async ({ disk }: TestNode) => void (await shHere(`blockdev --setro ${disk.id}`));
 const key = (claimant: Claimant): string => printKey(keyOf(claimant));
 const registrations = () => readRegistrations(b.paths[0]);
-const unregister = (path: string) => sh(persistScript(path, "--out --register-ignore --param-aptpl --param-sark=0"));
+const unregister = (path: string) =>
+  shHere(persistScript(path, "--out --register-ignore --param-aptpl --param-sark=0"));
 const asPlain = (node: TestNode): TestNode => ({ ...node, disk: { ...node.disk, driver: "plain" } });
 
 testDriver({ driver: "scsi", a, b, reset, protect });
@@ -38,7 +39,7 @@ describe("scsi: reservations", () => {
 
   test("a stranger's disk is refused and left as it is, until an administrator allows taking it", async () => {
     for (const type of [1, 5, 7]) {
-      await sh(takeScript(b.paths[0], "0xabc").replace("type=5", `type=${type}`));
+      await shHere(takeScript(b.paths[0], "0xabc").replace("type=5", `type=${type}`));
       const before = await registrations();
       await assert.rejects(take(a), /outside this cluster.*muster disk take-over data$/);
       assert.deepEqual(await registrations(), before);
@@ -51,10 +52,10 @@ describe("scsi: reservations", () => {
 
   test("the owner removes a stranger that registers, and notices a cleared reservation", async () => {
     const owner = await take(a);
-    await sh(persistScript(b.paths[0], "--out --register --param-aptpl --param-sark=abc"));
+    await shHere(persistScript(b.paths[0], "--out --register --param-aptpl --param-sark=abc"));
     assert.match((await owner.check())?.text ?? "", /key 0xabc.*removed/);
     assert.equal(await writeWord(b.disk.id, "stranger"), false);
-    assert.match(await sh(persistScript(b.paths[0], "--report-capabilities")), /PTPL_A\): 1/);
+    assert.match(await shHere(persistScript(b.paths[0], "--report-capabilities")), /PTPL_A\): 1/);
     await reset();
     assert.equal((await owner.check())?.isLost, true);
     assert.deepEqual(await registrations(), { holder: null, keys: [] });
@@ -72,7 +73,7 @@ describe("scsi: reservations", () => {
 
   test("the fence returns only when a write that the storage has accepted is over", async () => {
     const loser = await take(a);
-    await sh(`dmsetup --noudevsync suspend --nolockfs ${BACKING}`);
+    await shHere(`dmsetup --noudevsync suspend --nolockfs ${BACKING}`);
     const write = writeWord(loser.device, "late");
     await until("the write is sent", () => !attributeOf(a.paths[0], "inflight").endsWith(" 0"));
     intercept("--preempt", "touch /run/preempting; real; code=$?; touch /run/preempted; exit $code");
@@ -80,7 +81,7 @@ describe("scsi: reservations", () => {
     await until("the preemption is sent", () => existsSync("/run/preempting"));
     await sleepMs(1_000);
     const isEarly = existsSync("/run/preempted");
-    await sh(`dmsetup --noudevsync resume ${BACKING}`);
+    await shHere(`dmsetup --noudevsync resume ${BACKING}`);
     assert.ok(await writeWord((await taking).device, "winner"));
     await write;
     const word = await readWord(b.disk.id);
@@ -112,7 +113,7 @@ describe("scsi: transport errors", () => {
   });
 
   test("a path that breaks while the keys are read leaves no other key behind", async () => {
-    await sh(persistScript(b.paths[0], "--out --register --param-sark=abc"));
+    await shHere(persistScript(b.paths[0], "--out --register --param-sark=abc"));
     // The path that is asked first stays broken.
     const isBroken = `rmdir $0.used; [ -e /run/broken ] || echo "$*" > /run/broken; [ "$(cat /run/broken)" = "$*" ]`;
     intercept("--read-keys", `if ${isBroken}; then ${disrupted("NO registered reservation keys")}; else real; fi`);
@@ -134,7 +135,7 @@ describe("scsi: the write cache", () => {
   test("a write cache that the kernel did not know of is flushed after the disk is taken", async () => {
     const mode = () => attributeOf(basename(a.disk.id), "queue/write_cache");
     // "temporary" changes only what the kernel believes. Any other word, even a refused one, lets a rescan correct it.
-    await sh(`for path in ${a.paths.join(" ")}; do
+    await shHere(`for path in ${a.paths.join(" ")}; do
         type=$(echo /sys/block/$path/device/scsi_disk/*/cache_type)
         echo temporary write through > $type; echo unknown > $type || :
       done
@@ -149,8 +150,8 @@ describe("fence-test", () => {
   afterEach(reset);
 
   test("it passes with reservations, fails without a fence, and changes no data", async () => {
-    await sh(`dd if=/dev/urandom of=${a.disk.id} bs=4096 count=2 oflag=direct status=none`);
-    const content = () => sh(`dd if=${b.disk.id} bs=4096 count=2 iflag=direct status=none | cksum`);
+    await shHere(`dd if=/dev/urandom of=${a.disk.id} bs=4096 count=2 oflag=direct status=none`);
+    const content = () => shHere(`dd if=${b.disk.id} bs=4096 count=2 iflag=direct status=none | cksum`);
     const before = await content();
     assert.equal(await trial(asPlain(a), asPlain(b)), "accepted a wrote while b had the disk");
     assert.equal(await trial(a, b), "refused");
@@ -158,7 +159,7 @@ describe("fence-test", () => {
   });
 
   test("it proves nothing if no node can write, and leaves a mounted disk alone", async () => {
-    await sh(takeScript(b.paths[0], "0xabc"));
+    await shHere(takeScript(b.paths[0], "0xabc"));
     assert.match(await trial(asPlain(a), asPlain(b)), /^unknown a could not write/);
     await reset();
     const claimant = nextClaimant(a, { format: "force" });
@@ -191,7 +192,7 @@ describe("scsi: paths", () => {
   test("a path that was down at the start is registered when it returns, before it carries I/O", async () => {
     await failPath(a, a.paths[0]);
     const owner = await take(a);
-    await sh(`echo running > /sys/block/${a.paths[0]}/device/state`);
+    await shHere(`echo running > /sys/block/${a.paths[0]}/device/state`);
     assert.match((await owner.check())?.text ?? "", /1 of 2 paths/);
     await restorePath(a, a.paths[0]);
     await failPath(a, a.paths[1]);
@@ -203,7 +204,7 @@ describe("scsi: paths", () => {
     const loser = await take(a);
     assert.ok(await writeWord(loser.device, "before"));
     await restorePath(a, a.paths[1]);
-    await sh("dmsetup message a 0 switch_group 2");
+    await shHere("dmsetup message a 0 switch_group 2");
     const fence = takeScript(b.paths[0], key(nextClaimant(b)), key(loser.claimant));
     const write = `(${writeScript(loser.device, "loser")}; echo $? > /run/written) > /dev/null 2>&1 &`;
     intercept("--register --param-rk=0x0", `${fence}; real; ${write} sleep 1`);
@@ -217,9 +218,9 @@ describe("scsi: paths", () => {
 
   test("after a crash in the middle of that, the device is resumed without the registration", async () => {
     const loser = await take(a);
-    await sh("dmsetup --noudevsync suspend --noflush --nolockfs a");
+    await shHere("dmsetup --noudevsync suspend --noflush --nolockfs a");
     await take(b);
-    await sh(persistScript(a.paths[0], `--out --register --param-sark=${key(loser.claimant)}`));
+    await shHere(persistScript(a.paths[0], `--out --register --param-sark=${key(loser.claimant)}`));
     await unblockVolume(a.disk, loser.claimant, assert.fail);
     const isAcknowledged = await writeWord(loser.device, "loser");
     checkSafety("two owners", () => assert.equal(isAcknowledged, false));
@@ -246,17 +247,17 @@ describe("scsi: as administrators set it up", () => {
   const leave = "dmsetup --noudevsync remove a b || :; iscsiadm -m node --logoutall=all";
 
   test("without multipath, one path works and two are refused", async () => {
-    await sh(`${leave}; ${initiatorScript({ name: "single", portals: PORTALS.slice(0, 1) })}`);
+    await shHere(`${leave}; ${initiatorScript({ name: "single", portals: PORTALS.slice(0, 1) })}`);
     const owner = await take(node);
     assert.equal(await owner.check(), null);
     await unregister(basename(owner.device));
     assert.equal((await owner.check())?.isLost, true);
-    await sh(initiatorScript({ name: "double", portals: PORTALS.slice(0, 1) }));
+    await shHere(initiatorScript({ name: "double", portals: PORTALS.slice(0, 1) }));
     await assert.rejects(take(node), /same id.*dm-multipath/);
   });
 
   test("with multipathd the disk is found by its id, and unmounted after all paths have failed", async () => {
-    await sh(`${leave}; ${initiatorScript({ name: "c", portals: PORTALS, hasMultipath: true })}`);
+    await shHere(`${leave}; ${initiatorScript({ name: "c", portals: PORTALS, hasMultipath: true })}`);
     const seen = (await discoverDisks()).map((disk) => `${disk.id} ${disk.drivers.join()} ${disk.initiators}`);
     assert.deepEqual(
       seen.filter((line) => /naa|scsi/.test(line)),
@@ -272,16 +273,16 @@ describe("scsi: as administrators set it up", () => {
     const active = paths.map((one) => ({ device: `/dev/${one}`, isUsable: true, state: "active" }));
     assert.equal(active.length, 2);
     assert.deepEqual(await seenPaths(), active);
-    await sh(`echo offline > /sys/block/${paths[0]}/device/state`);
+    await shHere(`echo offline > /sys/block/${paths[0]}/device/state`);
     assert.deepEqual(await seenPaths(), [{ ...active[0], isUsable: false, state: "offline" }, active[1]]);
 
-    for (const one of paths.slice(1)) await sh(`echo offline > /sys/block/${one}/device/state`);
+    for (const one of paths.slice(1)) await shHere(`echo offline > /sys/block/${one}/device/state`);
     const write = succeeds(`dd if=/dev/zero of=${path}/file count=1 conv=fsync`);
     await until("no path", async () => /no path/.test((await scsiDriver.check(node.disk, claimant))?.text ?? ""));
     assert.equal(await releaseVolume(node.disk, claimant, number, work.log), null);
     assert.equal(await write, false);
 
-    for (const one of paths) await sh(`echo running > /sys/block/${one}/device/state`);
+    for (const one of paths) await shHere(`echo running > /sys/block/${one}/device/state`);
     await until("a path", async () => (await scsiDriver.whyUnreachable(node.disk)) === null);
     await takeVolume(volumeOf(node, "ext4"), nextClaimant(node), work);
     assert.ok(await isQueueing());
@@ -290,8 +291,8 @@ describe("scsi: as administrators set it up", () => {
   test("with multipathd the mounted file system grows with its disk, and an unmounted one is left alone", async () => {
     const { mountPoint } = volumeOf(node, "ext4");
     const order = { disk: node.disk, mountPoint, fileSystem: "ext4" } as const;
-    const [first, second] = [await sh("blockdev --getsz /dev/ubdb"), await sh("blockdev --getsz /dev/ubdc")];
-    await sh(`
+    const [first, second] = [await shHere("blockdev --getsz /dev/ubdb"), await shHere("blockdev --getsz /dev/ubdc")];
+    await shHere(`
       printf '0 ${first} linear /dev/ubdb 0\\n${first} ${second} linear /dev/ubdc 0\\n' | dmsetup reload ${BACKING}
       dmsetup --noudevsync resume ${BACKING}`);
     const before = statfsSync(mountPoint).blocks;

@@ -1,40 +1,30 @@
-import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { changeLedger, EMPTY_LEDGER } from "../../../src/model/disk-ledger.ts";
 import type { LedgerAnswer, LedgerChange } from "../../../src/model/disk-ledger.ts";
 import type { DiskConsent, DiskSpec, FileSystem } from "../../../src/model/disks.ts";
-import { sleepMs } from "../../../src/platform/clock.ts";
 import type { Claimant } from "../../../src/storage/contract.ts";
 import { runTool, TOOL_PATH } from "../../../src/storage/tools.ts";
 import type { Volume, VolumeWork } from "../../../src/storage/volume.ts";
+import { localShell, sh } from "../../support/sh.ts";
+import { untilWith } from "../../support/until.ts";
 
 /** For tests that run in a host with its own kernel. They change its devices: never run them on a real machine. */
 
 /** Where QEMU emulates the host, a step takes several times as long. */
 const LIMIT_MS = 180_000;
-const POLL_MS = 100;
+const HERE = localShell({ PATH: TOOL_PATH });
 
-/** Runs a shell script that must succeed. @returns its output */
-export function sh(script: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const child = spawn("sh", ["-ec", script], { env: { PATH: TOOL_PATH }, timeout: LIMIT_MS });
-    let [output, errors] = ["", ""];
-    child.stdout.on("data", (text) => (output += text));
-    child.stderr.on("data", (text) => (errors += text));
-    child.once("close", (code) => (code === 0 ? resolve(output.trim()) : reject(new Error(`${script}: ${errors}`))));
-  });
+export const until = untilWith({ limitMs: LIMIT_MS, everyMs: 100 });
+
+/** `sh` on this host. */
+export function shHere(script: string): Promise<string> {
+  return sh(HERE, script, { limitMs: LIMIT_MS, stopsAtError: true });
 }
 
 export function succeeds(script: string): Promise<boolean> {
-  return sh(script).then(
+  return shHere(script).then(
     () => true,
     () => false,
   );
-}
-
-export async function until(what: string, isReached: () => Promise<boolean> | boolean): Promise<void> {
-  for (const untilMs = performance.now() + LIMIT_MS; !(await isReached()); await sleepMs(POLL_MS))
-    assert.ok(performance.now() < untilMs, `timed out: ${what}`);
 }
 
 /** Stands in for the cluster's log. The tests have one disk at a time. */
@@ -98,5 +88,5 @@ export function writeWord(device: string, word: string): Promise<boolean> {
 }
 
 export async function readWord(device: string): Promise<string> {
-  return (await sh(`dd if=${device} bs=4096 count=1 iflag=direct status=none`)).split("\n")[0]!;
+  return (await shHere(`dd if=${device} bs=4096 count=1 iflag=direct status=none`)).split("\n")[0]!;
 }

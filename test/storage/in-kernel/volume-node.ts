@@ -9,7 +9,7 @@ import { monotonicMs } from "../../../src/platform/clock.ts";
 import { volumeAccess } from "../../../src/resources/volume-access.ts";
 import { volumeServer } from "../../../src/resources/volume-server.ts";
 import { Volumes } from "../../../src/service/storage/volumes.ts";
-import { sh } from "./support.ts";
+import { shHere } from "./support.ts";
 
 /** What a service and its monitor do for volumes, as a process in the namespaces of one node. */
 
@@ -52,8 +52,8 @@ async function carryOut({ action, resource, providers = [] }: Effect): Promise<v
   // All nodes see one mount of each disk. Its fence has tests of its own.
   const path = resource.privateProperties["MountPoint"];
   if (path !== undefined) {
-    stops.set(resource.id, async () => void (await sh(`umount ${path}`)));
-    await sh(`mkdir -p ${path}; mount --bind ${DISKS}/${resource.name} ${path}`);
+    stops.set(resource.id, async () => void (await shHere(`umount ${path}`)));
+    await shHere(`mkdir -p ${path}; mount --bind ${DISKS}/${resource.name} ${path}`);
   }
   if (type === undefined) return;
   const groups: number[] = [];
@@ -74,7 +74,7 @@ async function carryOut({ action, resource, providers = [] }: Effect): Promise<v
   const opened = await type.open!(context);
   stops.set(resource.id, async () => {
     await type.offline?.(context, opened);
-    for (const group of groups) await sh(`kill -KILL -${group} || :`);
+    for (const group of groups) await shHere(`kill -KILL -${group} || :`);
     while ((await type.clear!(context, opened)) !== null);
   });
   await type.online(context, opened);

@@ -7,7 +7,7 @@ import type { Command } from "../../../src/model/inputs.ts";
 import { quoteWord } from "../../../src/model/quote.ts";
 import type { VolumeView } from "../../../src/model/volumes.ts";
 import { Driver } from "../../unit/core/driver.ts";
-import { sh, succeeds, until } from "./support.ts";
+import { shHere, succeeds, until } from "./support.ts";
 import { DISKS } from "./volume-node.ts";
 import type { FromNode, ToNode } from "./volume-node.ts";
 
@@ -37,7 +37,7 @@ export class VolumeNode {
     const holder = spawn("unshare", ["--mount", "--net", "sh", "-ec", NODE_SCRIPT]);
     await once(holder.stdout, "data");
     this.#enter = ["--target", String(holder.pid), "--mount", "--net"];
-    await sh(`ip link add ${this.name} type veth peer name eth0 netns ${holder.pid}`);
+    await shHere(`ip link add ${this.name} type veth peer name eth0 netns ${holder.pid}`);
     await this.sh(`ip address add 10.0.0.${this.id}/24 dev eth0; ip link set eth0 up; ip link set lo up`);
     await this.plug();
     await this.startService();
@@ -64,11 +64,11 @@ export class VolumeNode {
   }
 
   unplug(): Promise<string> {
-    return sh(`ip link set ${this.name} nomaster`);
+    return shHere(`ip link set ${this.name} nomaster`);
   }
 
   plug(): Promise<string> {
-    return sh(`ip link set ${this.name} master lan up`);
+    return shHere(`ip link set ${this.name} master lan up`);
   }
 
   /** What a power-off does to a coordinator. */
@@ -81,7 +81,7 @@ export class VolumeNode {
   }
 
   sh(script: string): Promise<string> {
-    return sh(this.#inside(script));
+    return shHere(this.#inside(script));
   }
 
   succeeds(script: string): Promise<boolean> {
@@ -167,11 +167,11 @@ export async function untilActive(name: string): Promise<[VolumeNode, VolumeNode
 
 /** @param disks by the name of each, its device */
 export async function setUp(disks: Readonly<Record<string, string>>): Promise<void> {
-  await sh(
+  await shHere(
     "modprobe -a vxlan macvlan nfsv4; mkdir -p /ClusterStorage; ip link add lan type bridge; ip link set lan up",
   );
   for (const [name, device] of Object.entries(disks)) {
-    await sh(`mkfs.ext4 -q ${device}; mkdir -p ${DISKS}/${name}; mount ${device} ${DISKS}/${name}`);
+    await shHere(`mkfs.ext4 -q ${device}; mkdir -p ${DISKS}/${name}; mount ${device} ${DISKS}/${name}`);
     command({ verb: "disk.add", name, id: name, driver: "scsi" });
   }
   await Promise.all(nodes.map((node) => node.boot()));

@@ -5,7 +5,7 @@ import { sleepMs } from "../../../src/platform/clock.ts";
 import { numberOf } from "../../../src/storage/mounts.ts";
 import { namesOf } from "../../../src/storage/shared/nfs/names.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { sh, until } from "./support.ts";
+import { shHere, until } from "./support.ts";
 import { DISKS } from "./volume-node.ts";
 import { command, fail, logged, nodes, setUp, untilActive, volumeOf } from "./volume-rig.ts";
 import type { VolumeNode } from "./volume-rig.ts";
@@ -287,6 +287,6 @@ function testAdministration(): void {
     const { id } = namesOf("test", "logs");
     const left = `ls /ClusterStorage /run/netns /run/muster-volumes /sys/class/net | grep -e ^logs -e ${id}`;
     for (const node of nodes) await until("nothing is left", async () => !(await node.succeeds(left)));
-    assert.doesNotMatch(await sh("dmesg"), /lost \d+ locks/);
+    assert.doesNotMatch(await shHere("dmesg"), /lost \d+ locks/);
   });
 }

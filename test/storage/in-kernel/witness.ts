@@ -17,7 +17,7 @@ import { append, initialise, read, record, testWitness } from "../../support/wit
 import { take } from "./every-driver.ts";
 import { BACKING, failPath, intercept, logIn, resetNodes, startTarget } from "./iscsi-rig.ts";
 import type { ScsiNode } from "./iscsi-rig.ts";
-import { sh, until } from "./support.ts";
+import { shHere, until } from "./support.ts";
 
 await startTarget();
 const a = await logIn("a");
@@ -28,7 +28,7 @@ const witnessOf = ({ disk }: ScsiNode, place = "w"): Witness => createRecordWitn
 
 async function reset(): Promise<void> {
   await resetNodes([a, b]);
-  await sh(`rm -rf ${DD} /run/dd.*; blkdiscard --force --zeroout ${RAW}`);
+  await shHere(`rm -rf ${DD} /run/dd.*; blkdiscard --force --zeroout ${RAW}`);
 }
 
 /** The nodes that made the records. */
@@ -39,7 +39,7 @@ async function claimants(witness: Witness): Promise<number[] | string> {
 
 /** Overwrites some bytes of a slot behind the back of the reservation. */
 function damage(offset: number): Promise<string> {
-  return sh(`printf damage | dd of=${RAW} bs=1 seek=${offset + 30} conv=notrunc,fsync status=none`);
+  return shHere(`printf damage | dd of=${RAW} bs=1 seek=${offset + 30} conv=notrunc,fsync status=none`);
 }
 
 /** The next write stops just before it is sent, until `wake` is called. */
@@ -119,7 +119,7 @@ describe("disk witness: its disk", () => {
 
   test("a disk with data, of a role or of another cluster is refused and left as it is", async () => {
     const refuses = async (reason: RegExp, witness = witnessOf(b), cluster = "test"): Promise<void> => {
-      const look = async () => [await readRegistrations(b.paths[0]), await sh(`head -c 1M ${RAW} | cksum`)];
+      const look = async () => [await readRegistrations(b.paths[0]), await shHere(`head -c 1M ${RAW} | cksum`)];
       const before = await look();
       await assert.rejects(proveDisk(b.disk.id, cluster), reason);
       const result = await initialise(witness);
@@ -129,7 +129,7 @@ describe("disk witness: its disk", () => {
     await take(a);
     await refuses(/reserved for another purpose/);
     await reset();
-    await sh(`mkfs.ext4 -q ${a.disk.id}`);
+    await shHere(`mkfs.ext4 -q ${a.disk.id}`);
     await refuses(/holds ext4/);
     await reset();
     await initialise(witnessOf(a));

@@ -20,11 +20,11 @@ export const PROFILE = "slow";
 export async function settledOwner(through: LabHost): Promise<string> {
   const areUp = async (): Promise<boolean> =>
     (await ask<ClusterView>(through, "/v1/cluster"))?.nodesUp === HOSTS.length;
-  await until("all nodes are up", areUp, ASK_MS);
+  await until("all nodes are up", areUp, { everyMs: ASK_MS });
   let role: GroupView | null = null;
   const isOnline = async (): Promise<boolean> =>
     (role = await ask<GroupView>(through, "/v1/groups/db"))?.state === "Online";
-  await until("the role is online", isOnline, ASK_MS);
+  await until("the role is online", isOnline, { everyMs: ASK_MS });
   return role!.ownerNode!;
 }
 

@@ -40,7 +40,7 @@ export class PowerSwitch {
   static async install(cluster: LabCluster): Promise<PowerSwitch> {
     const power = new PowerSwitch(cluster.lab);
     for (const host of cluster.lab.hosts)
-      await sh(host, "cd /usr/sbin; cat > fence_lab; chmod +x fence_lab; sync -f .", AGENT);
+      await sh(host, "cd /usr/sbin; cat > fence_lab; chmod +x fence_lab; sync -f .", { input: AGENT });
     for (const { name } of cluster.lab.hosts)
       await cluster.muster(
         "n1",
@@ -55,14 +55,14 @@ export class PowerSwitch {
   }
 
   /** A node believes "off" only after it has seen "on". */
-  untilTrusted(): Promise<void> {
+  untilTrusted(): Promise<unknown> {
     const { hosts } = this.#lab;
     return until("each node has tried the fence agents", () =>
       hosts.every((host) => hosts.every(({ name }) => name === host.name || this.#seen.has(sighting(host, name)))),
     );
   }
 
-  untilIdle(): Promise<void> {
+  untilIdle(): Promise<unknown> {
     return until("the fence agent has switched the host on again", () => this.#resetting.size === 0);
   }
 

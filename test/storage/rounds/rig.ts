@@ -24,9 +24,9 @@ export interface RigDisk {
   /** Starts a writer on the owner. It is started again there after a power-off if {@link Rig.refusesLoser}. */
   startWriter(owner: string): Writer;
   /** Resolves when the next fault can be survived: for example, when the copies are in sync. */
-  untilProtected?(): Promise<void>;
+  untilProtected?(): Promise<unknown>;
   /** Resolves when the rig is no longer switching a host off or on. */
-  untilIdle?(): Promise<void>;
+  untilIdle?(): Promise<unknown>;
   /** After the role has stopped: files on this machine with the file system, one for each copy, for e2fsck. */
   images(): readonly string[] | Promise<readonly string[]>;
 }

@@ -223,7 +223,7 @@ describe("what consoles are told as it happens", () => {
     // The health is computed again much later: that keeps no change waiting.
     await facade.command({ verb: "group.online", group: "web" });
     const isOnline = (): boolean => first.told.at(-1)!.data.overview.roles[0]?.state === "Online";
-    await until("the next one, too", isOnline, 10_000);
+    await until("the next one, too", isOnline, { limitMs: 10_000 });
     // Too many changes to name are no reason to send the roles that have none.
     for (let time = 0; time < 100; time++) await facade.command({ verb: "group.restart", group: "web" });
     await until("many are told", () => first.told.at(-1)!.data.changes === null);

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { Lab } from "../../../src/lab/lab.ts";
 import { processState } from "../../../src/lab/processes.ts";
-import { CANNOT, run } from "../network/lab.ts";
+import { CANNOT, run } from "../network/test-network.ts";
 
 const from = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
 
@@ -16,7 +16,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { DISK, cleanUpAfterExit, diskPrefix } from ${from("../../../bench/support/cleanup.ts")};
 import { withLab } from ${from("../../lab/support/with-lab.ts")};
-import { Lab } from ${from("../network/lab.ts")};
+import { Lab } from ${from("../network/test-network.ts")};
 cleanUpAfterExit();
 const { namespace } = new Lab(1).machine(1);
 const options = { detached: true, stdio: "ignore" };

@@ -14,6 +14,7 @@ import { Watch } from "../../../src/cli/top/watch.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { createLocalServer } from "../../../src/http/http-server.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
+import { until } from "../../support/until.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { serveLocally } from "../api/local-api.ts";
 
@@ -107,23 +108,25 @@ describe("muster top", () => {
       const server = createLocalServer(api);
       await new Promise<void>((resolve) => server.listen(socket, resolve));
       const told: string[] = [];
-      const until = async (what: string): Promise<void> => {
-        for (const endMs = Date.now() + 60_000; !told.includes(what); await new Promise((r) => setTimeout(r, 10)))
-          if (Date.now() > endMs) assert.fail(`no '${what}' in ${told.join(", ")}`);
-      };
+      const untilShown = (what: string) =>
+        until(
+          () => `'${what}' is in ${told.join(", ")}`,
+          () => told.includes(what),
+          { limitMs: 60_000 },
+        );
       const second = join(directory, "second.sock");
       const watch = new Watch([{ socket }, { socket: second }], {
         onKnown: ({ roles }) => void told.push(`${roles.length} roles`),
         onLost: (why) => void told.push(why === null ? "found" : "lost"),
       });
       const ended = watch.run();
-      await until("0 roles");
+      await untilShown("0 roles");
       server.close();
       server.closeAllConnections();
-      await until("lost");
+      await untilShown("lost");
       await facade.command({ verb: "group.create", name: "web" });
       const end = await serveLocally(facade, second);
-      await until("1 roles");
+      await untilShown("1 roles");
       watch.stop();
       await ended;
       await end();

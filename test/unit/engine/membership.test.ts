@@ -4,9 +4,10 @@ import { createServer } from "node:net";
 import type { Socket } from "node:net";
 import { test } from "node:test";
 import { sequencerName } from "../../../src/engine/local/names.ts";
+import { until } from "../../support/until.ts";
 import { clock, median, nodesOf, pause, TestCluster } from "./cluster.ts";
 import type { TestMember } from "./cluster.ts";
-import { newCluster, record, until } from "./recorder.ts";
+import { newCluster, record } from "./recorder.ts";
 
 /** Who is here: real processes that start, die, hang and stop. */
 

@@ -8,8 +8,9 @@ import { call, Role } from "../../../src/engine/local/handshake.ts";
 import { sequencerName } from "../../../src/engine/local/names.ts";
 import { MEMBER_QUEUE_BYTES_MAX } from "../../../src/engine/local/timing.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
+import { until } from "../../support/until.ts";
 import { clock, TestCluster } from "./cluster.ts";
-import { newCluster, record, until } from "./recorder.ts";
+import { newCluster, record } from "./recorder.ts";
 
 /** Order, limits and speed of multicasts. */
 

@@ -3,7 +3,6 @@ import type { Engine, EngineListener } from "../../../src/engine/contract.ts";
 import { createLocalEngine } from "../../../src/engine/local/local.ts";
 import type { LocalEngineOptions } from "../../../src/engine/local/local.ts";
 import type { Member } from "../../../src/model/identifiers.ts";
-import { PATIENCE_MS } from "../../support/patience.ts";
 
 /** An engine in the process of the test that records its events. */
 export interface Recorder {
@@ -38,13 +37,4 @@ export function record(
 
 export function newCluster(): { clusterId: string; key: Buffer } {
   return { clusterId: `test-${randomBytes(6).toString("hex")}`, key: randomBytes(32) };
-}
-
-/** Waits until it holds. @throws after `waitMs` */
-export async function until(what: string, holds: () => boolean, waitMs = PATIENCE_MS): Promise<void> {
-  const end = performance.now() + waitMs;
-  while (!holds()) {
-    if (performance.now() > end) throw new Error(`not within ${waitMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
 }

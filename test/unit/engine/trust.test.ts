@@ -8,7 +8,8 @@ import { answer, call, Role } from "../../../src/engine/local/handshake.ts";
 import type { CallFailure } from "../../../src/engine/local/handshake.ts";
 import { createLocalEngine } from "../../../src/engine/local/local.ts";
 import { sequencerName } from "../../../src/engine/local/names.ts";
-import { newCluster, record, until } from "./recorder.ts";
+import { until } from "../../support/until.ts";
+import { newCluster, record } from "./recorder.ts";
 
 /** Abstract sockets can be bound and called by any process: strangers, other versions, other keys. */
 

@@ -7,8 +7,9 @@ import type { LeaseStatus } from "../../../src/lease/thread/host.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { gateTable } from "../../../src/network/gate-rules.ts";
 import { checkSafety } from "../../support/safety.ts";
-import type { Remote } from "../network/lab.ts";
-import { CANNOT, Lab, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import type { Remote } from "../network/test-network.ts";
+import { CANNOT, TestNetwork } from "../network/test-network.ts";
 
 const TOKEN_MS = 500;
 const PARAMETERS = leaseParameters({ tokenMs: TOKEN_MS });
@@ -20,12 +21,12 @@ const SLACK_MS = 1_000;
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 
 describe("three lease workers with gates of their own", { skip: CANNOT }, () => {
-  let lab: Lab;
+  let lab: TestNetwork;
   let nodes: Remote[] = [];
   let client: Remote;
 
   before(() => {
-    lab = new Lab(4);
+    lab = new TestNetwork(4);
     for (const number of [1, 2, 3]) lab.on(number, ["ip", "addr", "add", `${ADDRESS}/32`, "dev", "lo"]);
     client = lab.remote(4);
   });

@@ -5,7 +5,7 @@ import { monotonicMs } from "../../../src/lease/thread/clock.ts";
 import type { LeaseHostOptions } from "../../../src/lease/thread/host.ts";
 import { LeaseHost } from "../../../src/lease/thread/host.ts";
 import { Nftables } from "../../../src/network/nftables.ts";
-import { serve } from "../network/lab.ts";
+import { serve } from "../network/test-network.ts";
 
 /** A node's service as far as the lease goes: a main loop and a lease host. */
 

@@ -4,7 +4,8 @@ import { after, before, describe, test } from "node:test";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { SEED } from "../../support/seed.ts";
-import { CLEAR_ENVIRONMENT, Workbench, runs, until } from "./helpers.ts";
+import { until } from "../../support/until.ts";
+import { CLEAR_ENVIRONMENT, Workbench, runs } from "./helpers.ts";
 import { ServiceProcess } from "./service.ts";
 
 /** `SEED=n` makes other choices, `MUSTER_TEST_ROUNDS=n` makes it longer. */

@@ -7,7 +7,8 @@ import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { hasEnded, readProcesses } from "../../../src/platform/process-table.ts";
 import { checkSafety } from "../../support/safety.ts";
-import { CLEAR_ENVIRONMENT, Workbench, runs, until, untilGone } from "./helpers.ts";
+import { until } from "../../support/until.ts";
+import { CLEAR_ENVIRONMENT, Workbench, runs, untilGone } from "./helpers.ts";
 import { ServiceProcess } from "./service.ts";
 
 /** A tree that makes it hard: children in other sessions, without files, without environment. */

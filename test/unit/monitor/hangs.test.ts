@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { CallJournal, closeJournal, journalOf, openJournal } from "../../../src/monitor/call-journal.ts";
-import { Workbench, until } from "./helpers.ts";
+import { until } from "../../support/until.ts";
+import { Workbench } from "./helpers.ts";
 import type { TestHost } from "./helpers.ts";
 
 /** A type that breaks its monitor after `online` has returned, while another resource is always in a call. */

@@ -10,7 +10,7 @@ import { killProcess } from "../../../src/monitor/processes/role-processes.ts";
 import { parseLines } from "../../../src/monitor/runtime/output-lines.ts";
 import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts";
 import { ProcessMonitorHost } from "../../../src/monitor/supervisor/host.ts";
-import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
+import { monotonicMs } from "../../../src/platform/clock.ts";
 import {
   hasEnded,
   readFileLocksLimit,
@@ -19,6 +19,7 @@ import {
   readVariable,
 } from "../../../src/platform/process-table.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
+import { until } from "../../support/until.ts";
 
 /** Generous: two noisy cores, and other tests beside this one. */
 
@@ -29,20 +30,6 @@ export const CLEAR_ENVIRONMENT = MARKS_WORK ? "env -i" : "env";
 
 export type StateReport = Extract<MonitorReport, { kind: "state" }>;
 
-export async function until<T>(
-  what: string,
-  probe: () => T | null | undefined | false | 0,
-  limitMs = PATIENCE_MS,
-): Promise<T> {
-  const deadlineMs = monotonicMs() + limitMs;
-  for (;;) {
-    const value = probe();
-    if (value) return value;
-    if (monotonicMs() > deadlineMs) throw new Error(`waited ${limitMs} ms in vain for: ${what}`);
-    await sleepMs(3);
-  }
-}
-
 export function runs(processId: number): boolean {
   const entry = readProcess(processId);
   return entry !== null && !hasEnded(entry);
@@ -51,7 +38,7 @@ export function runs(processId: number): boolean {
 /** Waits until a process is gone. @returns how long it took */
 export async function untilGone(processId: number, limitMs = PATIENCE_MS): Promise<number> {
   const startedMs = monotonicMs();
-  await until(`process ${processId} to be gone`, () => !runs(processId), limitMs);
+  await until(`process ${processId} to be gone`, () => !runs(processId), { limitMs });
   return monotonicMs() - startedMs;
 }
 
@@ -155,7 +142,7 @@ export class Workbench {
     for (const host of this.hosts) await host.host.stop({ graceful: false, reason: "end of the test" });
     let left: number[] = [];
     try {
-      await until("all processes of the test to end", () => this.processes().length === 0, 3000);
+      await until("all processes of the test to end", () => this.processes().length === 0, { limitMs: 3000 });
     } catch {
       left = this.processes();
       for (const processId of left) killProcess(processId);
@@ -211,7 +198,7 @@ export class TestHost {
         const last = this.reports.findLast((report) => report.resource === resource);
         return last?.state === state && (effect === undefined || last.effect === effect) ? last : null;
       },
-      limitMs,
+      { limitMs },
     );
   }
 

@@ -16,8 +16,9 @@ import { after, before, describe, test } from "node:test";
 import { outdatedCode } from "../../../src/monitor/processes/outdated-code.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { readVariable } from "../../../src/platform/process-table.ts";
+import { until } from "../../support/until.ts";
 import type { TestHost } from "./helpers.ts";
-import { CLEAR_ENVIRONMENT, Workbench, runs, until, untilGone } from "./helpers.ts";
+import { CLEAR_ENVIRONMENT, Workbench, runs, untilGone } from "./helpers.ts";
 
 describe("the life of a resource", () => {
   let bench: Workbench;

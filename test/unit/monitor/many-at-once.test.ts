@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Workbench, until } from "./helpers.ts";
+import { until } from "../../support/until.ts";
+import { Workbench } from "./helpers.ts";
 
 const COUNT = 150;
 

@@ -7,7 +7,8 @@ import { after, before, describe, test } from "node:test";
 import { parseLines, stamped } from "../../../src/monitor/runtime/output-lines.ts";
 import { lastLineOf, RoleOutput, outputPath } from "../../../src/monitor/runtime/role-output.ts";
 import { ERROR_LINE } from "../../../src/resources/virtual-machine/qemu-process.ts";
-import { Workbench, runs, until } from "./helpers.ts";
+import { until } from "../../support/until.ts";
+import { Workbench, runs } from "./helpers.ts";
 
 /** A file's lines without their times. */
 function textOf(file: string): string {

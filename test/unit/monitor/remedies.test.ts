@@ -6,8 +6,9 @@ import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { freePort } from "../../support/free-port.ts";
+import { until } from "../../support/until.ts";
 import type { StateReport, TestHost } from "./helpers.ts";
-import { Workbench, runs, until } from "./helpers.ts";
+import { Workbench, runs } from "./helpers.ts";
 
 /** The monitor tries the gentlest remedy first. */
 

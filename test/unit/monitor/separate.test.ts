@@ -6,8 +6,9 @@ import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { killProcess } from "../../../src/monitor/processes/role-processes.ts";
 import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { readProcess } from "../../../src/platform/process-table.ts";
+import { until } from "../../support/until.ts";
 import type { TestHost } from "./helpers.ts";
-import { Workbench, runs, until, untilGone } from "./helpers.ts";
+import { Workbench, runs, untilGone } from "./helpers.ts";
 import { ServiceProcess } from "./service.ts";
 
 /** Beside its program, a type that breaks its monitor when a file specifies how. */

@@ -4,8 +4,9 @@ import { fork } from "node:child_process";
 import type { MonitorOrder } from "../../../src/monitor/contract.ts";
 import type { MonitorHostOptions } from "../../../src/monitor/supervisor/host.ts";
 import { hasEnded, readProcesses } from "../../../src/platform/process-table.ts";
+import { until } from "../../support/until.ts";
 import type { StateReport } from "./helpers.ts";
-import { runs, until, untilGone } from "./helpers.ts";
+import { runs, untilGone } from "./helpers.ts";
 
 /** A node's service as a process of its own, which can be killed. */
 export class ServiceProcess {

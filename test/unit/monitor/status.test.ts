@@ -3,8 +3,9 @@ import { copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
+import { until } from "../../support/until.ts";
 import type { StateReport, TestHost } from "./helpers.ts";
-import { Workbench, until } from "./helpers.ts";
+import { Workbench } from "./helpers.ts";
 
 const example = fileURLToPath(new URL("../../../docs/examples/backup-lock.ts", import.meta.url));
 

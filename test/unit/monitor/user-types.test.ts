@@ -9,8 +9,9 @@ import { defineResourceType, privateValuesOf, toResourceTypeRecord } from "../..
 import { describeResourceTypes } from "../../../src/monitor/supervisor/describe-types.ts";
 import { loadResourceTypes } from "../../../src/monitor/type-loader.ts";
 import { builtInTypes } from "../../../src/resources/index.ts";
+import { until } from "../../support/until.ts";
 import type { TestHost } from "./helpers.ts";
-import { Workbench, runs, until } from "./helpers.ts";
+import { Workbench, runs } from "./helpers.ts";
 
 const example = fileURLToPath(new URL("../../../docs/examples/heartbeat-file.ts", import.meta.url));
 

@@ -1,20 +1,21 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { RECORD_BYTES } from "../../../src/network/connections/records.ts";
-import type { Remote } from "./lab.ts";
-import { CANNOT, Lab, until } from "./lab.ts";
+import { until } from "../../support/until.ts";
+import type { Remote } from "./test-network.ts";
+import { CANNOT, TestNetwork } from "./test-network.ts";
 
 const PROGRAM = new URL("./connections-node.ts", import.meta.url);
 const ADDRESSES = ["10.77.0.50", "fd77::50"];
 const CLIENTS = 60;
 
 describe("clients that wait for a machine that is gone", { skip: CANNOT }, () => {
-  let lab: Lab;
+  let lab: TestNetwork;
   let owner: Remote;
   let taker: Remote;
   let client: Remote;
   before(async () => {
-    lab = new Lab(3);
+    lab = new TestNetwork(3);
     [owner, taker, client] = [1, 2, 3].map((number) => lab.remote(number, PROGRAM)) as [Remote, Remote, Remote];
     give(1);
     await owner.ask("listen");

@@ -4,8 +4,9 @@ import * as core from "../../../src/core/index.ts";
 import { DRBD_PORTS } from "../../../src/model/drbd.ts";
 import { VOLUME_PORT } from "../../../src/model/volumes.ts";
 import { namesOf } from "../../../src/storage/shared/nfs/names.ts";
+import { until } from "../../support/until.ts";
 import { addCopies, addressIn, addVolume, report, threeNetworks } from "../core/three-networks.ts";
-import { CANNOT, Lab, until } from "./lab.ts";
+import { CANNOT, TestNetwork } from "./test-network.ts";
 
 /**
  * Real packets between two nodes with the service's keeper, a direct cable as their second network, and strict
@@ -16,7 +17,7 @@ const SCRIPT = new URL("./filtered-node.ts", import.meta.url);
 const NODES = [1, 2];
 const LEFTOVERS = "for f in -4 -6; do ip $f rule; ip $f route show table all; done | grep 3343 || :";
 
-function wire(lab: Lab, isV6: boolean): void {
+function wire(lab: TestNetwork, isV6: boolean): void {
   lab.on(1, ["ip", "link", "add", "eth1", "type", "veth", "peer", "name", "eth1", "netns", lab.machine(2).namespace]);
   for (const node of NODES) {
     const ends = `local ${addressIn(0, node, isV6)} remote ${addressIn(0, 3 - node, isV6)}`;
@@ -33,7 +34,7 @@ for (const isV6 of [false, true])
     `storage traffic of IPv${isV6 ? 6 : 4} moves to the second network and back`,
     { skip: CANNOT },
     async (context) => {
-      const lab = new Lab(2);
+      const lab = new TestNetwork(2);
       context.after(() => lab.close());
       wire(lab, isV6);
       const driver = addCopies(addVolume(threeNetworks(2, isV6), "data"));

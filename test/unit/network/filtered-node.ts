@@ -7,7 +7,7 @@ import { restore } from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { PortKeeper } from "../../../src/service/storage/port-keeper.ts";
-import { serve } from "./lab.ts";
+import { serve } from "./test-network.ts";
 
 /** A machine's process for tests of the port filter: it is a node with the service's keeper, or it sends packets. */
 

@@ -6,8 +6,9 @@ import { GATE_SLOTS } from "../../../src/lease/rules/parameters.ts";
 import { gateTable } from "../../../src/network/gate-rules.ts";
 import type { GateState } from "../../../src/network/gate-state.ts";
 import { SLOTS } from "../../../src/network/lease-slots.ts";
-import type { Remote } from "./lab.ts";
-import { CANNOT, Lab, until } from "./lab.ts";
+import { until } from "../../support/until.ts";
+import type { Remote } from "./test-network.ts";
+import { CANNOT, TestNetwork } from "./test-network.ts";
 
 const TABLE = gateTable("TEST");
 const ADDRESS = "10.77.0.100";
@@ -19,11 +20,11 @@ const TICK_MS = 50;
 const CLOSED_AFTER_MS = LEASE_MS + 1_000;
 
 describe("the gate in the kernel", { skip: CANNOT }, () => {
-  let lab: Lab;
+  let lab: TestNetwork;
   let node: Remote;
   let client: Remote;
   before(async () => {
-    lab = new Lab(2);
+    lab = new TestNetwork(2);
     for (const address of [`${ADDRESS}/24`, `${OTHER}/24`]) lab.on(1, ["ip", "addr", "add", address, "dev", "eth0"]);
     lab.on(1, ["ip", "addr", "add", `${ADDRESS6}/64`, "dev", "eth0", "nodad"]);
     node = lab.remote(1);

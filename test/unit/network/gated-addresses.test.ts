@@ -4,8 +4,9 @@ import { gateTable } from "../../../src/network/gate-rules.ts";
 import { ADDRESS_PROTOCOL } from "../../../src/network/netlink-messages.ts";
 import type { LinkAddress } from "../../../src/network/netlink-messages.ts";
 import { machineAddresses } from "../../../src/network/own-addresses.ts";
-import type { Remote } from "./lab.ts";
-import { CANNOT, Lab, until } from "./lab.ts";
+import { until } from "../../support/until.ts";
+import type { Remote } from "./test-network.ts";
+import { CANNOT, TestNetwork } from "./test-network.ts";
 
 const TABLE = gateTable("GATED");
 const ROLE = "10.77.0.50";
@@ -27,10 +28,10 @@ test("what no role brought is the machine's own, where the kernel shows who put 
 });
 
 describe("the gate never shuts what keeps a machine reachable", { skip: CANNOT }, () => {
-  let lab: Lab;
+  let lab: TestNetwork;
   let node: Remote;
   before(async () => {
-    lab = new Lab(2);
+    lab = new TestNetwork(2);
     node = lab.remote(1, new URL("./gated-node.ts", import.meta.url));
     await node.ask("open", [lab.machine(1).address]);
     await node.ask("begin", TABLE);

@@ -2,7 +2,7 @@ import { KernelGate } from "../../../src/network/gate.ts";
 import { Nftables } from "../../../src/network/nftables.ts";
 import { GatedAddresses } from "../../../src/service/engines/gated-addresses.ts";
 import { Driver } from "../core/driver.ts";
-import { serve } from "./lab.ts";
+import { serve } from "./test-network.ts";
 
 /** A machine's process for tests of which addresses its gate is for: lives of a service without a lease. */
 

@@ -3,11 +3,12 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { processState } from "../../../src/lab/processes.ts";
-import { CANNOT, run, until } from "./lab.ts";
+import { until } from "../../support/until.ts";
+import { CANNOT, run } from "./test-network.ts";
 
 /** A lab with a program that would outlive it; it prints the number of that process when it runs in the lab. */
 const OWNER = `
-  import { Lab } from ${JSON.stringify(import.meta.resolve("./lab.ts"))};
+  import { Lab } from ${JSON.stringify(import.meta.resolve("./test-network.ts"))};
   console.log(new Lab(1).on(1, ["sh", "-c", "setsid sleep 600 >/dev/null 2>&1 & echo $!"]).trim());
   setInterval(() => undefined, 1000);`;
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { describedAdapters, inwardAdapters } from "../../../src/network/outward-adapters.ts";
 import type { AdapterDescription } from "../../../src/network/outward-adapters.ts";
-import { CANNOT, Lab } from "./lab.ts";
+import { CANNOT, TestNetwork } from "./test-network.ts";
 
 /** As /sys/class/net shows them; omitted fields have typical values. */
 const made = (name: string, more: Partial<AdapterDescription> = {}): AdapterDescription => ({
@@ -81,7 +81,7 @@ for (const { what, adapters, inward } of MACHINES)
 
 describe("the kernel's own description", { skip: CANNOT }, () => {
   test("of a namespace with a bridge, a tap, a tunnel and a virtual cable", () => {
-    const lab = new Lab(1);
+    const lab = new TestNetwork(1);
     try {
       for (const words of [
         "link add br0 type bridge",

@@ -9,10 +9,11 @@ import { CTDB_PORT } from "../../../src/model/scale-out.ts";
 import { VOLUME_PORT } from "../../../src/model/volumes.ts";
 import { MIGRATION_PORTS } from "../../../src/qemu/migration.ts";
 import { namesOf } from "../../../src/storage/shared/nfs/names.ts";
+import { until } from "../../support/until.ts";
 import { Driver } from "../core/driver.ts";
 import { addVolume } from "../core/three-networks.ts";
 import type { Probe } from "./filtered-node.ts";
-import { CANNOT, Lab, Remote, run, until } from "./lab.ts";
+import { CANNOT, TestNetwork, Remote, run } from "./test-network.ts";
 
 /**
  * Real packets against the filter of node 1. Node 2 and a stranger are on its eth0. Node 3 is in another subnet, which
@@ -70,26 +71,29 @@ function busyCluster({ own, peer, routed, length }: Addresses): Driver {
   return driver;
 }
 
-let lab: Lab;
+let lab: TestNetwork;
 let remotes: Readonly<Record<"node" | "peer" | "stranger" | "routed" | "forger" | "guest", Remote>>;
 let sourcePort = 20_000;
 
 function setUp(): void {
-  lab = new Lab(3);
+  lab = new TestNetwork(3);
   const [forger, routed] = [lab.behind(1, "eth1", SECOND.peer), lab.behind(3, "eth1", IPV4.routed)];
   const [node, peer, stranger] = lab.machines.map(({ namespace }) => namespace) as [string, string, string];
-  const sh = (namespace: string, script: string): string =>
+  const runIn = (namespace: string, script: string): string =>
     run(["ip", "netns", "exec", namespace, "sh", "-ec", script]);
-  sh(
+  runIn(
     node,
     `sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.eth1.rp_filter=0
     ip address add fe80::1/64 dev eth1 nodad; ip route add 10.79.0.0/24 via ${IPV4.stranger}`,
   );
-  sh(peer, `ip route add default via ${IPV4.own}`);
-  sh(stranger, "sysctl -qw net.ipv6.conf.all.forwarding=1; ip address add fe80::1/64 dev eth1 nodad");
+  runIn(peer, `ip route add default via ${IPV4.own}`);
+  runIn(stranger, "sysctl -qw net.ipv6.conf.all.forwarding=1; ip address add fe80::1/64 dev eth1 nodad");
   const viaRouter = "ip route add ::/0 via fe80::1 dev eth0";
-  sh(routed, `ip address add ${IPV6.routed}/64 dev eth0 nodad; ${viaRouter}`);
-  sh(forger, `ip address add ${IPV4.peer}/32 dev eth0; ip address add ${IPV6.peer}/128 dev eth0 nodad; ${viaRouter}`);
+  runIn(routed, `ip address add ${IPV6.routed}/64 dev eth0 nodad; ${viaRouter}`);
+  runIn(
+    forger,
+    `ip address add ${IPV4.peer}/32 dev eth0; ip address add ${IPV6.peer}/128 dev eth0 nodad; ${viaRouter}`,
+  );
   const start = (namespace: string): Remote => new Remote(namespace, SCRIPT, "");
   remotes = {
     node: start(node),

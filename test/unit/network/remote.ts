@@ -3,7 +3,7 @@ import type { Server, Socket } from "node:net";
 import { connect, createServer } from "node:net";
 import { KernelGate } from "../../../src/network/gate.ts";
 import { Nftables } from "../../../src/network/nftables.ts";
-import { serve } from "./lab.ts";
+import { serve } from "./test-network.ts";
 
 /** A machine's process for tests of the gate: it has a gate, serves echoes, and asks for them. */
 

@@ -1,5 +1,5 @@
 import { AddressTable } from "../../../src/network/addresses.ts";
-import { serve } from "./lab.ts";
+import { serve } from "./test-network.ts";
 
 /** A machine's process that puts addresses on eth0 as roles do. */
 

@@ -1,6 +1,6 @@
 import { ClusterAdapter } from "../../../src/nlb/filter/adapter.ts";
 import type { AdapterPlan } from "../../../src/nlb/filter/adapter.ts";
-import { serve } from "../network/lab.ts";
+import { serve } from "../network/test-network.ts";
 
 /** A machine's process for tests of the cluster's adapter. */
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AdapterPlan } from "../../../src/nlb/filter/adapter.ts";
-import { CANNOT, Lab, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import { CANNOT, TestNetwork } from "../network/test-network.ts";
 
 const PLAN: AdapterPlan = {
   operationMode: "igmpMulticast",
@@ -18,7 +19,7 @@ test(
   "an address, or the group, that the adapter cannot have holds up no other, and comes when it can",
   { skip: CANNOT },
   async () => {
-    const lab = new Lab(1);
+    const lab = new TestNetwork(1);
     try {
       const host = lab.remote(1, new URL("./adapter-remote.ts", import.meta.url));
       const groups = (): string => lab.on(1, ["ip", "maddress", "show", "dev", "eth0"]);
@@ -48,7 +49,7 @@ test(
   "another adapter under its name, or another hardware address, is told once; an address that the plans gave it is not",
   { skip: CANNOT },
   async () => {
-    const lab = new Lab(1);
+    const lab = new TestNetwork(1);
     try {
       const host = lab.remote(1, new URL("./adapter-remote.ts", import.meta.url));
       const isHardware = (address: string): boolean =>

@@ -6,8 +6,8 @@ import type { FilterAction, FilterPlan, FilterRule } from "../../../src/nlb/core
 import { BUCKETS } from "../../../src/nlb/core/filter-contract.ts";
 import { bucketOf } from "../../../src/nlb/core/hash.ts";
 import type { AffinityEntry, TakenCounts } from "../../../src/nlb/filter/contract.ts";
-import type { Remote } from "../network/lab.ts";
-import { CANNOT, Lab } from "../network/lab.ts";
+import type { Remote } from "../network/test-network.ts";
+import { CANNOT, TestNetwork } from "../network/test-network.ts";
 
 const FOUR = "10.77.0.100";
 const SIX = "fd77::100";
@@ -61,12 +61,12 @@ const plan = (rules: readonly FilterRule[], more: Partial<FilterPlan> = {}): Fil
 });
 
 describe("the filter in nftables", { skip: CANNOT }, () => {
-  let lab: Lab;
+  let lab: TestNetwork;
   let host: Remote;
   let client: Remote;
   let localPort = 20_000;
   before(async () => {
-    lab = new Lab(2);
+    lab = new TestNetwork(2);
     for (const address of [`${FOUR}/32`, `${OTHER}/32`]) lab.on(1, ["ip", "addr", "add", address, "dev", "eth0"]);
     lab.on(1, ["ip", "addr", "add", `${SIX}/128`, "dev", "eth0", "nodad"]);
     host = lab.remote(1, new URL("./remote.ts", import.meta.url));

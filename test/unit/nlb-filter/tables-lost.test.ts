@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CANNOT } from "../network/lab.ts";
+import { CANNOT } from "../network/test-network.ts";
 import { Tcp, tcpFrame } from "./xdp-frames.ts";
-import { ALL, CLUSTER_MAC, FilterLab, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
+import { ALL, CLUSTER_MAC, FilterNetwork, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
 
 /** Another program deletes the tables, as reloading a firewall does. */
 
@@ -20,7 +20,7 @@ for (const engine of ["nftables", "xdp"] as const) {
       `are opened: ${engine}`,
     { skip: engine === "xdp" ? SKIP : CANNOT },
     async () => {
-      const lab = new FilterLab();
+      const lab = new FilterNetwork();
       const losesTables = async (...families: readonly string[]): Promise<void> => {
         for (const family of families) lab.lab.on(1, ["nft", "delete", "table", family, "muster_nlb_eth0"]);
       };

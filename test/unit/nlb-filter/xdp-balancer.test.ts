@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DEFAULT_RULE, HEARTBEAT_PROFILES } from "../../../src/nlb/core/parameters.ts";
 import type { BalancerOptions, BalancerSnapshot } from "../../../src/nlb/host/messages.ts";
-import { Lab, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import { TestNetwork } from "../network/test-network.ts";
 import { SKIP } from "./xdp-support.ts";
 
 const VIRTUAL = "10.77.0.100";
@@ -11,7 +12,7 @@ test(
   "a balanced host changes its engine while it serves, and says which one it has and why",
   { skip: SKIP },
   async () => {
-    const lab = new Lab(2);
+    const lab = new TestNetwork(2);
     try {
       const host = lab.remote(1, new URL("../nlb-host/remote-host.ts", import.meta.url));
       const options: Omit<BalancerOptions, "key"> = {

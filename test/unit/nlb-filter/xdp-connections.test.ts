@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseTracked } from "../../../src/nlb/filter/xdp-connections.ts";
-import { run, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import { run } from "../network/test-network.ts";
 import { Tcp, tcpFrame } from "./xdp-frames.ts";
-import { ALL, CLUSTER_MAC, FilterLab, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
+import { ALL, CLUSTER_MAC, FilterNetwork, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
 
 /** Which connections the program holds for open, and for over. */
 
@@ -62,7 +63,7 @@ test(
   "a connection is over when another host answers its ports, or nobody looked for a while",
   { skip: SKIP },
   async () => {
-    const lab = new FilterLab();
+    const lab = new FilterNetwork();
     try {
       await lab.host.ask("probe");
       await lab.make("xdp");
@@ -115,7 +116,7 @@ test(
 );
 
 test("what is passed on to a container is known to the program too", { skip: SKIP }, async () => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   try {
     run(["ip", "-n", lab.lab.machine(1).namespace, "addr", "add", `${VIRTUAL[0]}/32`, "dev", "eth0"]);
     const inside = lab.lab.behind(1, "inner", "10.88.0.2");
@@ -146,7 +147,7 @@ test("what is passed on to a container is known to the program too", { skip: SKI
 });
 
 test("connections that nobody tracked are found among the kernel's sockets", { skip: SKIP }, async () => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   try {
     for (const address of VIRTUAL)
       run([

@@ -5,8 +5,9 @@ import type { PortRule } from "../../../src/nlb/core/parameters.ts";
 import { DEFAULT_RULE, HEARTBEAT_PROFILES } from "../../../src/nlb/core/parameters.ts";
 import type { BalancerSnapshot, FromBalancer } from "../../../src/nlb/host/messages.ts";
 import { checkSafety } from "../../support/safety.ts";
-import type { Remote } from "../network/lab.ts";
-import { Lab, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import type { Remote } from "../network/test-network.ts";
+import { TestNetwork } from "../network/test-network.ts";
 import { SKIP } from "./xdp-support.ts";
 
 /** Hosts with both engines share a cluster: connections stay when buckets move, and no request is answered twice. */
@@ -73,7 +74,7 @@ test(
     "answered twice",
   { skip: SKIP },
   async (t) => {
-    const lab = new Lab(4);
+    const lab = new TestNetwork(4);
     const hosts = new Map<number, Remote>();
     let relaying: NodeJS.Timeout | null = null;
     try {

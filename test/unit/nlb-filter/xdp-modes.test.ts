@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FilterPlan } from "../../../src/nlb/core/filter-contract.ts";
-import { run } from "../network/lab.ts";
-import { ALL, FilterLab, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
+import { run } from "../network/test-network.ts";
+import { ALL, FilterNetwork, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
 
 /** Frames get to TCP in every mode, with the program in the driver and in the kernel's stack. */
 
@@ -15,7 +15,7 @@ const MODES: readonly Partial<FilterPlan>[] = [
 
 for (const place of ["driver", "kernel's stack"] as const) {
   test(`every mode delivers with the program in the ${place}`, { skip: SKIP }, async () => {
-    const lab = new FilterLab();
+    const lab = new FilterNetwork();
     const { namespace } = lab.lab.machine(1);
     try {
       lab.makeAdapter(place === "driver");
@@ -72,7 +72,7 @@ for (const place of ["driver", "kernel's stack"] as const) {
 }
 
 test("what comes by another adapter is decided all the same", { skip: SKIP }, async () => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   try {
     const inside = lab.inNamespace(lab.lab.behind(1, "inner", "10.88.0.2"));
     run(["ip", "-n", lab.lab.machine(1).namespace, "addr", "add", `${VIRTUAL[0]}/32`, "dev", "eth0"]);
@@ -91,7 +91,7 @@ test("what comes by another adapter is decided all the same", { skip: SKIP }, as
 });
 
 test("frames larger than a page reach the program in the driver", { skip: SKIP }, async () => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   const [host, sender] = [lab.lab.machine(1).namespace, lab.lab.machine(2).namespace];
   try {
     const bridge = host.replace(/n1$/, "sw");

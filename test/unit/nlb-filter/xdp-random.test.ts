@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FilterAction, FilterPlan, FilterRule } from "../../../src/nlb/core/filter-contract.ts";
 import { Tcp, icmpFrame, otherFrame, tcpFrame, udpFragments, udpFrame } from "./xdp-frames.ts";
-import { ALL, CLUSTER_MAC, FilterLab, SKIP, VIRTUAL, WAYS, plan, rule, share } from "./xdp-support.ts";
+import { ALL, CLUSTER_MAC, FilterNetwork, SKIP, VIRTUAL, WAYS, plan, rule, share } from "./xdp-support.ts";
 
 /** Random plans and frames. `FROM=n PLANS=n` runs others. */
 
@@ -112,7 +112,7 @@ test(
   `${PLANS} random plans, ${FRAMES} random packets each: all engines let the same ones through`,
   { skip: SKIP },
   async (t) => {
-    const lab = new FilterLab();
+    const lab = new FilterNetwork();
     try {
       await lab.host.ask("probe");
       const results = new Map<string, string[]>();

@@ -9,7 +9,7 @@ import type { FilterEngine } from "../../../src/nlb/filter/choice.ts";
 import type { AffinityEntry } from "../../../src/nlb/filter/contract.ts";
 import { NftFilter } from "../../../src/nlb/filter/nft-filter.ts";
 import { EngineFilter } from "../../../src/nlb/filter/xdp-filter.ts";
-import { serve } from "../network/lab.ts";
+import { serve } from "../network/test-network.ts";
 
 /** A machine's process for tests of the engines: it has a filter, sends frames, serves and downloads. */
 

@@ -4,7 +4,7 @@ import { addressBytes } from "../../../src/model/addresses.ts";
 import type { FilterPlan } from "../../../src/nlb/core/filter-contract.ts";
 import { bucketOf } from "../../../src/nlb/core/hash.ts";
 import { Tcp, icmpFrame, otherFrame, tcpFrame, udpFragments, udpFrame } from "./xdp-frames.ts";
-import { ALL, CLUSTER_MAC, WAYS, FilterLab, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
+import { ALL, CLUSTER_MAC, WAYS, FilterNetwork, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
 
 /** What a host takes must not depend on its engine: frames from a wire, to the same plans in nftables and in XDP. */
 
@@ -18,7 +18,7 @@ test(
   "nftables, XDP and TypeScript put 600 clients into the same buckets, by every affinity",
   { skip: SKIP },
   async (t) => {
-    const lab = new FilterLab();
+    const lab = new FilterNetwork();
     try {
       await lab.host.ask("probe");
       const half = ALL.filter((bucket) => (bucket * 7) % 5 < 2);
@@ -121,7 +121,7 @@ function cases(): { readonly name: string; readonly client: string; readonly fra
 }
 
 test("every kind of rule and packet is treated alike, whatever the plan and the lease", { skip: SKIP }, async (t) => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   try {
     await lab.host.ask("probe");
     const plans: Record<string, { readonly plan: FilterPlan; readonly lease: "open" | "armed" | "expired" }> = {

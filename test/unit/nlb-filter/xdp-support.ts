@@ -3,7 +3,8 @@ import { fileURLToPath } from "node:url";
 import type { FilterAction, FilterPlan, FilterRule, RuleProtocol } from "../../../src/nlb/core/filter-contract.ts";
 import { BUCKETS } from "../../../src/nlb/core/filter-contract.ts";
 import { readFacts } from "../../../src/nlb/filter/choice.ts";
-import { CANNOT, Lab, Remote, run, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import { CANNOT, TestNetwork, Remote, run } from "../network/test-network.ts";
 import { udpFrame } from "./xdp-frames.ts";
 
 export const CLUSTER_MAC = "03:bf:0a:4d:00:64";
@@ -53,8 +54,8 @@ export function plan(rules: readonly FilterRule[], extra: Partial<FilterPlan> = 
 }
 
 /** A host with a filter, and a machine that sends frames to it. */
-export class FilterLab {
-  readonly lab = new Lab(2);
+export class FilterNetwork {
+  readonly lab = new TestNetwork(2);
   readonly host: Remote;
   readonly sender: Remote;
   readonly hardwareAddress: string;

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { run, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import { run } from "../network/test-network.ts";
 import { Tcp, tcpFrame } from "./xdp-frames.ts";
-import { ALL, CLUSTER_MAC, FilterLab, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
+import { ALL, CLUSTER_MAC, FilterNetwork, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
 
 /** Engines come and go: connections, leases and lists do not notice. */
 
@@ -13,7 +14,7 @@ const SHORT = 81;
 const CHUNKS = 120;
 const CHUNK_BYTES = 2_000;
 
-function giveAddresses(lab: FilterLab): void {
+function giveAddresses(lab: FilterNetwork): void {
   for (const address of VIRTUAL)
     run([
       "ip",
@@ -29,7 +30,7 @@ function giveAddresses(lab: FilterLab): void {
 }
 
 test("downloads and new connections go on while engines change", { skip: SKIP }, async (t) => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   try {
     giveAddresses(lab);
     await lab.make("nftables");
@@ -83,7 +84,7 @@ test(
   "connections stay while their buckets go, under XDP as under nftables; a new host's stay away",
   { skip: SKIP },
   async () => {
-    const lab = new FilterLab();
+    const lab = new FilterNetwork();
     try {
       giveAddresses(lab);
       for (const engine of ["nftables", "xdp"] as const) {
@@ -138,7 +139,7 @@ const neighbours = ["10.1.1.9", "10.1.2.9", "fd01::9", "fd01:0:0:1::9"];
 
 /** Clients stay while the engine changes from one to the other. */
 async function staying(
-  lab: FilterLab,
+  lab: FilterNetwork,
   from: "nftables" | "xdp",
   to: "nftables" | "xdp",
   affinity: "single" | "network",
@@ -205,7 +206,7 @@ async function staying(
 }
 
 test("clients stay with their host, and away from it, under both engines and across them", { skip: SKIP }, async () => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   try {
     await lab.host.ask("probe");
     for (const [from, to] of [
@@ -227,7 +228,7 @@ test(
   "a lease that is open stays open, and one that is closed stays closed, across engines",
   { skip: SKIP },
   async () => {
-    const lab = new FilterLab();
+    const lab = new FilterNetwork();
     try {
       await lab.host.ask("probe");
       const clients = ["10.1.0.1", "fd01::1"];
@@ -270,7 +271,7 @@ test(
 );
 
 test("a later life finds what was left, closes it, and takes it away", { skip: SKIP }, async () => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   try {
     giveAddresses(lab);
     const wanted = plan([rule("a", [80, 80], "tcp", share("none", ALL))]);
@@ -339,7 +340,7 @@ test("a later life finds what was left, closes it, and takes it away", { skip: S
 });
 
 test("when somebody takes the program off, the tables decide at the next lease", { skip: SKIP }, async () => {
-  const lab = new FilterLab();
+  const lab = new FilterNetwork();
   try {
     await lab.host.ask("probe");
     await lab.make("xdp");

@@ -6,7 +6,8 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { chooseDedicated } from "../../../src/nlb/filter/adapter.ts";
 import { HeartbeatSocket } from "../../../src/nlb/host/heartbeat-socket.ts";
-import { CANNOT, Lab, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import { CANNOT, TestNetwork } from "../network/test-network.ts";
 import { balancerOn, optionsOf, snapshotOf } from "./support.ts";
 
 test("heartbeats stay in one family of addresses", () => {
@@ -67,7 +68,7 @@ test("a socket that cannot be bound is no socket, leaves nothing behind, and com
 });
 
 test("a host that cannot send heartbeats takes no part, and comes back when it can", { skip: CANNOT }, async () => {
-  const lab = new Lab(1);
+  const lab = new TestNetwork(1);
   try {
     const host = balancerOn(lab, 1);
     await host.ask("start", optionsOf(1));

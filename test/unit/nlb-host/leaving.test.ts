@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CANNOT, Lab, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import { CANNOT, TestNetwork } from "../network/test-network.ts";
 import { balancerOn, optionsOf, snapshotOf } from "./support.ts";
 
 test(
   "a host that stops in good order tells the others that it holds nothing any more, before it ends",
   { skip: CANNOT },
   async () => {
-    const lab = new Lab(2);
+    const lab = new TestNetwork(2);
     try {
       const [leaving, other] = [balancerOn(lab, 1), balancerOn(lab, 2)];
       await leaving.ask("start", optionsOf(1));
@@ -30,7 +31,7 @@ test(
 );
 
 test("a host whose adapter is made anew ends, and says why", { skip: CANNOT }, async () => {
-  const lab = new Lab(1);
+  const lab = new TestNetwork(1);
   try {
     const host = balancerOn(lab, 1);
     await host.ask("start", optionsOf(1));

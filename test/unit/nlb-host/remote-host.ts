@@ -4,7 +4,7 @@ import { decodeMap, encodeMap } from "../../../src/nlb/core/map.ts";
 import { Balancer } from "../../../src/nlb/host/balancer.ts";
 import type { BalancerOptions, FromBalancer } from "../../../src/nlb/host/messages.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
-import { serve } from "../network/lab.ts";
+import { serve } from "../network/test-network.ts";
 
 /** A machine's process for tests of balanced hosts: a balancer, and a web server that reports which host it is. */
 

@@ -1,6 +1,6 @@
 import { DEFAULT_RULE } from "../../../src/nlb/core/parameters.ts";
 import type { BalancerOptions, BalancerSnapshot } from "../../../src/nlb/host/messages.ts";
-import type { Lab, Remote } from "../network/lab.ts";
+import type { TestNetwork, Remote } from "../network/test-network.ts";
 
 export const VIRTUAL = "10.77.0.100";
 
@@ -29,7 +29,7 @@ export function optionsOf(id: number, more: Partial<BalancerOptions> = {}): Omit
   };
 }
 
-export function balancerOn(lab: Lab, machine: number): Remote {
+export function balancerOn(lab: TestNetwork, machine: number): Remote {
   return lab.remote(machine, new URL("./remote-host.ts", import.meta.url));
 }
 

@@ -5,7 +5,7 @@ import { KernelGate } from "../../../src/network/gate.ts";
 import { Nftables } from "../../../src/network/nftables.ts";
 import type { TestHost } from "../monitor/helpers.ts";
 import { Workbench } from "../monitor/helpers.ts";
-import { serve } from "../network/lab.ts";
+import { serve } from "../network/test-network.ts";
 
 /** A node's service as far as addresses go: a monitor, and a gate that is open unless the test closes it. */
 

@@ -5,7 +5,8 @@ import { writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { freePort } from "../../support/free-port.ts";
-import { Workbench, until } from "../monitor/helpers.ts";
+import { until } from "../../support/until.ts";
+import { Workbench } from "../monitor/helpers.ts";
 import type { TestHost } from "../monitor/helpers.ts";
 
 const SERVER = `require("node:net").createServer()

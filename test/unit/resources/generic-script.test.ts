@@ -5,8 +5,9 @@ import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { Probe } from "../../../src/platform/probe.ts";
 import { genericScript } from "../../../src/resources/script/generic-script.ts";
+import { until } from "../../support/until.ts";
 import type { TestHost } from "../monitor/helpers.ts";
-import { Workbench, runs, until, untilGone } from "../monitor/helpers.ts";
+import { Workbench, runs, untilGone } from "../monitor/helpers.ts";
 
 const MODULE = `
 import { appendFileSync, existsSync } from "node:fs";

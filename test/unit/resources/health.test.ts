@@ -11,8 +11,9 @@ import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { checkUrl, parseHealthCheckUrl } from "../../../src/resources/health-check.ts";
 import { freePort } from "../../support/free-port.ts";
+import { until } from "../../support/until.ts";
 import type { TestHost } from "../monitor/helpers.ts";
-import { Workbench, runs, until } from "../monitor/helpers.ts";
+import { Workbench, runs } from "../monitor/helpers.ts";
 
 const FAST_POLLS = { LooksAlivePollInterval: 100, IsAlivePollInterval: 150 };
 

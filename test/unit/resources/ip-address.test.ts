@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
+import { until } from "../../support/until.ts";
 import type { TestHost } from "../monitor/helpers.ts";
-import { Workbench, until } from "../monitor/helpers.ts";
+import { Workbench } from "../monitor/helpers.ts";
 
 describe("IP Address", () => {
   let bench: Workbench;

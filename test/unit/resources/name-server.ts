@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { PATIENCE_MS } from "../../support/patience.ts";
-import { until } from "../monitor/helpers.ts";
+import { until } from "../../support/until.ts";
 
 export const ZONE = "cluster.test";
 const REVERSE = ["9.0.127.in-addr.arpa", "2.0.192.in-addr.arpa", "8.b.d.0.1.0.0.2.ip6.arpa"];

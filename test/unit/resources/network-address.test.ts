@@ -2,18 +2,19 @@ import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { GateState } from "../../../src/network/gate-state.ts";
-import type { Remote } from "../network/lab.ts";
-import { CANNOT, Lab, until } from "../network/lab.ts";
+import { until } from "../../support/until.ts";
+import type { Remote } from "../network/test-network.ts";
+import { CANNOT, TestNetwork } from "../network/test-network.ts";
 
 const PROGRAM = new URL("./address-node.ts", import.meta.url);
 const ADDRESS = "10.77.0.50";
 const ADDRESS6 = "fd77::50";
 
 describe("addresses on an adapter", { skip: CANNOT }, () => {
-  let lab: Lab;
+  let lab: TestNetwork;
   let node: Remote;
   before(() => {
-    lab = new Lab(2);
+    lab = new TestNetwork(2);
   });
   beforeEach(async () => {
     node = lab.remote(1, PROGRAM);
@@ -286,7 +287,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
 
 describe("addresses without a gate", { skip: CANNOT }, () => {
   test("the embedded engine serves loopback addresses alone", async () => {
-    const lab = new Lab(1);
+    const lab = new TestNetwork(1);
     try {
       const node = lab.remote(1, PROGRAM);
       await node.ask("start", false);

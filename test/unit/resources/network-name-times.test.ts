@@ -5,7 +5,7 @@ import type { PrivateValues, ResourceContext } from "../../../src/monitor/resour
 import { DnsServer } from "../../../src/network/dns-query.ts";
 import { NameRegistration } from "../../../src/resources/network-name-registration.ts";
 import { networkName } from "../../../src/resources/network-name.ts";
-import { until } from "../monitor/helpers.ts";
+import { until } from "../../support/until.ts";
 import { CANNOT, NameServer, ZONE } from "./name-server.ts";
 
 const ADDRESS: ProviderRecord = {

@@ -4,8 +4,9 @@ import { delimiter } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { ProviderRecord, ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { until } from "../../support/until.ts";
 import type { StateReport, TestHost } from "../monitor/helpers.ts";
-import { Workbench, until } from "../monitor/helpers.ts";
+import { Workbench } from "../monitor/helpers.ts";
 import { ALIAS, CANNOT, HELD, NameServer, ZONE } from "./name-server.ts";
 
 describe("Network Name", { skip: CANNOT }, () => {

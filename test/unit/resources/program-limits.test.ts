@@ -7,8 +7,9 @@ import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { Guard } from "../../../src/monitor/processes/guard.ts";
 import type { KeptLimits } from "../../../src/monitor/processes/program-limits.ts";
 import { ControlGroup } from "../../../src/platform/control-group.ts";
+import { until } from "../../support/until.ts";
 import type { StateReport, TestHost } from "../monitor/helpers.ts";
-import { Workbench, until } from "../monitor/helpers.ts";
+import { Workbench } from "../monitor/helpers.ts";
 
 const MEBIBYTE = 1024 ** 2;
 

@@ -4,8 +4,9 @@ import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { quoteCommandLine } from "../../../src/model/command-line.ts";
 import { freePort } from "../../support/free-port.ts";
+import { until } from "../../support/until.ts";
 import type { TestHost } from "../monitor/helpers.ts";
-import { Workbench, until } from "../monitor/helpers.ts";
+import { Workbench } from "../monitor/helpers.ts";
 
 const has = (program: string): boolean => spawnSync(program, ["--version"], { stdio: "ignore" }).status === 0;
 

@@ -6,8 +6,9 @@ import type { ResourceRecord } from "../../../src/model/objects.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import { missedRun, scheduledTask } from "../../../src/resources/scheduled-task.ts";
+import { until } from "../../support/until.ts";
 import type { StateReport, TestHost } from "../monitor/helpers.ts";
-import { Workbench, runs, until, untilGone } from "../monitor/helpers.ts";
+import { Workbench, runs, untilGone } from "../monitor/helpers.ts";
 
 const EVERY_SECOND = "* * * * * *";
 const LAST_MINUTE = "0 0 1 1 *";

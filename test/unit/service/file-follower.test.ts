@@ -9,6 +9,7 @@ import { sleepMs } from "../../../src/platform/clock.ts";
 import { FileFollower } from "../../../src/service/checkpoints/file-follower.ts";
 import type { Saved } from "../../../src/service/checkpoints/resource-files.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
+import { until } from "../../support/until.ts";
 
 /** Changes of real files are noticed, however programs write them. */
 
@@ -39,9 +40,11 @@ function follow(...paths: readonly string[]): { readonly saved: string[]; readon
   return { saved, follower };
 }
 
-async function until(saved: readonly string[], wanted: string): Promise<void> {
-  for (const endMs = Date.now() + PATIENCE_MS; saved.at(-1) !== wanted; await sleepMs(20))
-    assert.ok(Date.now() < endMs, `not '${wanted}' but '${saved.at(-1)}'`);
+async function untilSaved(saved: readonly string[], wanted: string): Promise<void> {
+  await until(
+    () => `'${wanted}' is saved, not '${saved.at(-1)}'`,
+    () => saved.at(-1) === wanted,
+  );
 }
 
 describe("files of a resource that is online", () => {
@@ -50,29 +53,29 @@ describe("files of a resource that is online", () => {
     fs.mkdirSync(top);
     fs.writeFileSync(join(top, "a"), "1");
     const { saved } = follow(top);
-    await until(saved, "directory 1");
+    await untilSaved(saved, "directory 1");
     fs.writeFileSync(join(top, "a"), "2");
-    await until(saved, "directory 2");
+    await untilSaved(saved, "directory 2");
     fs.writeFileSync(join(directory, "new"), "3");
     fs.renameSync(join(directory, "new"), join(top, "a"));
-    await until(saved, "directory 3");
+    await untilSaved(saved, "directory 3");
     fs.mkdirSync(join(top, "b"));
-    await until(saved, "directory 3 directory");
+    await untilSaved(saved, "directory 3 directory");
     fs.writeFileSync(join(top, "b/c"), "4");
-    await until(saved, "directory 3 directory 4");
+    await untilSaved(saved, "directory 3 directory 4");
     fs.rmSync(join(top, "b"), { recursive: true });
-    await until(saved, "directory 3");
+    await untilSaved(saved, "directory 3");
   });
 
   test("a single file is followed when editors replace it, and its neighbours are not", async () => {
     const path = join(directory, "a");
     fs.writeFileSync(path, "1");
     const { saved } = follow(path);
-    await until(saved, "1");
+    await untilSaved(saved, "1");
     for (const text of ["2", "3"]) {
       fs.writeFileSync(join(directory, "next"), text);
       fs.renameSync(join(directory, "next"), path);
-      await until(saved, text);
+      await untilSaved(saved, text);
     }
   });
 
@@ -80,7 +83,7 @@ describe("files of a resource that is online", () => {
     const path = join(directory, "a");
     fs.writeFileSync(path, "1");
     const { saved, follower } = follow(path);
-    await until(saved, "1");
+    await untilSaved(saved, "1");
     fs.writeFileSync(path, "last");
     await follower.finish(PATIENCE_MS);
     assert.equal(saved.at(-1), "last");
@@ -90,7 +93,7 @@ describe("files of a resource that is online", () => {
     const path = join(directory, "a");
     fs.writeFileSync(path, "0");
     const { saved } = follow(path);
-    await until(saved, "0");
+    await untilSaved(saved, "0");
     const endMs = Date.now() + 4_000;
     for (let count = 1; Date.now() < endMs; count++) {
       fs.writeFileSync(path, String(count));

@@ -9,7 +9,7 @@ import { OutputOfNodes } from "../../../src/service/events/output-of-nodes.ts";
 import { readOutput } from "../../../src/service/events/role-log.ts";
 import type { OutputRequest } from "../../../src/service/peers/payloads.ts";
 import type { RpcMethod, Rpc } from "../../../src/service/peers/rpc.ts";
-import { until } from "../monitor/helpers.ts";
+import { until } from "../../support/until.ts";
 
 const RESOURCES = [
   { id: "r1", name: "program" },

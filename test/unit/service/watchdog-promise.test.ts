@@ -31,19 +31,19 @@ test("a promised watchdog is counting, out of reach of systemd, and kept until t
     monitor: { inventory: () => [] },
     lease,
   };
-  const until = async (isReached: () => boolean): Promise<void> => {
+  const tickUntil = async (isReached: () => boolean): Promise<void> => {
     for (let turns = 0; !isReached(); turns++, await sleepMs(10)) {
       assert.ok(turns < 3_000);
       follower.tick(guarded, (nowMs += 1_000));
     }
   };
-  await until(() => existsSync(file));
+  await tickUntil(() => existsSync(file));
   assert.deepEqual([fileAtPromise, isNeeded], [[], false]);
   lease.watchdog.isCounting = true;
-  await until(() => unguardedDisks(driver.state, 1).length === 0);
+  await tickUntil(() => unguardedDisks(driver.state, 1).length === 0);
   assert.deepEqual([fileAtPromise, isNeeded], [[false], true]);
   isOpen = false;
-  await until(() => existsSync(file));
+  await tickUntil(() => existsSync(file));
   assert.equal(isNeeded, false);
 });
 

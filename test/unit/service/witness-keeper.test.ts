@@ -100,7 +100,7 @@ test("a share that is away for a moment and comes back as it was votes again by 
     const witness = createRecordWitness(fileShareStore(share, "muster-x/witness-1"));
     const { keeper, said } = keeping({}, witness);
     let nowMs = 0;
-    const until = async (state: string): Promise<void> => {
+    const tickUntil = async (state: string): Promise<void> => {
       const limitMs = nowMs + MINUTE_MS;
       while (said.at(-1)?.state !== state) {
         assert.ok(nowMs < limitMs, `not ${state} within a minute: ${JSON.stringify(said.at(-1))}`);
@@ -108,15 +108,15 @@ test("a share that is away for a moment and comes back as it was votes again by 
         await sleep(10);
       }
     };
-    await until("online");
+    await tickUntil("online");
     renameSync(share, join(place, "away"));
     // The empty place where it is mounted.
     mkdirSync(share);
-    await until("failed");
+    await tickUntil("failed");
     assert.match(said.at(-1)!.reason, /votes again when they are back/);
     rmSync(share, { recursive: true });
     renameSync(join(place, "away"), share);
-    await until("online");
+    await tickUntil("online");
   } finally {
     rmSync(place, { recursive: true, force: true });
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, realpathSync, rmdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -10,12 +10,15 @@ import { text } from "node:stream/consumers";
 import { INIT_SCRIPT } from "../../../src/lab/scripts.ts";
 import { SYSTEMD_BOOT_SCRIPT, SYSTEMD_SCRIPT, UNTIL_BOOTED, groupOf, removeGroups } from "../../../src/lab/systemd.ts";
 import type { PluginChoice, UpdateTask, UpdateTaskResult, UpdateWork } from "../../../src/model/update-tasks.ts";
-import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { SYSTEM_PATH } from "../../../src/platform/executables.ts";
+import { localShell, sh } from "../../support/sh.ts";
+import { until } from "../../support/until.ts";
 import type { Request } from "./service-main.ts";
 
 /** A machine made of namespaces whose root is an overlay in memory, with empty package databases and no network. */
 
+/** The runner stops a suite that makes no progress for this long. */
+const SCRIPT_LIMIT_MS = 600_000;
 const ROOT = join(import.meta.dirname, "../../..");
 const SOCKET = "/run/service.socket";
 const SERVICE = `${process.execPath} ${import.meta.dirname}/service-main.ts ${SOCKET}`;
@@ -133,12 +136,13 @@ export class TestMachine {
   /** Runs a script in the machine, and fails the test if it fails. */
   sh(script: string): Promise<string> {
     assert.notEqual(this.#init, 0, "the machine is off");
-    const words = ["--target", String(this.#init), "--all", "sh", "-ec", script];
-    return new Promise((resolve, reject) => {
-      execFile("nsenter", words, { env: { PATH: SYSTEM_PATH, HOME: "/root" } }, (error, output) =>
-        error === null ? resolve(output.trim()) : reject(new Error(`${error.message}\n${output}`)),
-      );
-    });
+    const shell = localShell({ PATH: SYSTEM_PATH, HOME: "/root" }, [
+      "nsenter",
+      "--target",
+      String(this.#init),
+      "--all",
+    ]);
+    return sh(shell, script, { limitMs: SCRIPT_LIMIT_MS, stopsAtError: true });
   }
 
   write(path: string, content: string, mode = 0o644): void {
@@ -190,8 +194,7 @@ export function listed({ updates }: UpdateTaskResult): string[] {
 }
 
 export async function eventually(isTrue: () => Promise<boolean>): Promise<void> {
-  for (const untilMs = monotonicMs() + 60_000; !(await isTrue()); await sleepMs(30))
-    assert.ok(monotonicMs() < untilMs, `still not true: ${String(isTrue)}`);
+  await until(String(isTrue), isTrue, { limitMs: 60_000, everyMs: 30 });
 }
 
 function ready(child: ChildProcess, stream: NodeJS.EventEmitter): Promise<string> {

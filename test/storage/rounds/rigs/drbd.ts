@@ -24,7 +24,7 @@ export const drbd: Rig = {
     await cluster.muster("n1", "disk", "create", DISK, ...copies, "--timeout", "3m");
     const isWhole = async (): Promise<boolean> =>
       (await ask<DiskView[]>(lab.host("n3"), "/v1/disks"))?.[0]?.copies.every((one) => one.isComplete) === true;
-    const untilProtected = (): Promise<void> => until("both copies are complete", isWhole, ASK_MS);
+    const untilProtected = (): Promise<unknown> => until("both copies are complete", isWhole, { everyMs: ASK_MS });
     return {
       lastMount: (owner) => lastMount(fileOf(otherThan(owner))),
       startWriter: (owner) =>

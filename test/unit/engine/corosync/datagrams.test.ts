@@ -10,9 +10,8 @@ import { DatagramCipher, SEAL_BYTES } from "../../../../src/engine/corosync/data
 import { Datagrams } from "../../../../src/engine/corosync/datagrams.ts";
 import type { Member } from "../../../../src/model/identifiers.ts";
 import { UdpPort } from "../../../../src/platform/udp.ts";
-import { PATIENCE_MS } from "../../../support/patience.ts";
+import { until } from "../../../support/until.ts";
 
-const LOOK_MS = 10;
 const KEY = Buffer.alloc(32, 7);
 const ONE: Member = { node: 1, incarnation: 1_000 };
 const TWO: Member = { node: 2, incarnation: 2_000 };
@@ -110,14 +109,6 @@ describe("datagrams on the wire", () => {
     other.close();
   });
 
-  async function until(condition: () => boolean): Promise<void> {
-    const endMs = performance.now() + PATIENCE_MS;
-    while (!condition()) {
-      assert.ok(performance.now() < endMs, "it did not come to that in time");
-      await sleep(LOOK_MS);
-    }
-  }
-
   test("what is no member's is dropped, and what follows it arrives", async () => {
     const one = new DatagramCipher("c", ONE, KEY);
     for (const message of [
@@ -128,7 +119,7 @@ describe("datagrams on the wire", () => {
       one.seal(Buffer.from("true")),
     ])
       other.send(message, port, "127.0.0.1");
-    await until(() => received.length > 0);
+    await until("a datagram arrives", () => received.length > 0);
     assert.deepEqual(received, ["1: true"]);
   });
 
@@ -149,7 +140,7 @@ describe("datagrams on the wire", () => {
 
   test("the longest arrives; one that is longer is not sent", async () => {
     other.send(new DatagramCipher("c", ONE, KEY).seal(Buffer.alloc(DATAGRAM_BYTES_MAX, "x")), port, "127.0.0.1");
-    await until(() => received.length === 1);
+    await until("a datagram arrives", () => received.length === 1);
     // Effectively a loopback: member 1 has the same address and port.
     two.send(Buffer.alloc(DATAGRAM_BYTES_MAX + 1));
     two.send(Buffer.from("short"));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CorosyncThread } from "../../../../src/engine/corosync/thread.ts";
 import type { MusterError } from "../../../../src/model/errors.ts";
-import { PATIENCE_MS } from "../../../support/patience.ts";
+import { until } from "../../../support/until.ts";
 
 /**
  * The engine's side of a thread that fails; no corosync is needed here, but its libraries' callers are not loaded
@@ -32,14 +32,6 @@ function start(failure: string, hangTimeoutMs: number): { thread: CorosyncThread
     onOver: (error) => told.over.push(error),
   });
   return { thread, told };
-}
-
-async function until(what: string, holds: () => boolean): Promise<void> {
-  const end = performance.now() + PATIENCE_MS;
-  while (!holds()) {
-    if (performance.now() > end) throw new Error(`not in time: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
 }
 
 test("a thread that is held up: alone, another one is started, and after a few this incarnation is over", async () => {

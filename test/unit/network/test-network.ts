@@ -1,7 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { whenInterrupted } from "../../support/interrupted.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
@@ -32,20 +31,6 @@ export function run(
   return `${stdout}${stderr}`;
 }
 
-export async function until<T>(
-  what: string,
-  probe: () => T | Promise<T>,
-  limitMs = PATIENCE_MS,
-): Promise<NonNullable<T>> {
-  const deadlineMs = performance.now() + limitMs;
-  for (;;) {
-    const value = await probe();
-    if (value) return value as NonNullable<T>;
-    if (performance.now() > deadlineMs) throw new Error(`waited ${limitMs} ms in vain for: ${what}`);
-    await sleep(5);
-  }
-}
-
 /** Removes namespaces of tests, with all that runs in them. Their names show which process they belong to. */
 export function removeOf(isOver: (owner: number) => boolean): void {
   for (const [namespace, owner] of run(["ip", "netns", "list"]).matchAll(/^mt(\d+)x\w+/gm)) {
@@ -68,7 +53,7 @@ export interface Machine {
  * A switch and some machines, each a network namespace with `eth0` in 10.77.0.0/24 and fd77::/64. Machine n (from 1)
  * has 10.77.0.n and fd77::n. The loopback device is up.
  */
-export class Lab {
+export class TestNetwork {
   readonly machines: readonly Machine[];
   readonly #prefix = `mt${process.pid}x${++counter}`;
   readonly #remotes: Remote[] = [];
