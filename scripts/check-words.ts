@@ -4,8 +4,9 @@ import { bannedWordsIn } from "./words/banned.ts";
 import { passagesOf } from "./words/prose.ts";
 
 /**
- * Keeps the banned words of docs/style.md out of pages, messages and comments: `node scripts/check-words.ts [PATH…]`.
- * Strings in tests are exempt, because they quote other programs and earlier releases.
+ * Keeps the banned words of docs/style.md out of pages, messages, comments and test titles: `node
+ * scripts/check-words.ts [PATH…]`. Other strings in tests are exempt, because they quote other programs and earlier
+ * releases.
  */
 
 /** They list the words. */

@@ -1,14 +1,17 @@
 import { parseSync, Visitor } from "oxc-parser";
+import type { CallExpression } from "oxc-parser";
 
-/** Finds the English in a file: comments, messages and documentation, but no identifiers. */
+/** Finds the English in a file: comments, messages, test titles and documentation, but no identifiers. */
 
 export interface Passage {
-  readonly kind: "comment" | "message" | "page";
+  readonly kind: "comment" | "message" | "page" | "title";
   /** Offsets into the file, in UTF-16 code units. */
   readonly start: number;
   readonly end: number;
 }
 
+/** Functions whose first argument is the title of a test. */
+const TEST_FUNCTIONS = /^(?:test|it|describe|scenario|(?:t|context)\.test)$/;
 const C_COMMENTS = /\/\*[\s\S]*?\*\/|\/\/ .*/g;
 const HASH_COMMENTS = /"""[\s\S]*?"""|(?<=^|\s)# .*/gm;
 
@@ -38,11 +41,18 @@ function scriptPassages(file: string, text: string): Passage[] {
       last !== undefined && text.startsWith("//", last.start) && /^\n *\/\/$/.test(text.slice(last.end, start + 2));
     passages.push({ kind: "comment", start: continues ? passages.pop()!.start : start, end });
   }
-  // A string without a space is a name, which may be stored or sent and must not change.
+  // A call is visited before the strings in its arguments.
+  let titleEnd = 0;
+  const noteTitle = ({ callee, arguments: [title] }: CallExpression): void => {
+    if (title !== undefined && TEST_FUNCTIONS.test(text.slice(callee.start, callee.end))) titleEnd = title.end;
+  };
   const addMessage = ({ start, end }: { start: number; end: number }): void => {
-    if (text.slice(start, end).includes(" ")) passages.push({ kind: "message", start, end });
+    if (start < titleEnd) passages.push({ kind: "title", start, end });
+    // A string without a space is a name, which may be stored or sent and must not change.
+    else if (text.slice(start, end).includes(" ")) passages.push({ kind: "message", start, end });
   };
   new Visitor({
+    CallExpression: noteTitle,
     Literal: (node) => {
       if (typeof node.value === "string") addMessage(node);
     },

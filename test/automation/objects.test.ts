@@ -196,7 +196,7 @@ for (const [language, play] of Object.entries({ JavaScript: inJavaScript, Python
       await office.api.close();
     });
 
-    test("they find, change and refuse what they should; nobody else is told the token", async () => {
+    test("they find, change and refuse what they should; the token is sent to no other server", async () => {
       assert.deepEqual(await play(office), FOUND);
       assert.deepEqual([...new Set(office.asked)], [`Bearer ${TOKEN}`]);
     });

@@ -98,7 +98,7 @@ for (const owner of Object.keys(HEADINGS) as Owner[]) {
   });
 }
 
-test("every property of ours is in the published lists, or says that it is our own", () => {
+test("every property of ours is in the published lists, or is marked as our own", () => {
   for (const owner of Object.keys(HEADINGS) as Owner[]) {
     for (const property of commonProperties[owner])
       assert.ok(

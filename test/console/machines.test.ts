@@ -33,8 +33,9 @@ test("the console of a cluster of machines", (context) =>
       await root.reads("1 of 1 nodes up");
       const seat = { cluster, root, visit };
       await context.test("a machine joins with the command that the page shows", () => joins(seat));
-      await context.test("a witness with the wrong fingerprint is said not to work; with the right one it votes", () =>
-        witness(seat),
+      await context.test(
+        "a witness with the wrong fingerprint is reported as failed; with the right one it votes",
+        () => witness(seat),
       );
       await context.test("a user's certificate logs in, with that user's rights", () => certificate(seat));
       await context.test("a role is made from the template of a service", () => fromTemplate(seat));

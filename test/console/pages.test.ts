@@ -42,7 +42,7 @@ after(async () => {
   await sandbox.dispose();
 });
 
-test("every page can be read and used by everybody, dark and light", async () => {
+test("every page is accessible, in the dark and in the light theme", async () => {
   let count = 0;
   await onAllPages(root, ["/roles/web"], async () => {
     await root.page.emulateMedia({ colorScheme: count++ % 2 === 0 ? "light" : "dark" });
@@ -123,7 +123,7 @@ test("free a node for maintenance, and take it back", async () => {
   await root.reads("Everything is healthy");
 });
 
-test("is it safe to take a node down? The page says what the cluster would say", async () => {
+test("is it safe to take a node down? The page shows the cluster's answer", async () => {
   const { ownerNode: node } = await cluster.group("web");
   const steps = [{ what: "nodesDown", nodes: [node] }];
   const plan = (await cluster.send("POST", "/v1/what-if", { body: { steps } })) as Plan;
@@ -244,7 +244,7 @@ test("the actions on a role, its resource and a node each show their command, an
   await root.act("node", "n2", "Resume");
 });
 
-test("what the cluster would refuse is said first: an address in use, and further machines", async () => {
+test("what the cluster would refuse is shown first: an address in use, and additional hosts", async () => {
   await root.goto("/roles");
   await root.choose("Create role");
   await root.enter({ Name: "second", Type: "program", "Command line": "sleep 1000", "IP address": ADDRESS });
@@ -300,7 +300,7 @@ test("a connection that falls silent and is never closed is made again", async (
   assert.equal(page.url(), url.href);
 });
 
-test("the node that serves the page hangs: the page says so, is grey, and goes on at another one", async () => {
+test("the node that serves the page hangs: the page reports it, turns grey, and continues at another node", async () => {
   await root.goto("/");
   const { port } = new URL(root.page.url());
   const nodes = await cluster.json<{ readonly name: string; readonly information: { readonly processId: number } }[]>(

@@ -41,7 +41,7 @@ after(async () => {
   await sandbox.dispose();
 });
 
-test("every page can be read and used by everybody, dark and light", async () => {
+test("every page is accessible, in the dark and in the light theme", async () => {
   const paths = ["/timeline", "/failovers", "/votes", "/events", "/audit"];
   for (const [position, path] of [...paths, `/failovers/${failover.id}/web`].entries()) {
     await root.page.emulateMedia({ colorScheme: position % 2 === 0 ? "light" : "dark" });
@@ -65,7 +65,7 @@ test("what took so long last night? The answer has an address that can be sent",
   await colleague.page.context().close();
 });
 
-test("how was it then, and why? At any moment of the past, everything says so", async () => {
+test("the state and its reasons at any past moment are shown, and marked as past", async () => {
   await root.errand(async () => {
     await root.navigate("Timeline");
     await root.click("button", "Previous change");

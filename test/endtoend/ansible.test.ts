@@ -87,7 +87,7 @@ async function play(properties = PROPERTIES, ...more: readonly string[]): Promis
   return output;
 }
 
-test("a playbook makes the cluster what it says, and changes nothing when it is so", async () => {
+test("a playbook brings the cluster to the state it describes, and changes nothing the second time", async () => {
   const checked = await play(PROPERTIES, "--check", "--diff");
   assert.match(checked, /changed=1 .*failed=0/);
   assert.match(checked, /muster resource create till-program .*DB_PASSWORD=\(set\)/);

@@ -114,7 +114,7 @@ test("a node that is about to stop gives its roles away first", async () => {
   });
 });
 
-test("SIGTERM of one node: its roles leave first, and nobody takes it for a failure", async () => {
+test("SIGTERM of one node: its roles leave first, and it does not count as a failure", async () => {
   await until("all nodes take roles", async () =>
     (await launcher.get<NodeAnswer[]>("/v1/nodes")).every((node) => node.state === "Up" && node.inventoryKnown),
   );

@@ -196,7 +196,7 @@ test("commands and requests that are wrong: a named error, and nothing is change
   await sandbox.assertNothingLeft();
 });
 
-test("directories: not writable, somebody else's, in use, another name; nothing is changed there", async () => {
+test("directories: not writable, owned by another user, in use, another name; nothing is changed there", async () => {
   const home = sandbox.path("home");
   writeFileSync(join(home, "a file"), "kept");
   for (const directory of [join(home, "a file"), join(home, "a file", "below"), "/proc/muster"]) {

@@ -322,7 +322,7 @@ test("--connect: a socket, a URL with the token, a wrong one, none, and nonsense
   assert.ok("/v1/groups/{group}/move" in description.paths);
 });
 
-test("Ctrl-C while a role is created says what goes on, and how to take it back", async () => {
+test("Ctrl-C while a role is created prints what continues, and how to undo it", async () => {
   const slow = ["role", "create", "slow", "HealthCheckUrl=tcp://127.0.0.1:1", "--", "sleep", "1000"];
   const child = spawn(process.execPath, [MUSTER, ...slow.toSpliced(3, 0, "--directory", launcher.directory)], {
     env: sandbox.environment(),

@@ -7,7 +7,7 @@ const ADDRESS = "127.0.32.1";
 const sandbox = new Sandbox(ADDRESS);
 after(() => sandbox.dispose());
 
-test("the owner crashes for real, and clients say for how long nobody answered", async () => {
+test("the owner really crashes, and clients report the length of the outage", async () => {
   const launcher = await Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", "18321"] });
   const [{ name, ownerNode }] = await launcher.json<[{ name: string; ownerNode: string }]>("role", "list");
   const url = `http://${ADDRESS}:18321/`;

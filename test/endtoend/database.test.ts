@@ -119,7 +119,7 @@ test("kill -9 of the whole cluster in a stream of updates: every acknowledged on
   await sandbox.assertNothingLeft();
 });
 
-test("conditions, consistent reads, and an event stream that goes on at another node", async (context) => {
+test("conditions, consistent reads, and an event stream that continues at another node", async (context) => {
   const launcher = await Launcher.start(sandbox, {
     options: ["--address", "127.0.14.2"],
     program: ["sleep", "100000"],

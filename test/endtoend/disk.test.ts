@@ -131,7 +131,7 @@ test("a damaged copy of a node that is alone: refused with instructions, and lef
 });
 
 test(
-  "a disk that is full: the node leaves and says why, and rejoins when there is space again",
+  "a full disk: the node leaves and reports why, and rejoins when there is space again",
   { skip: process.getuid?.() === 0 ? false : "needs root for a small file system of its own" },
   async () => {
     const directory = sandbox.path("home", "full");

@@ -40,7 +40,7 @@ test("a new address and port are pending until apply --restart, and the program 
   await move(["127.0.27.2", "18272"], [ADDRESS, "18271"]);
 });
 
-test("a cluster is written to a file, and becomes what somebody makes of that", async () => {
+test("a cluster is written to a file, and follows the edits of that file", async () => {
   const file = join(sandbox.directory, "cluster.yaml");
   assert.equal((await launcher.muster("cluster", "export", file)).exitCode, 0);
   const whole = readFileSync(file, "utf8");

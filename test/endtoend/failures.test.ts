@@ -121,7 +121,7 @@ test("kill -9 of the owner's monitor", async () => {
   assert.equal((await processesOf(hit.node)).service, hit.service, "the service goes on");
 });
 
-test("kill -9 of both together; the events say what happened", async () => {
+test("kill -9 of both together; the events report what happened", async () => {
   const hit = await owner();
   kill(hit.monitor, "SIGKILL");
   kill(hit.service, "SIGKILL");

@@ -32,8 +32,7 @@ async function run(...words: readonly string[]): Promise<string> {
 }
 
 test(
-  "the nodes find the networks of the machine by themselves; an administrator names them and says what they " +
-    "are for",
+  "the nodes discover the networks of the host; an administrator names them and specifies what they " + "are for",
   async () => {
     const interfaces = await until("all interfaces are up", async () => {
       const all = await launcher.json<NetworkInterfaceView[]>("network", "interfaces");
@@ -63,7 +62,7 @@ test(
   },
 );
 
-test("an idle cluster says nothing of its networks again", async () => {
+test("an idle cluster does not report its networks again", async () => {
   const position = async (): Promise<number> =>
     (
       await launcher.client("n1").send<{ at: { index: number } }>("PATCH", "/v1/cluster", {
@@ -77,7 +76,7 @@ test("an idle cluster says nothing of its networks again", async () => {
   assert.equal((await position()) - before, 1, "nothing else came into the log meanwhile");
 });
 
-test("a type locks its role: a move is refused, or waits, or ends it all the same", async () => {
+test("a type locks its role: a move is refused, or waits, or stops the role regardless", async () => {
   const group = (): Promise<GroupView> => launcher.get<GroupView>("/v1/groups/ledger");
   const locked = (wanted: boolean): Promise<unknown> =>
     until(

@@ -120,7 +120,7 @@ test(
   },
 );
 
-test("a role that fails at once wherever it goes ends as Failed; once it is mended, online tries again", async () => {
+test("a role that fails at once on every node becomes Failed; after a repair, online tries again", async () => {
   const broken = sandbox.path("broken");
   writeFileSync(broken, "");
   await create("mended", ["sh", "-c", `test ! -e ${broken} || { echo the thing is broken; exit 7; }; sleep 1000`]);
@@ -141,7 +141,7 @@ test("a role that fails at once wherever it goes ends as Failed; once it is mend
   assert.ok(!isAlive(program.processId!), "offline says so when it is");
 });
 
-test("a program that ends a moment after its start is not called online", async () => {
+test("a program that exits a moment after its start is not reported as online", async () => {
   await create("hasty", ["sh", "-c", "sleep 0.6; echo no configuration; exit 3"]);
   const failed = await launcher.muster("role", "start", "hasty", "--json");
   assert.equal(failed.exitCode, 1, failed.stderr);
@@ -149,7 +149,7 @@ test("a program that ends a moment after its start is not called online", async 
   assert.match(failed.error().message, /\b3\b.*no configuration/);
 });
 
-test("a start that takes longer than one waits says what it waits for", async () => {
+test("a start that outlasts the timeout prints what it waits for", async () => {
   await create("slow", ["sleep", "1000"]);
   await launcher.json("resource", "set", "slow program", "HealthCheckUrl=tcp://127.0.0.1:1");
   const pending = await launcher.muster("role", "start", "slow", "--timeout", "6s", "--json");
@@ -175,7 +175,7 @@ test("a role that does not stay where it was moved is no success: where it is no
   assert.equal((await launcher.muster("role", "delete", "picky", "--force")).exitCode, 0);
 });
 
-test("a move that takes longer than one waits says what it waits for, and until when", async () => {
+test("a move that outlasts the timeout prints what it waits for, and until when", async () => {
   await create("tardy", ["sh", "-c", "trap '' TERM; while :; do sleep 1; done"]);
   await launcher.json("resource", "set", "tardy program", "StopTimeout=12s");
   assert.equal((await launcher.muster("role", "start", "tardy")).exitCode, 0);
@@ -188,7 +188,7 @@ test("a move that takes longer than one waits says what it waits for, and until 
   assert.equal((await launcher.muster("role", "delete", "tardy", "--force")).exitCode, 0);
 });
 
-test("a role whose properties say so stays failed, or stays on its node", async () => {
+test("a role stays failed, or stays on its node, if its properties specify that", async () => {
   await create("stays", ["sh", "-c", "sleep 1000"], "RestartAction=0");
   assert.equal((await launcher.muster("group", "online", "stays")).exitCode, 0);
   const { processId, ownerNode } = await launcher.json<ResourceView>("resource", "show", "stays program");

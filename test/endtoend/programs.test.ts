@@ -124,7 +124,7 @@ test("five nodes: a Node server with words that need quotes, an environment and 
   await sandbox.assertNothingLeft();
 });
 
-test("nginx, with its own workers; they end with the role", async () => {
+test("nginx, with its own workers; they stop with the role", async () => {
   const place = sandbox.path("home", "nginx");
   mkdirSync(`${place}/www`, { recursive: true });
   writeFileSync(`${place}/www/index.html`, "nginx is here\n");
@@ -192,7 +192,7 @@ test("a program that binds no port, in a directory that is kept", async () => {
   await sandbox.assertNothingLeft();
 });
 
-test("a program on another port than --port: it says so, and Ctrl-C ends it all", async () => {
+test("a program on another port than --port: this is reported, and Ctrl-C stops everything", async () => {
   const launcher = Launcher.begin(sandbox, {
     options: ["--nodes", "1", "--address", "127.0.11.6", "--port", "18117"],
     program: [process.execPath, "-e", `require("node:http").createServer().listen(18118, "127.0.11.6")`],

@@ -37,7 +37,7 @@ before(async () => {
 
 after(() => sandbox.dispose());
 
-test("every node says what it has and uses", async () => {
+test("every node reports its capacity and usage", async () => {
   const nodes = await until("all have a sample", async () => {
     const all = await launcher.get<NodeUsage[]>("/v1/usage");
     return all.every(({ latest }) => typeof latest?.diskUsedBytes === "number") && all;

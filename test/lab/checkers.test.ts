@@ -77,7 +77,7 @@ describe("what a client may see of a role", () => {
   });
 });
 
-describe("what a role without an address may say of itself", () => {
+describe("what a role without an address may report about itself", () => {
   const beats = (node: string, generation: number, ...times: number[]): Heartbeat[] =>
     times.map((atMs) => ({ life: `${node}/${generation}`, node, generation, atMs }));
 
@@ -204,7 +204,7 @@ describe("linearizability", () => {
     );
   });
 
-  it("copes with many at a time, and gives up rather than go on for ever", () => {
+  it("handles many concurrent operations, and gives up rather than search for ever", () => {
     const burst = Array.from({ length: 40 }, (_, number) => write(number * 2, number * 2 + 25, number));
     assert.equal(judge(...burst, read(200, 201, 39)), "linearizable");
     assert.equal(

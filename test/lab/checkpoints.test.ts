@@ -76,7 +76,7 @@ describe("files that follow a resource", () => {
         }
       });
 
-      await context.test("what is too large is told, and the resource goes on", async () => {
+      await context.test("a checkpoint that is too large is reported, and the resource keeps running", async () => {
         await shell(lab, "n1", `head -c 5000000 /dev/urandom > ${DIRECTORY}/large`);
         await cluster.until("it is told", async () => ((await files())?.problem ?? null) !== null);
         assert.match(await cluster.muster("n3", "status"), /files of 'shop' are not saved: They are larger than 4M/);

@@ -50,7 +50,7 @@ describe("a disk stands still", () => {
         });
       });
 
-      await context.test("of all nodes, as with one storage below them: no role is ended", async (inner) => {
+      await context.test("of all nodes, as with shared underlying storage: no role is stopped", async (inner) => {
         await scene.scenario(inner, {
           name: "all disks stand still",
           on: "other",

@@ -9,7 +9,7 @@ const LOGS = ["/var/lib/muster/nodes/*/service.log", "/var/lib/muster/corosync/c
 
 /** The one failover that every run of the tests sees, with real corosync. */
 describe("machines form a cluster", () => {
-  test("three join, a role starts, and goes on elsewhere when its machine loses power", async () => {
+  test("three nodes join, a role starts, and it fails over when its host loses power", async () => {
     await withLab({ hosts: 3, logs: LOGS }, async (lab) => {
       const cluster = await LabCluster.create(lab);
       await cluster.muster("n2", "group", "create", "web");

@@ -216,7 +216,7 @@ describe("five nodes", () => {
           scene.check();
         });
 
-      await context.test("all sides apart: nobody serves", async (inner) => {
+      await context.test("all nodes are isolated: none serves", async (inner) => {
         await scene.scenario(inner, {
           name: "each node hears nobody else",
           on: "owner",

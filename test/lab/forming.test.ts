@@ -78,7 +78,7 @@ describe("machines form a cluster", () => {
     },
   );
 
-  test("one that was evicted while it did not run is told so when it comes back, and may join again", async () => {
+  test("a node that was evicted while it was down is notified when it returns, and may join again", async () => {
     await withLab({ hosts: 3, logs: LOGS }, async (lab) => {
       const cluster = await LabCluster.create(lab);
       await cluster.muster("n3", "node", "stop");
@@ -108,7 +108,7 @@ describe("machines form a cluster", () => {
     });
   });
 
-  test("an evicted machine whose number was given to another is told so, and disturbs nobody", async () => {
+  test("an evicted host whose number was given to another is notified, and disturbs no node", async () => {
     await withLab({ hosts: 4, logs: LOGS }, async (lab) => {
       const cluster = await LabCluster.create(lab, { nodes: ["n1", "n2", "n3"] });
       await cluster.muster("n3", "node", "stop");
@@ -145,7 +145,7 @@ describe("machines form a cluster", () => {
     });
   });
 
-  test("what joining, stopping, cleaning and starting would do is said first, and changes nothing", async () => {
+  test("a dry run of joining, stopping, cleaning and starting prints the plan, and changes nothing", async () => {
     await withLab({ hosts: 2, logs: LOGS }, async (lab) => {
       const cluster = await LabCluster.create(lab, { nodes: ["n1"] });
       const dry = <Facts>(host: string, ...words: string[]): Promise<Facts & { readonly steps: readonly string[] }> =>
@@ -269,7 +269,7 @@ describe("machines form a cluster", () => {
     });
   });
 
-  test("one is told over ssh to join, and its token stands in no command line", async () => {
+  test("a node is joined over ssh, and its token appears in no command line", async () => {
     await withLab({ hosts: 2, logs: LOGS }, async (lab) => {
       const cluster = await LabCluster.create(lab, { nodes: ["n1"] });
       const { address, options } = await letIn(lab, "n1", "n2");

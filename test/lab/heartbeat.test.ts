@@ -94,30 +94,27 @@ describe("the heartbeat properties", () => {
       await scene.untilWhole();
       await scene.owner();
 
-      await context.test(
-        "a dry run says what would come of it, and a value out of range is refused by name",
-        async () => {
-          const plan = await scene.cluster.json<Plan>(name, "cluster", "set", "SameSubnetThreshold=20", "--dry-run");
-          assert.equal(plan.heartbeat?.tokenMs, 9_090);
-          assert.match(plan.notes.join(" "), /\b20\d+ ms .*\b9090 ms.*\b500 ms/);
-          const { message } = await scene.cluster.refused(name, "cluster", "set", "SameSubnetThreshold=2");
-          assert.match(message, /SameSubnetThreshold/);
-          const bounded = await scene.cluster.json<Plan>(
-            name,
-            "cluster",
-            "set",
-            "SameSubnetDelay=2s",
-            "SameSubnetThreshold=120",
-            "--dry-run",
-          );
-          assert.deepEqual([bounded.heartbeat?.tokenMs, bounded.heartbeat?.boundedFromMs], [60_000, 109_090]);
-          assert.equal(
-            (await scene.cluster.json<{ readonly heartbeat: HeartbeatView }>(name, "cluster", "show")).heartbeat.inForce
-              .tokenMs,
-            500,
-          );
-        },
-      );
+      await context.test("a dry run prints the consequences, and a value out of range is refused by name", async () => {
+        const plan = await scene.cluster.json<Plan>(name, "cluster", "set", "SameSubnetThreshold=20", "--dry-run");
+        assert.equal(plan.heartbeat?.tokenMs, 9_090);
+        assert.match(plan.notes.join(" "), /\b20\d+ ms .*\b9090 ms.*\b500 ms/);
+        const { message } = await scene.cluster.refused(name, "cluster", "set", "SameSubnetThreshold=2");
+        assert.match(message, /SameSubnetThreshold/);
+        const bounded = await scene.cluster.json<Plan>(
+          name,
+          "cluster",
+          "set",
+          "SameSubnetDelay=2s",
+          "SameSubnetThreshold=120",
+          "--dry-run",
+        );
+        assert.deepEqual([bounded.heartbeat?.tokenMs, bounded.heartbeat?.boundedFromMs], [60_000, 109_090]);
+        assert.equal(
+          (await scene.cluster.json<{ readonly heartbeat: HeartbeatView }>(name, "cluster", "show")).heartbeat.inForce
+            .tokenMs,
+          500,
+        );
+      });
 
       // No token is so short that a busy machine loses a node by itself.
       for (const [properties, tokenMs] of [

@@ -27,7 +27,7 @@ async function goesOn(context: TestContext, scene: Scene, what: string, during: 
 }
 
 describe("on hold", () => {
-  test("three nodes: what runs goes on without a network between them", async (context) => {
+  test("three nodes: running roles continue without a network between them", async (context) => {
     await Scene.with({ hosts: 3 }, async (scene) => {
       await scene.untilWhole();
       const owner = await scene.owner();
@@ -55,21 +55,23 @@ describe("on hold", () => {
         }),
       );
 
-      await context.test("the hold ends while the owner is alone: nobody takes its roles before it is heard", (one) =>
-        goesOn(one, scene, "released without the owner", async () => {
-          const heal = await faults.partitioned(([first = "", ...rest]) => [[first], rest])(scene, owner);
-          await sleep(WORK_MS / 2);
-          const said = await scene.cluster.try(other, "cluster", "release");
-          assert.match(`${said.stdout}${said.stderr}`, new RegExp(`muster node declare-off ${owner}`));
-          await sleep(WORK_MS / 2);
-          assert.equal((await scene.cluster.group(other, "web")).state, "StateUnknown");
-          await heal?.();
-          await scene.untilWhole();
-          await scene.cluster.until(
-            "everybody has heard that it is over",
-            async () => (await scene.cluster.view(other))?.hold === null,
-          );
-        }),
+      await context.test(
+        "the hold expires while the owner is isolated: no node takes its roles before it is heard",
+        (one) =>
+          goesOn(one, scene, "released without the owner", async () => {
+            const heal = await faults.partitioned(([first = "", ...rest]) => [[first], rest])(scene, owner);
+            await sleep(WORK_MS / 2);
+            const said = await scene.cluster.try(other, "cluster", "release");
+            assert.match(`${said.stdout}${said.stderr}`, new RegExp(`muster node declare-off ${owner}`));
+            await sleep(WORK_MS / 2);
+            assert.equal((await scene.cluster.group(other, "web")).state, "StateUnknown");
+            await heal?.();
+            await scene.untilWhole();
+            await scene.cluster.until(
+              "everybody has heard that it is over",
+              async () => (await scene.cluster.view(other))?.hold === null,
+            );
+          }),
       );
 
       await context.test("after it, a lost node loses its roles as ever", (one) =>

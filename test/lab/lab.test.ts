@@ -281,7 +281,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     });
   });
 
-  it("delays, or says that this kernel cannot", async () => {
+  it("delays, or reports that this kernel cannot", async () => {
     await withLab({ hosts: 2 }, async (lab) => {
       await reaches(lab.host("n1"), "10.77.0.2");
       const refused = await lab.delay("n1", { delayMs: 30, network: "net0" }).then(
@@ -325,7 +325,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     });
   });
 
-  it("kills by name, and says when nothing has it", async () => {
+  it("kills by name, and reports when no process has that name", async () => {
     await withLab({ hosts: 2 }, async (lab) => {
       const [n1, n2] = lab.hosts as readonly [LabHost, LabHost];
       const child = n1.spawn(["sleep", "1234"], { stdio: "ignore" });
@@ -435,7 +435,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     });
   });
 
-  it("keeps the state where it is told, and refuses a directory that is not empty", async () => {
+  it("keeps the state in the given directory, and refuses one that is not empty", async () => {
     const parent = mkdtempSync(join(tmpdir(), "muster-lab-test-"));
     const directory = join(parent, "state");
     const name = uniqueLabName();
@@ -485,7 +485,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     );
   });
 
-  it("goes on without the process that made it, and can be taken down by another", async () => {
+  it("outlives the process that created it, and can be taken down by another", async () => {
     const name = uniqueLabName();
     const child = creator(name);
     await new Promise((resolve) => child.stdout!.once("data", resolve));
@@ -527,7 +527,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     assert.deepEqual(traces(name, second), []);
   });
 
-  it("has room for two labs at once, with the same addresses", async () => {
+  it("allows two labs at once, with the same addresses", async () => {
     await withLab({ hosts: 2 }, async (first) => {
       await withLab({ hosts: ["alpha", "beta"] }, async (second) => {
         await first.cut("n1");
@@ -609,7 +609,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     assert.equal(muster("down", "--name", name).code, 105);
   });
 
-  it("needs root, and says so", async () => {
+  it("needs root, and reports that", async () => {
     const { getuid } = process;
     try {
       process.getuid = () => 1000;
@@ -622,7 +622,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     }
   });
 
-  it("tells how the hosts were when a test fails", async () => {
+  it("prints the state of the hosts when a test fails", async () => {
     const said: string[] = [];
     const write = process.stderr.write.bind(process.stderr);
     process.stderr.write = ((text: string | Uint8Array) => said.push(String(text)) > 0) as typeof process.stderr.write;

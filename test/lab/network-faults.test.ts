@@ -116,7 +116,7 @@ describe("a network fails", () => {
       for (const scenario of sampleOf(SCENARIOS))
         await context.test(scenario.name, (inner) => scene.scenario(inner, scenario).then(() => undefined));
 
-      await context.test("an address that somebody else has is not brought online", async (inner) => {
+      await context.test("an address that another host has is not brought online", async (inner) => {
         const api = scene.cluster.api("n1");
         await scene.lab.client.run(["ip", "address", "add", `${TAKEN}/24`, "dev", "eth0"]);
         await api.send("POST", "/v1/groups", { body: { name: "taken" } });

@@ -16,7 +16,7 @@ const shown = (events: readonly ClusterEvent[]): string[] =>
   events.map(({ id, wallTimeMs, text }) => `${new Date(wallTimeMs).toISOString()} ${id} ${text}`);
 
 describe("the next morning", () => {
-  test("every node tells the same story, also what one knew alone", async (context) => {
+  test("every node shows the same history, including events that only one of them knew", async (context) => {
     await Scene.with({ hosts: 3 }, async (scene) => {
       const { cluster } = scene;
       const [first = ""] = scene.names;

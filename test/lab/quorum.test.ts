@@ -28,7 +28,7 @@ function play(
 
 async function twoNodes(context: TestContext, scene: Scene, witnesses: Witnesses): Promise<void> {
   await context.test(
-    "two nodes, no witness: the one with the vote goes on alone, the other one does not",
+    "two nodes, no witness: the one with the vote continues alone, the other one does not",
     async (inner) => {
       await scene.untilWhole();
       const voter = await voterOf(scene);
@@ -103,7 +103,7 @@ async function voterOf(scene: Scene): Promise<string> {
   return (await scene.through((api) => api.get<QuorumView>("/v1/quorum"))).nodes.find((node) => node.vote === 1)!.node;
 }
 
-describe("who goes on", () => {
+describe("which nodes continue", () => {
   test("profile standard", async (context) => {
     await Scene.with({ hosts: 5, nodes: ["n1", "n2"], profile: "standard" }, (scene) =>
       Witnesses.with(scene, async (witnesses) => {

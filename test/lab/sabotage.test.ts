@@ -152,7 +152,7 @@ async function untilHealthy(cluster: LabCluster): Promise<void> {
   await cluster.until("the cluster is healthy", holds, () => JSON.stringify(last));
 }
 
-test("whenever status says healthy after a sabotage, every role survives the loss of a node", async (t) => {
+test("whenever status is healthy after a sabotage, every role survives the loss of a node", async (t) => {
   const random = new Random(SEED);
   const only = process.env["SABOTAGE"]?.split(",");
   // Every kind comes once before any comes twice.

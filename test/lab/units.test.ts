@@ -11,7 +11,7 @@ const HERE = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 const INSIDE_LIMIT_MS = 300_000;
 
 describe("services of systemd as roles", () => {
-  test("nginx moves, is killed, and goes on elsewhere when its machine loses power; it never runs twice", async () => {
+  test("nginx moves, is killed, and fails over when its host loses power; it never runs twice", async () => {
     await withLab({ hosts: 3, hasSystemd: true, logs: LOGS }, async (lab) => {
       for (const host of lab.hosts) installUnit(host);
       const cluster = await LabCluster.create(lab);

@@ -9,7 +9,7 @@ import { Balanced } from "./support/balanced.ts";
 
 const MUSTER = fileURLToPath(new URL("../../bin/muster.js", import.meta.url));
 
-describe("a machine that is told over ssh to join", { skip: CANNOT }, () => {
+describe("a host that is added over ssh", { skip: CANNOT }, () => {
   let cluster: Balanced;
   let place: string;
   const path = process.env["PATH"]!;
@@ -40,7 +40,7 @@ describe("a machine that is told over ssh to join", { skip: CANNOT }, () => {
     writeFileSync(join(place, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   const told = (): string => readFileSync(join(place, "told"), "utf8").trim().split("\n").at(-1)!;
 
-  test("joins with what was said for it, and its token stands in no command line", async () => {
+  test("joins with the settings given for it, and its token appears in no command line", async () => {
     const words = [
       "host",
       "add",

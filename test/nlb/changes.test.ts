@@ -101,7 +101,7 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
     await cluster.settled();
   });
 
-  test("drainstop: an open download comes to its end, nobody is turned away, and the host stops then", async () => {
+  test("drainstop: an open download completes, no client is refused, and then the host stops", async () => {
     // One that host 3 serves.
     let started: Promise<Outcome> | null = null;
     for (const from of PLACE.sources) {
@@ -178,7 +178,7 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
     await cluster.settled();
   });
 
-  test("a host is paused and goes on: nobody is answered twice, nothing breaks", async () => {
+  test("a host is paused and resumed: no client is answered twice, no connection breaks", async () => {
     const outcomes = await during(async () => {
       cluster.signal(2, "SIGSTOP");
       await cluster.settled([1, 3]);
@@ -189,8 +189,8 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
   });
 
   test(
-    "somebody flushes the tables of a host: they are there again at once, whether it takes part or not, and " +
-      "nobody is answered twice",
+    "the tables of a host are flushed: they are restored at once, whether it takes part or not, and " +
+      "no client is answered twice",
     async () => {
       const losesTables = async (): Promise<void> => {
         cluster.lab.on(2, ["nft", "flush", "ruleset"]);

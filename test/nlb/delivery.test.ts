@@ -60,7 +60,7 @@ describe("delivery", { skip: CANNOT }, () => {
     });
   }
 
-  test("a bridge that looks at groups, without a querier: it floods", async () => {
+  test("a bridge with multicast snooping and without a querier floods", async () => {
     cluster.onSwitch(["ip", "link", "set", "br0", "type", "bridge", "mcast_snooping", "1"]);
     for (const operationMode of ["multicast", "igmpMulticast", "unicast"] as const) {
       await mode(operationMode);
@@ -68,7 +68,7 @@ describe("delivery", { skip: CANNOT }, () => {
     }
   });
 
-  test("with a querier, the ports of hosts get everything once they are said to lead to routers", async () => {
+  test("with a querier, the ports of hosts get everything once they are marked as router ports", async () => {
     cluster.onSwitch(["ip", "link", "set", "br0", "type", "bridge", "mcast_querier", "1"]);
     for (const number of [1, 2, 3])
       cluster.onSwitch(["ip", "link", "set", `p${number}`, "type", "bridge_slave", "mcast_router", "2"]);

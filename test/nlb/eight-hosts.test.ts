@@ -178,7 +178,7 @@ describe("a cluster of eight hosts", { skip: CANNOT }, () => {
   const EQUAL = ALL.map(() => 1);
   const WEIGHTED = [50, 30, 20, 0, 0, 0, 0, 0];
   for (const affinity of ["none", "single"] as const) {
-    test(`${CLIENTS} clients, affinity ${affinity}: counts of each host as its weight says`, async (context) => {
+    test(`${CLIENTS} clients, affinity ${affinity}: the count of each host follows its weight`, async (context) => {
       const say = (text: string): void => context.diagnostic(text);
       for (const rule of [TCP, UDP]) await api(1, "POST", "changes", { kind: "setRule", rule, values: { affinity } });
       if (IS_LONG || affinity === "none") {

@@ -85,7 +85,7 @@ describe("muster lab nlb", { skip: CANNOT }, () => {
     }
   });
 
-  test("a mode that there is not: it says so, and leaves nothing", () => {
+  test("an unknown mode is reported, and leaves nothing behind", () => {
     const { code, error } = muster(["lab", "nlb", "--name", NAME, "--hosts", "1", "--mode", "broadcast"]);
     assert.notEqual(code, 0);
     assert.match(error, /mode/i);

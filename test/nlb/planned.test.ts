@@ -9,7 +9,7 @@ const SEED = 3;
 const CHANGES = 20;
 
 test(
-  `${CHANGES} planned changes under load: nothing breaks, nobody is answered twice`,
+  `${CHANGES} planned changes under load: no connection breaks, no client is answered twice`,
   { skip: CANNOT },
   async (context) => {
     const cluster = await formPlanned(false);

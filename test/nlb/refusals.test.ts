@@ -153,7 +153,7 @@ describe("what a cluster refuses", { skip: CANNOT }, () => {
     assert.deepEqual(cluster.doubleAnswers(), []);
   });
 
-  test("a host whose parameters differ is kept out, says which, and `sync` cures it", async () => {
+  test("a host whose parameters differ is kept out and names them, and `sync` fixes it", async () => {
     cluster.muster(3, "service", "stop");
     rewrite(3, (file) => ({
       ...file,
@@ -180,7 +180,7 @@ describe("what a cluster refuses", { skip: CANNOT }, () => {
     assert.notEqual(cluster.tries(3, ...twice).code, 0);
   });
 
-  test("whatever the API is sent, it answers with what is wrong, and goes on", async () => {
+  test("the API answers any bad request with what is wrong, and keeps running", async () => {
     const api = cluster.api(1);
     const bodies = junkRequests();
     let refused = 0;

@@ -9,14 +9,14 @@ import { CANNOT } from "../unit/network/test-network.ts";
 import { Balanced } from "./support/balanced.ts";
 import { FOUR } from "./support/traffic.ts";
 
-describe("a host that ended without a word and is removed", { skip: CANNOT }, () => {
+describe("a host that stopped without notice and is removed", { skip: CANNOT }, () => {
   let cluster: Balanced;
   before(async () => {
     cluster = await Balanced.form({ hosts: 2, spare: 1 });
   });
   after(() => cluster?.close());
 
-  test("a dry run of joining and leaving changes nothing; the process says in JSON what it does", async () => {
+  test("a dry run of joining and leaving changes nothing; the process logs its actions in JSON", async () => {
     const parse = (number: number, ...words: string[]): Record<string, unknown> =>
       JSON.parse(cluster.muster(number, ...words, "--json")) as Record<string, unknown>;
     const token = cluster.muster(1, "token").trim();
@@ -38,7 +38,7 @@ describe("a host that ended without a word and is removed", { skip: CANNOT }, ()
     await cluster.settled();
   });
 
-  test("from another host, it stops, forgets the cluster, and its process ends", async () => {
+  test("from another host, it stops, forgets the cluster, and its process exits", async () => {
     // The ID that it had is kept for the machine whose token was used.
     cluster.join(3);
     await cluster.state(1, 4, "converged");
@@ -67,7 +67,7 @@ describe("a host that ended without a word and is removed", { skip: CANNOT }, ()
   const tables = (): string => cluster.lab.on(2, ["nft", "list", "tables"]);
   const addresses = (): string => cluster.lab.on(2, ["ip", "addr", "show", "dev", "eth0"]);
 
-  test("leaves no table and no address, and the others go on", async () => {
+  test("leaves no table and no address, and the others continue", async () => {
     cluster.signal(2, "SIGKILL");
     await until("its processes are gone", async () => (cluster.processes(2).length === 0 ? true : null));
     await untilMissed(2);

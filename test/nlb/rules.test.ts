@@ -99,7 +99,7 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
     await set("--affinity", "none");
   });
 
-  test("`who` says the host that answers", async () => {
+  test("`who` prints the host that answers", async () => {
     await set("--affinity", "single");
     for (const place of places) {
       for (const from of place.sources.slice(0, 6)) {
@@ -113,7 +113,7 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
     await set("--affinity", "none");
   });
 
-  test("weights: connections come as the weights say", async () => {
+  test("weights: connections are distributed by weight", async () => {
     for (const [number, weight] of [
       [1, 10],
       [2, 30],
@@ -240,7 +240,7 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
     await set("--affinity", "none", "--timeout", "0");
   });
 
-  test("the cluster becomes what a file says, weights of other hosts too, and back", async () => {
+  test("the cluster follows a file, including the weights of other hosts, and is changed back", async () => {
     const [first, second] = ["first.yaml", "second.yaml"].map((name) => join(cluster.directory(1), name));
     cluster.muster(1, "export", first!);
     assert.match(cluster.muster(1, "diff", first!), /^$/);

@@ -47,7 +47,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
     return next;
   };
 
-  test("status says first how the cluster is, and --check says it to programs", async () => {
+  test("status prints the health of the cluster first, and --check reports it to programs", async () => {
     assert.match(cluster.muster(2, "status", "--check=risk"), /^Cluster .* is healthy: 3 of 3 hosts are serving\./);
     cluster.muster(1, "host", "stop", "3");
     await until("the stop is known", async () => (await cluster.status(1)).hosts[2]?.state === "stopped");
@@ -63,7 +63,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
     await cluster.settled();
   });
 
-  describe("a dry run says what then happens", () => {
+  describe("a dry run predicts what then happens", () => {
     const steps: readonly (readonly [words: readonly string[], asked: number, serving: readonly number[]])[] = [
       [["rule", "drain", RULE, "--host", "2"], 1, ALL],
       [["rule", "enable", RULE, "--host", "H2"], 3, ALL],
@@ -162,7 +162,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
       assert.doesNotMatch(cluster.lab.on(number, ["nft", "list", "ruleset"]), /10\.77\.0\.10[12]/);
   });
 
-  test("from any host, another one and what it says about rules are changed", async () => {
+  test("from any host, another host and its settings for rules are changed", async () => {
     cluster.muster(1, "rule", "set", RULE, "--host", "h2,3", "--weight", "20");
     await until("their shares are smaller", async () =>
       (await cluster.status(2)).rules
@@ -239,7 +239,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
       assert.ok(ALL.includes(host as 1), String(body));
   });
 
-  test("connections that are open go on while their rule is changed, deleted and made anew", async () => {
+  test("open connections continue while their rule is changed, deleted and created again", async () => {
     const downloads = Array.from({ length: 12 }, (_, position) =>
       cluster.client.ask<Outcome>("one", {
         ...PLACE,
@@ -349,7 +349,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
     await cluster.settled();
   });
 
-  test("the thread that keeps the lease goes before other programs, or the log says why it does not", () => {
+  test("the thread that keeps the lease has priority over other programs, or the log explains why not", () => {
     const policies = cluster.processes(1).flatMap((id) =>
       readdirSync(`/proc/${id}/task`).map(
         (thread) =>
@@ -362,7 +362,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
     assert.ok(policies.includes(ROUND_ROBIN) || /real-time priority/.test(log), policies.join());
   });
 
-  test("the cluster ends: nothing of it is left; who could not be told is named, with what helps", async () => {
+  test("the cluster is destroyed: nothing is left; unreachable hosts are named, with a remedy", async () => {
     assert.match(cluster.tries(1, "destroy").error, /10\.77\.0\.100.*1, 2, 3/);
     const plan = JSON.parse(cluster.muster(1, "destroy", "--dry-run", "--json")) as Dismissal;
     assert.deepEqual(

@@ -44,7 +44,7 @@ describe("what an agent is given", () => {
     assert.throws(() => extraParameters({ ExtraParameters: ["netmask"] }), /'netmask' is not NAME=VALUE/);
   });
 
-  test("it is told less time than Muster waits", () => {
+  test("it is given a shorter timeout than Muster's own", () => {
     const stated = 20_000;
     const told = environmentOf({ ...call, limitMs: waitFor(stated) })["OCF_RESKEY_CRM_meta_timeout"];
     assert.equal(told, String(stated));

@@ -124,7 +124,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
     checkSafety("two owners", () => assert.equal(read(lie, "two"), ""));
   }
 
-  test("one that is honest is told to start, to stop, and nothing else without need", async () => {
+  test("an honest agent is called to start and to stop, and for nothing else without need", async () => {
     await comesAndGoes("honest");
     const calls = read("honest", "calls").split("\n");
     assert.deepEqual(
@@ -149,7 +149,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
     }
   });
 
-  test("a start that hangs is ended, and says so", async () => {
+  test("a start that hangs is killed, and that is reported", async () => {
     const limited = resource("hangs-at-start", { PendingTimeout: 1_000 });
     node.host.send(bench.online(limited, 1, { type: TYPE }));
     const { reason } = await node.reaches("hangs-at-start", "failed");
@@ -162,7 +162,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
       if (lie === "ignores-term") assert.match(bench.output(lie), /stopped, and \d+ of its processes still run/);
     });
 
-  test("one that says 'stopped' of a server that runs does not stop it, neither when asked to", async () => {
+  test("an agent that reports 'stopped' for a running server does not stop it, neither when asked to", async () => {
     await start("says-stopped");
     const processId = server("says-stopped");
     await until("a first check", () => checks("says-stopped") > 0);
@@ -224,7 +224,7 @@ describe("agents that are wrong", { skip: process.getuid?.() !== 0 }, () => {
     assert.ok(!existsSync(join(place("leaves"), "mounted")));
   });
 
-  test("what is no process is taken away before the death of its monitor is told", async () => {
+  test("state other than processes is removed before the death of its monitor is reported", async () => {
     await start("mounts");
     const mounted = join(place("mounts"), "mounted");
     assert.ok(existsSync(mounted));

@@ -24,7 +24,7 @@ const own = ({ privateProperties }: ResourceTypeRecord): unknown =>
     .filter(({ name }) => !(Object.values(AgentProperty) as string[]).includes(name))
     .map(({ name, type, default: value, required, oneOf }) => ({ name, type, value, required, oneOf }));
 
-describe("what an agent says of itself", () => {
+describe("the metadata of an agent", () => {
   test("names that the agent does not obey are put right, yes and no are written as the agent writes them", () => {
     const type = described(
       `<parameter name="testclient" required="1"><content type="string"/></parameter>

@@ -162,7 +162,7 @@ function testOn(codename: string): void {
     assert.ok(!has("/var/lib/muster"));
   });
 
-  test("has the modes, the times and the files that it says", async () => {
+  test("has the modes, the times and the files that it declares", async () => {
     for (const [path, mode] of [
       ["/", "755"],
       ["/usr/bin/muster", "755"],
@@ -324,7 +324,7 @@ esac
     assert.ok(!wanted("muster.service"));
   });
 
-  test("leaves alone a corosync that somebody uses", async () => {
+  test("leaves alone a corosync that is in use", async () => {
     appendFileSync(join(root, "etc/corosync/corosync.conf"), "# ours\n");
     const { stderr } = await succeedInside(
       `DPKG_MAINTSCRIPT_PACKAGE=corosync deb-systemd-helper enable corosync.service; dpkg --install /${fileOf(NEW)}`,
@@ -333,7 +333,7 @@ esac
     assert.ok(wanted("corosync.service"));
   });
 
-  test("is purged without a trace where the machine is no node any more", async () => {
+  test("is purged without a trace where the host is no longer a node", async () => {
     await succeedInside("muster node reset --force; dpkg --purge muster");
     for (const path of [
       LIBRARY,

@@ -103,7 +103,7 @@ test("the package has an SBOM of the libraries in it, with versions and licences
   }
 });
 
-test("every package is for Node 20 as well: npm says so aloud otherwise", () => {
+test("every package supports Node 20 as well, or npm would print a warning", () => {
   const lock = JSON.parse(readFileSync(new URL("../../package-lock.json", import.meta.url), "utf8")) as {
     readonly packages: Readonly<Record<string, { readonly engines?: { readonly node?: string } }>>;
   };

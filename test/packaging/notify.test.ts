@@ -62,7 +62,7 @@ class Receiver {
   }
 }
 
-describe("telling systemd", () => {
+describe("notifying systemd", () => {
   for (const [kind, path] of [
     ["a path", join(base, "notify")],
     ["an abstract name", `@muster-notify-${process.pid}`],
@@ -75,7 +75,7 @@ describe("telling systemd", () => {
     });
   }
 
-  test("goes on when nobody listens, and when nobody reads", (t) => {
+  test("continues when the socket has no listener, or is not read", (t) => {
     openDatagram(join(base, "nobody")).send("READY=1");
     const path = join(base, "full");
     const receiver = new Receiver(path);
@@ -85,7 +85,7 @@ describe("telling systemd", () => {
     assert.ok(receiver.read().length < 5_000);
   });
 
-  test("says that it is ready, each phase once, and that it stops", async (t) => {
+  test("reports that it is ready, each phase once, and that it stops", async (t) => {
     t.mock.timers.enable({ apis: ["setInterval"] });
     const sent: string[] = [];
     const observer = createObserver({ send: (text) => sent.push(text) }, 30_000);
@@ -129,7 +129,7 @@ describe("telling systemd", () => {
     assert.deepEqual(sent.slice(1), ["WATCHDOG_USEC=3600000000", "WATCHDOG_USEC=30000000"]);
   });
 
-  test("shows no sign of life that nobody asked for", (t) => {
+  test("sends no watchdog notification unless that was requested", (t) => {
     t.mock.timers.enable({ apis: ["setInterval"] });
     const sent: string[] = [];
     createObserver({ send: (text) => sent.push(text) }, null).ready({
@@ -156,7 +156,7 @@ describe("telling systemd", () => {
     assert.equal(takeSupervisor({ NOTIFY_SOCKET: "vsock:2:1234" }, 7), null);
   });
 
-  test("is optional: what cannot be told is logged once", async () => {
+  test("is optional: a notification that cannot be sent is logged once", async () => {
     const lines: string[] = [];
     assert.equal(
       await observeForSupervisor({ NOTIFY_SOCKET: `/${"x".repeat(200)}` }, (line) => lines.push(line)),

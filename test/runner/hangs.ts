@@ -8,7 +8,7 @@ import { TestNetwork } from "../unit/network/test-network.ts";
  * run-suite.test.ts starts it.
  */
 
-test("ends at once", () => {});
+test("finishes at once", () => {});
 
 describe("hangs", () => {
   test("with a namespace and a process", async () => {

@@ -17,33 +17,37 @@ const nodeTest = (name: string): string[] => [
 ];
 
 describe("a suite", { concurrency: true }, () => {
-  test("that hangs is ended, says which test was running, and leaves nothing", { skip: CANNOT }, async (context) => {
-    const directory = mkdtempSync(join(tmpdir(), "muster-runner-"));
-    context.after(() => rmSync(directory, { recursive: true, force: true }));
-    const file = join(directory, "made");
-    const interrupted = new AbortController();
-    context.after(() => interrupted.abort());
-    const running = runSuite({
-      command: nodeTest("hangs"),
-      environment: { HANGS_FILE: file },
-      stillSecondsMax: STILL_SECONDS_MAX,
-      signal: interrupted.signal,
-    });
-    const { namespace, processId } = await until("it hangs", () =>
-      existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as { namespace: string; processId: number }) : null,
-    );
-    assert.ok(existsSync(`/run/netns/${namespace}`));
-    assert.ok(!hasEnded(processId));
-    interrupted.abort();
-    const { hasPassed, output } = await running;
-    assert.equal(hasPassed, false);
-    assert.match(output, /test\/runner\/hangs\.ts › hangs › with a namespace and a process\n/);
-    assert.doesNotMatch(output, /› ends at once/);
-    assert.ok(!existsSync(`/run/netns/${namespace}`));
-    assert.ok(hasEnded(processId));
-  });
+  test(
+    "that hangs is killed, names the test that was running, and leaves nothing",
+    { skip: CANNOT },
+    async (context) => {
+      const directory = mkdtempSync(join(tmpdir(), "muster-runner-"));
+      context.after(() => rmSync(directory, { recursive: true, force: true }));
+      const file = join(directory, "made");
+      const interrupted = new AbortController();
+      context.after(() => interrupted.abort());
+      const running = runSuite({
+        command: nodeTest("hangs"),
+        environment: { HANGS_FILE: file },
+        stillSecondsMax: STILL_SECONDS_MAX,
+        signal: interrupted.signal,
+      });
+      const { namespace, processId } = await until("it hangs", () =>
+        existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as { namespace: string; processId: number }) : null,
+      );
+      assert.ok(existsSync(`/run/netns/${namespace}`));
+      assert.ok(!hasEnded(processId));
+      interrupted.abort();
+      const { hasPassed, output } = await running;
+      assert.equal(hasPassed, false);
+      assert.match(output, /test\/runner\/hangs\.ts › hangs › with a namespace and a process\n/);
+      assert.doesNotMatch(output, /› finishes at once/);
+      assert.ok(!existsSync(`/run/netns/${namespace}`));
+      assert.ok(hasEnded(processId));
+    },
+  );
 
-  test("that only computes is ended by its processor time", async () => {
+  test("that only computes is killed at its limit of processor time", async () => {
     const { hasPassed, output } = await runSuite({
       command: nodeTest("computes"),
       stillSecondsMax: STILL_SECONDS_MAX,

@@ -93,7 +93,7 @@ for (const shell of Object.keys(SHELLS) as (keyof typeof SHELLS)[])
     });
   });
 
-test("without a cluster the key says nothing, and asks for no name for long", async () => {
+test("without a cluster the key prints nothing, and does not wait long for names", async () => {
   const child = spawn(process.execPath, [MUSTER, "complete", "role", "show", ""], {
     env: { ...process.env, MUSTER_CONNECT: `unix:${directory}/none.sock` },
     stdio: ["ignore", "pipe", "pipe"],

@@ -38,7 +38,7 @@ test("a seed that never finishes has failed", async () => {
   assert.deepEqual(failures, [{ simulator: "endless", seed: 7, error: "did not finish within 300 ms" }]);
 });
 
-test("the command plays every simulator and counts the seeds", () => {
+test("the command runs every simulator and counts the seeds", () => {
   const { status, stdout, stderr } = command("--minutes", "0.00001", "--from", "1", "--jobs", "1", "--json");
   assert.equal(status, 0, stderr);
   const one = { seeds: 1, failed: 0 };

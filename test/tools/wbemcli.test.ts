@@ -107,7 +107,7 @@ describe("wbemcli", () => {
     for (const path of [`CIM_IndicationSubscription.${both}`, ...paths]) await works("di", path);
   });
 
-  test("who has no token, or a wrong certificate, is told so", async () => {
+  test("a client without a token, or with a wrong certificate, gets an error that names the cause", async () => {
     const without = ["ein", `https://127.0.0.1:${cluster.port}/root/MSCluster:${ROLE}`];
     assert.match((await cluster.run("wbemcli", ["-noverify", ...without])).error, /Username\/password required/);
     assert.match((await cluster.run("wbemcli", without)).error, /certificate/);

@@ -72,7 +72,7 @@ describe("clients of WS-Management", () => {
     assert.deepEqual([out.split("\n"), error], [["250 3", "['fax']", "[]", ""], ""]);
   });
 
-  test("python3-winrm asks for a shell, and is told that there is none", async () => {
+  test("python3-winrm asks for a shell, and gets the answer that there is none", async () => {
     const { out, error } = await python(
       "import os, winrm",
       'url = "https://127.0.0.1:%s/wsman" % os.environ["PORT"]',

@@ -160,7 +160,7 @@ describe("a service of systemd in a role", () => {
   });
 });
 
-describe("when it ends, or somebody else has a hand in it", () => {
+describe("when it exits, or is controlled from outside the cluster", () => {
   test("its end is the cluster's business: systemd does not start it again", async () => {
     const resource = service(unit("again", "Restart=always", "RestartSec=0"));
     assert.equal(await start(resource), null);
@@ -170,7 +170,7 @@ describe("when it ends, or somebody else has a hand in it", () => {
     assert.equal(stateOf("again"), "inactive");
   });
 
-  test("an end with code 0, and a stop by hand, are failures that say so", async () => {
+  test("an exit with code 0, and a manual stop, are failures with that reason", async () => {
     const ends = service(unit("ends", "ExecStart=/bin/sleep 2"));
     assert.equal(await start(ends), null);
     assert.match(await failure(ends), /ends\.service exited by itself, with code 0/);
@@ -204,7 +204,7 @@ describe("when it ends, or somebody else has a hand in it", () => {
     await stop(resource);
   });
 
-  test("processes that left the unit with su are ended with it", async () => {
+  test("processes that left the unit with su are killed with it", async () => {
     unit(
       "leaves",
       "ExecStart=/bin/sh -c 'su - games -s /bin/sh -c \"echo \\$\\$ >/tmp/left; exec sleep 1000\" & exec sleep 1000'",

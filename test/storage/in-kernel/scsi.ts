@@ -172,7 +172,7 @@ describe("fence-test", () => {
 describe("scsi: paths", () => {
   afterEach(reset);
 
-  test("a lost path is a warning, writes go on, and the release keeps the reservation", async () => {
+  test("a lost path is a warning, writes continue, and the release keeps the reservation", async () => {
     const owner = await take(a);
     for (const path of a.paths) {
       await failPath(a, path);

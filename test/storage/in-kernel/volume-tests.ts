@@ -168,7 +168,7 @@ function testFaults(): void {
 }
 
 function testBars(): void {
-  test("a lost client is barred: its lock is free, its writes never arrive, and it mounts anew", async () => {
+  test("a lost client is barred: its lock is free, its writes never arrive, and it mounts again", async () => {
     const [, lost, other] = await untilActive("data");
     const [old, next] = [await open(lost, "barred"), await open(other, "barred")];
     await old(`${LOCKS.fcntl}, os.write(f, b'loser')`);

@@ -193,7 +193,7 @@ describe("routes", () => {
     await refused("POST", "/v1/nodes/n2/resume", {}, "MUSTER_NODE_NOT_PAUSED");
   });
 
-  test("a service between two lives says why it cannot answer", async () => {
+  test("a service between two incarnations reports why it cannot answer", async () => {
     facade.status = { phase: "left", reason: "its disk is full" };
     await refused("GET", "/v1/groups", undefined, "MUSTER_NO_QUORUM");
   });
@@ -378,7 +378,7 @@ describe("bad input names its field and changes nothing", () => {
   });
 });
 
-describe("doors", () => {
+describe("listeners", () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-api-"));
   after(() => rmSync(directory, { recursive: true, force: true }));
 
@@ -467,7 +467,7 @@ describe("doors", () => {
     assert.equal(facade.listeners, 0, "a reader that has gone is forgotten");
   });
 
-  test("a reader that knows more than this node is told nothing again", async () => {
+  test("a reader that is ahead of this node receives nothing twice", async () => {
     const doors = await open();
     try {
       const abort = new AbortController();
@@ -486,7 +486,7 @@ describe("doors", () => {
     }
   });
 
-  test("changes of the database are told to who watches a prefix", async () => {
+  test("changes of the database are sent to the watchers of a prefix", async () => {
     const doors = await open();
     try {
       const watching = (async () => {
@@ -508,7 +508,7 @@ describe("doors", () => {
     }
   });
 
-  test("nobody there is MUSTER_NOT_REACHABLE", async () => {
+  test("a missing server is MUSTER_NOT_REACHABLE", async () => {
     await assert.rejects(
       new ApiClient({ socket: join(directory, "none.sock") }).get("/v1/groups"),
       (error: unknown) => error instanceof MusterError && error.code === "MUSTER_NOT_REACHABLE",

@@ -48,7 +48,7 @@ test("a writer keeps its order and its connection, also after a condition that f
   assert.deepEqual([value(), seen.connections], [3, 1]);
 });
 
-test("a writer begins a new request before the node would end the old one", async (context) => {
+test("a writer begins a new request before the node would close the old one", async (context) => {
   const { client, seen, value } = await serve(context);
   const writer = client.writer();
   await writer.write(set(1));
@@ -78,7 +78,7 @@ test("each line has its answer, and a wrong one names its field and changes noth
   assert.equal(value(), 2_999);
 });
 
-test("a batch that is too long is refused, and the writer goes on", async (context) => {
+test("a batch that is too long is refused, and the writer continues", async (context) => {
   const { client, value } = await serve(context);
   const writer = client.writer();
   await assert.rejects(writer.write(Array.from({ length: 50_000 }, () => set(1)).flat()), { code: "MUSTER_LIMIT" });
@@ -121,7 +121,7 @@ test("each batch needs full access at that moment, and is written down under its
 });
 
 for (const fault of ["lost", "late"])
-  test(`a batch whose answer is ${fault} is not sent again, and the next one connects anew`, async (context) => {
+  test(`a batch whose answer is ${fault} is not sent again, and the next one reconnects`, async (context) => {
     const { facade, server, client, value } = await serve(context);
     const command = context.mock.method(facade, "command");
     command.mock.mockImplementationOnce(() => new Promise(() => fault === "lost" && server.closeAllConnections()));

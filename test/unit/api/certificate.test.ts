@@ -68,7 +68,7 @@ describe("the certificate that browsers and tools see", () => {
     });
   }
 
-  test("is another one from the next connection on; nodes go on seeing the cluster's own", async () => {
+  test("is replaced from the next connection on; nodes still see the cluster's own", async () => {
     await assert.rejects(open(publicCertificate(directory, 90)), /certificate/);
     const first = publicCertificate(directory, 1);
     secure.show(first);
@@ -87,7 +87,7 @@ describe("the certificate that browsers and tools see", () => {
     await assert.rejects(open(second), /certificate/);
   });
 
-  test("is missed by an administrator two weeks before it ends, and after that", () => {
+  test("causes a warning from two weeks before it expires, and after that", () => {
     const secrets = new Secrets(Buffer.alloc(32, 1), "a-cluster");
     const driver = Driver.started(3);
     const watch = new CertificateWatch();

@@ -118,7 +118,7 @@ describe("changes of objects", () => {
     await assert.rejects(refused, { code: "MUSTER_INVALID_ARGUMENT", message: /objects/ });
   });
 
-  test("a node that is lost costs none: the next one goes on after the last", async () => {
+  test("the loss of a node loses no change: the next node continues after the last one", async () => {
     const count = 60;
     const found = await read({ objects: ["role"], what: ["added"] }, count, async () => {
       for (let number = 0; number < count; number++) {
@@ -139,7 +139,7 @@ describe("changes of objects", () => {
     assert.ok(found.every(({ readAgain }) => !readAgain));
   });
 
-  test("who comes back too late is told to read again", () => {
+  test("a subscriber that returns too late is asked to read again", () => {
     const { facade } = nodes[0]!;
     assert.equal(facade.changes.since("1.0")[0]?.readAgain, false);
     const other = new ChangeLog();

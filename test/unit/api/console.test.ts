@@ -46,7 +46,7 @@ async function ask<Body = { readonly error?: { readonly code: string } }>({ meth
   return { status: response.statusCode, headers: response.headers, cookie, body: response.json() as Body };
 }
 
-test("who is deleted hears nothing further, also on what goes on already", async () => {
+test("a deleted user receives nothing further, even on streams that are already open", async () => {
   const token = await tokenOf("ada", "Read");
   await api.listen({ port: 0, host: "127.0.0.1" });
   try {
@@ -87,7 +87,7 @@ async function tokenOf(name: string, access: "Read" | "Full"): Promise<string> {
 }
 
 describe("a session of a browser", () => {
-  test("may what its token may, and ends with it", async () => {
+  test("has the rights of its token, and expires with it", async () => {
     const token = await tokenOf("ada", "Read");
     const cookie = await cookieOf(token);
     assert.ok(!cookie.includes(token));
@@ -149,7 +149,7 @@ describe("a session of a browser", () => {
       assert.equal(await statusWith({ cookie: otherBrowser }), 200);
     });
 
-  test("that has ended locks nobody out", async () => {
+  test("that has expired locks no user out", async () => {
     const cookie = await cookieOf(await tokenOf("ada", "Read"));
     await facade.command({ verb: "user.delete", user: "ada" });
     for (let time = 0; time < 30; time++) await ask({ url: "/v1/session", headers: { cookie } });
@@ -181,7 +181,7 @@ describe("everything at one glance", () => {
     assert.deepEqual((await overview((await overview()).at)).roles, []);
   });
 
-  test("a node without a majority tells all of it, as what it knew last", async () => {
+  test("a node without a majority sends everything, marked as its last known state", async () => {
     const { at } = await overview();
     facade.status = { phase: "waiting", reason: "it hears nobody" };
     const { isWhole, answeredBy } = await overview(at);
@@ -189,7 +189,7 @@ describe("everything at one glance", () => {
   });
 });
 
-describe("what consoles are told as it happens", () => {
+describe("live updates for consoles", () => {
   interface Told {
     readonly event: string;
     readonly data: OverviewNews;
@@ -258,7 +258,7 @@ describe("the state for a rehearsal in the browser", () => {
   });
 });
 
-test("who asks for no page is told so; strangers do not learn where nodes are", async () => {
+test("a request for an unknown page gets an error; unauthenticated clients do not learn where nodes are", async () => {
   const { status, body } = await ask({ url: "/nothing" });
   assert.deepEqual([status, body.error?.code], [404, "MUSTER_INVALID_ARGUMENT"]);
   assert.equal((await ask({ url: "/assets/..%2Findex.js" })).status, 404);

@@ -111,7 +111,7 @@ describe("metrics of the cluster", () => {
     assert.equal(samples.get('muster_node_info{cluster="shop",node="n1",version="1.2.3"}'), 1);
   });
 
-  test("a node that has no lease at the moment says that it is closed; one that needs none says nothing of it", () => {
+  test("a node whose lease has lapsed reports that it is closed; one that needs no lease omits the metric", () => {
     const closed = samplesOf(
       clusterMetricsText(figures({ lease: null, status: { phase: "waiting", reason: "n2 is not there" } })),
     );

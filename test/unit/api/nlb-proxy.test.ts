@@ -59,7 +59,7 @@ async function ask(token: string, method: "GET" | "POST", url: string, payload?:
   return { status: answer.statusCode, body: answer.json() };
 }
 
-test("what is asked of the host is answered by it, to whoever may ask the node", () =>
+test("a request for the load-balancing host is answered by it, for any caller with access to the node", () =>
   withHost(async () => {
     await ask(OWN, "POST", "/v1/users", { name: "ada", access: "Operate" });
     const ada = (await ask(OWN, "POST", "/v1/users/ada/token", {})).body.token as string;
@@ -76,7 +76,7 @@ test("what is asked of the host is answered by it, to whoever may ask the node",
     assert.deepEqual([refused.status, refused.body.error.field], [400, "kind"], "in the words of the host");
   }));
 
-test("a node that is not a host says so", async () => {
+test("a node that is not a host reports that", async () => {
   const { status, body } = await ask(OWN, "GET", "/v1/nlb/status");
   assert.deepEqual([status, body.error.code], [409, "MUSTER_NLB_NO_HOST"]);
 });

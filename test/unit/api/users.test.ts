@@ -133,7 +133,7 @@ describe("rights", () => {
     }
   });
 
-  test("a refusal says what the user may do, and who can change that", async () => {
+  test("a refusal states what the user may do, and who can change that", async () => {
     await makeRoles();
     const operator = await made("ada", "Operate", { roles: ["web"] });
     const { status, body } = await ask(operator, "POST", "/v1/groups/other/move", {});
@@ -146,7 +146,7 @@ describe("rights", () => {
     assert.match(refusal.body.error.next, /muster user set bob --access full/);
   });
 
-  test("a token ends with its time, with the next one, and with its user", async () => {
+  test("a token is invalidated by its expiry, by the next token, and by the deletion of its user", async () => {
     const first = await made("ada", "Read");
     assert.equal((await ask(first, "GET", "/v1/groups")).status, 200);
     const { token: second } = (await ask(OWN, "POST", "/v1/users/ada/token", {})).body;

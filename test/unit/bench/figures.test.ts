@@ -49,7 +49,7 @@ describe("outage", () => {
     assert.equal(outageMs([reply(95)], 100, 900), 805);
   });
 
-  test("does not look at what comes before the fault", () => {
+  test("ignores what comes before the fault", () => {
     assert.equal(outageMs([reply(10), reply(95), reply(105)], 100, 110), 10);
   });
 

@@ -56,7 +56,7 @@ describe("files that follow a resource", () => {
     assert.deepEqual(await readFiles([top]), saved);
   });
 
-  test("replace what nobody changed here, and take away what was deleted", async () => {
+  test("replace files that were not changed here, and remove those that were deleted", async () => {
     put("a", "new");
     const saved = await readFiles([top]);
     put("a", "old");
@@ -122,7 +122,7 @@ describe("files that follow a resource", () => {
     assert.equal(text("b"), "here");
   });
 
-  test("a directory that cannot be written says so and leaves no half of a file", async () => {
+  test("a directory that cannot be written is reported, and no partial file is left", async () => {
     put("a", "new");
     const saved = await readFiles([top]);
     fs.rmSync(top, { recursive: true });
@@ -177,7 +177,7 @@ describe("reading", () => {
 describe("encryption", () => {
   const sealing = new Sealing(Buffer.alloc(32, 7), "cluster");
 
-  test("what is sealed tells nothing, and opens with the right key and name alone", async () => {
+  test("sealed data reveals nothing, and opens only with the right key and name", async () => {
     put("secret", "correct horse battery staple".repeat(10));
     const files = await readFiles([top]);
     const digest = sealing.digest(files);

@@ -134,7 +134,7 @@ describe("commands, as a cluster answers them", () => {
     assert.match((await run("resource", "run", "other program")).error, /Only a Scheduled Task can be run/);
   });
 
-  test("status --fix says what each node did, or would do", async () => {
+  test("status --fix prints what each node did, or would do", async () => {
     assert.match((await run("status", "--fix")).out, /Nothing to fix/);
     assert.match((await run("status", "--dry-run")).error, /--dry-run: it requires --fix/);
     const { error } = await run("role", "create", "web2", "--unit", "nginx", "--fix", "--force", "--no-wait");

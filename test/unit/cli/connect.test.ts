@@ -68,7 +68,7 @@ describe("from another machine", () => {
     );
   });
 
-  test("one that another authority signed, or nobody that is known, is told no token", async () => {
+  test("one that another or an unknown authority signed is sent no token", async () => {
     set({ MUSTER_TOKEN: "sesame", MUSTER_AUTHORITY: join(place, "other.pem") });
     await assert.rejects((await connect({ connect: url })).get("/v1/cluster"), code("MUSTER_OTHER_CLUSTER"));
     set({ MUSTER_TOKEN: "sesame" });

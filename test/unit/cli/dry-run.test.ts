@@ -137,7 +137,7 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
     );
   });
 
-  test("node join: a token that nobody takes, one that is none, and a machine that is a node", () => {
+  test("node join: a token that is rejected, a malformed token, and a host that already is a node", () => {
     const join_ = (token: string, directory: string): string[] => [
       "node",
       "join",

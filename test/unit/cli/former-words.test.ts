@@ -71,7 +71,7 @@ test("options of former releases are understood with their value after =", () =>
   for (const [before, now] of cases) assert.equal(todaysWords(before.split(" ")).join(" "), now, before);
 });
 
-test("what follows -- is somebody's own program, and stays as it is", () => {
+test("what follows -- is the user's own program, and stays as it is", () => {
   const cases: readonly (readonly [string, string])[] = [
     ["role create shop -- /srv/p --target prod", "role create shop -- /srv/p --target prod"],
     ["group create shop --timeout 5 -- p --group=a -- --node", "role create shop --timeout 5 -- p --group=a -- --node"],

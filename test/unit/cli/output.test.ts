@@ -19,7 +19,7 @@ test("columns line up and the last one is not padded", () => {
   assert.equal(table(["A", "B"], []), "A  B");
 });
 
-test("times are told in the largest sensible unit", () => {
+test("times are printed in the largest sensible unit", () => {
   const cases: readonly (readonly [number, string])[] = [
     [0, "0 ms"],
     [999, "999 ms"],
@@ -31,7 +31,7 @@ test("times are told in the largest sensible unit", () => {
   for (const [ms, text] of cases) assert.equal(duration(ms), text);
 });
 
-test("every error has an exit code that is told", () => {
+test("every error has a documented exit code", () => {
   const told = exitCodes().flatMap(({ errors }) => errors);
   assert.deepEqual([...told].sort(), Object.keys(ErrorCatalogue).sort());
 });

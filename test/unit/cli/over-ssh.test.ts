@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { sshArguments } from "../../../src/cli/over-ssh.ts";
 
-test("what ssh is told: options, then what no option can be, then words that a shell keeps", () => {
+test("the arguments of ssh: options, then what cannot be an option, then arguments quoted for a shell", () => {
   assert.deepEqual(
     sshArguments("web2", ["nlb", "join", "-", "--adapter", "eth0.7"], {
       sshOption: ["BatchMode=yes", "Port=22"],

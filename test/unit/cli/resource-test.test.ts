@@ -42,7 +42,7 @@ describe("resource test: a resource is tried without a cluster", () => {
     );
   });
 
-  test("one that fails says at which step, why, and what it wrote", () => {
+  test("a failed test prints the step, the reason, and the output", () => {
     const { code, said } = run(
       "resource",
       "test",
@@ -96,7 +96,7 @@ describe("resource test: a resource is tried without a cluster", () => {
     assert.match(said, /a type that comes with Muster is called 'IP address'/);
   });
 
-  test("Ctrl-C ends it, and nothing stays, also of a module that blocks", async () => {
+  test("Ctrl-C stops it and leaves nothing, even of a module that blocks", async () => {
     writeFileSync(join(directory, "blocks.mjs"), 'export default { name: "Blocks", online() { for (;;); } };');
     const words = ["resource", "test", "--module", "blocks.mjs"];
     const trials = (): readonly string[] => readdirSync(tmpdir()).filter((name) => name.startsWith("muster-trial-"));

@@ -100,7 +100,7 @@ describe("muster top", () => {
     assert.equal(afterKey(FIRST_LOOK, { name: "c", ctrl: true }, 10), null);
   });
 
-  test("goes on at another node when the one that answers is gone, and says so in between", () =>
+  test("continues at another node when the answering one is gone, and reports the gap", () =>
     withApi(async (facade, directory) => {
       const socket = join(directory, "first.sock");
       const api = await createApi(facade, { token: "t" });

@@ -25,7 +25,7 @@ test("options are stored and shown, and a run is started, refused twice and stop
   assert.match(await muster("update report 7"), /There is no update run '7'/);
 });
 
-test("a preview, a run in progress and a report say what happens to each node", () => {
+test("a preview, a run in progress and a report show what happens to each node", () => {
   const cluster = new Updating();
   const preview = reportText(cluster.start({}, "update.scan").finish());
   assert.match(

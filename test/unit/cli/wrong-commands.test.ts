@@ -245,7 +245,7 @@ function wrongNumbers(path: string, command: Program): Case[] {
     .map(({ long }) => ({ words: [...words, long!, WRONG], exitCode: 2, names: long! }));
 }
 
-describe("what is wrong is said, and what to do", () => {
+describe("the error names the problem, and what to do", () => {
   const facade = new FacadeOfCore();
   const directory = mkdtempSync(join(tmpdir(), "muster-wrong-"));
   const socket = join(directory, "api.sock");
@@ -312,7 +312,7 @@ describe("what is wrong is said, and what to do", () => {
   test("unknown names, values and properties of every declared command", () =>
     collect([...namedCommands.values()].flatMap(wrongDeclared), problemOf));
 
-  test("unknown names of everything that can be looked at", () =>
+  test("unknown names of everything that can be shown", () =>
     collect(
       [...programs.keys()]
         .filter((path) => / (show|log)$/.test(path) && [...Object.keys(THERE), "type"].includes(path.split(" ")[0]!))

@@ -86,7 +86,7 @@ describe("a role", () => {
     assert.equal(roleOutcome(elsewhere, ["node3"], { role, resources: [] }).kind, "done");
   });
 
-  test("what is under way is told with its bound: the time that ends the attempt", () => {
+  test("work in progress is reported with the time limit of the attempt", () => {
     const role: GroupView = { ...web, state: "Pending", movingTo: "node3" };
     const ending: ResourceView = { ...app, state: "OfflinePending", reason: because("moving", 20_000) };
     const { kind, text } = roleOutcome(toNode3, ["node1"], { role, resources: [ending] }, NOW_MS);

@@ -44,7 +44,7 @@ async function whatIsSaid(meanwhile: (driver: Driver) => void, tell?: (text: str
   );
 }
 
-test("a move that another one replaced says which", async () => {
+test("a move that another one replaced names that move", async () => {
   const said = await whatIsSaid((driver) => driver.command({ verb: "group.move", group: "web", node: "node3" }));
   assert.match(
     said,
@@ -52,7 +52,7 @@ test("a move that another one replaced says which", async () => {
   );
 });
 
-test("a move that was cancelled says so", async () => {
+test("a move that was cancelled reports that", async () => {
   const said = await whatIsSaid((driver) => driver.command({ verb: "group.cancel", group: "web" }));
   assert.match(
     said,

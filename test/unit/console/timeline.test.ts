@@ -17,7 +17,7 @@ function event(name: EventName, wallTimeMs: number, about: Partial<ClusterEvent>
   return { ...nothing, id: `1.${wallTimeMs}.1`, code, level, wallTimeMs, text: name, ...about };
 }
 
-test("what happened within seconds has most of the room, however long nothing did", () => {
+test("events within seconds get most of the width, however long the idle periods are", () => {
   const from = 0;
   const pieces = squeezed([10 * HOUR, 10 * HOUR + 4_000, 20 * HOUR], from, 24 * HOUR);
   assert.deepEqual(
@@ -43,7 +43,7 @@ test("the scale covers its whole time, never goes back, and can be read both way
   );
 });
 
-test("a role's lane says where it was; what was before is unknown, or what the past knows", () => {
+test("a role's lane shows where it was; earlier times are unknown, or come from the history", () => {
   const events = [
     event("GroupOnline", 100, { group: "web", node: "n1" }),
     event("NodeDown", 500, { node: "n1" }),
@@ -75,7 +75,7 @@ test("a stopped role that moves stays stopped", () => {
   assert.deepEqual([web!.stretches.at(-1)!.state, web!.stretches.at(-1)!.node], ["Offline", "n2"]);
 });
 
-test("each direction is told apart, and who says nothing is not known to hear nobody", () => {
+test("each direction is shown separately, and a node that does not report is not shown as isolated", () => {
   const adapter = (node: string, hears: readonly string[] | null): NetworkInterfaceView =>
     ({ node, hears }) as NetworkInterfaceView;
   const all = [adapter("n1", ["n2"]), adapter("n2", []), adapter("n3", null)];

@@ -72,7 +72,7 @@ test("what a node wrote down for itself is kept apart by node, and forgotten wit
   assert.deepEqual(Object.keys(findAlert(driver.state, "ops").sent).sort(), ["3", "log"]);
 });
 
-test("another level begins anew; another address gets what waits", () => {
+test("another level restarts the queue; another address gets the waiting alerts", () => {
   const driver = Driver.started(3);
   driver.do({ verb: "alert.create", name: "ops", to: SECRET, level: "critical" });
   driver.down(1);

@@ -113,7 +113,7 @@ describe("whose files count", () => {
     );
   });
 
-  test("what is not saved is told until it is", () => {
+  test("an unsaved checkpoint is reported until it is saved", () => {
     const driver = started();
     driver.do({ verb: "group.online", group: "lan" });
     const broken = (): string[] =>
@@ -139,7 +139,7 @@ describe("whose files count", () => {
     driver.do(record(1, 5, saved(CHECKPOINTS_BYTES_MAX)));
   });
 
-  test("nothing is left of a resource that was deleted, alone, with its role, or that has no files any more", () => {
+  test("nothing is left of a resource that was deleted, alone or with its role, or that no longer has files", () => {
     const ways = [
       { verb: "resource.delete", resource: "kea" },
       { verb: "group.delete", group: "lan" },

@@ -120,7 +120,7 @@ test("what is computed cannot be set", () => {
   );
 });
 
-test("a node is stopped with or without its roles, as DrainOnShutdown says", () => {
+test("a node is stopped with or without its roles, as DrainOnShutdown specifies", () => {
   const made = driver();
   made.do({ verb: "cluster.set", properties: { DrainOnShutdown: 0 } });
   made.do({ verb: "node.shutdown", node: "node1" });

@@ -27,7 +27,7 @@ test("expressions that are understood", () => {
   for (const [text, expected] of cases) assert.deepEqual(core.parseDependency(text), expected, text);
 });
 
-test("expressions that are not: each says where", () => {
+test("invalid expressions: each error gives the position", () => {
   // The text and the character that is named.
   const cases: [string, RegExp][] = [
     ["a", /'a' .*\b1\b/],

@@ -28,7 +28,7 @@ function replicated() {
   return { driver, disk, ask, observe, refusal, role: () => core.describeGroup(driver.state, "db") };
 }
 
-test("a role goes only to a node whose copy is complete, and says so", () => {
+test("a role goes only to a node whose copy is complete, and reports that", () => {
   const { driver, observe, refusal, role } = replicated();
   assert.deepEqual([role().state, role().ownerNode], ["Online", "node1"]);
   assert.match(refusal({ verb: "group.move", group: "db", node: "node2" }), /no complete copy of disk 'data'/);

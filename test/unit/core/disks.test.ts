@@ -5,7 +5,7 @@ import { diskRecord } from "../../../src/core/state/disks.ts";
 import { newRole } from "../../../src/model/new-role.ts";
 import { Driver } from "./driver.ts";
 
-test("the consent to take a disk over ends after its start, also if the first request for that is lost", () => {
+test("the consent to take a disk over expires after its start, even if the first request for that is lost", () => {
   const driver = Driver.started(1);
   driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
   driver.do({ verb: "disk.consent", resource: "data", takeOver: true });

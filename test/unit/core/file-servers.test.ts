@@ -204,7 +204,7 @@ test("a new user gets a number above those that any instance has found on the vo
   assert.equal(stored(driver).users.at(-1)!.id, 41);
 });
 
-test("a volume in maintenance and the role that waits for it name the command that ends it", () => {
+test("a volume in maintenance and the role that waits for it name the command that resumes it", () => {
   const driver = scaleOut();
   driver.do({ verb: "group.offline", group: "data volume" });
   follow(driver);

@@ -30,7 +30,7 @@ test("each is an event when it comes and when it goes, and a line in between", (
   assert.deepEqual(broken(driver), []);
 });
 
-test("what several nodes say in the same words is one line", () => {
+test("identical findings of several nodes are one line", () => {
   const driver = Driver.started(3);
   reports(driver, 1, DISK);
   reports(driver, 2, DISK);
@@ -49,7 +49,7 @@ test("a node that is gone finds nothing; one that was restarted has found it unt
   assert.deepEqual(reports(driver, 2), [EventCatalogue.NodeProblemOver.code]);
 });
 
-test("a former life has no say", () => {
+test("reports of a former incarnation are ignored", () => {
   const driver = Driver.started(2);
   const from = { node: 2, incarnation: 0 };
   assert.deepEqual(driver.step({ kind: "findings", from, findings: [CLOCK] }).events, []);

@@ -58,7 +58,7 @@ function online({ state }: Driver): ReadonlyMap<string, string | null> {
   );
 }
 
-test("what is called well survives every single loss, and roles go where 'why' said", (context) => {
+test("a cluster reported as healthy survives every single loss, and roles go where 'why' predicted", (context) => {
   const counts = { worlds: 0, well: 0, atRisk: 0, stops: 0, stranded: 0, moved: 0 };
   for (; counts.worlds < WORLDS; counts.worlds++) {
     const seed = SEED + counts.worlds;

@@ -142,7 +142,7 @@ test("between sites the properties for sites count, and those for subnets only w
   assert.equal(core.knownWeights(driver.state).tokenMs, 18_181);
 });
 
-test("what comes of properties is said before they are set, with the bounds", () => {
+test("the consequences of properties are reported before they are set, with the bounds", () => {
   const driver = started(ACROSS);
   const inForce = { tokenMs: PROFILE_MS, detectionMs: 1_210, cut: cutOf(PROFILE_MS) };
   assert.deepEqual(

@@ -77,7 +77,7 @@ function failsOverAfter(driver: Driver, ms: number): void {
 const eventTexts = (driver: Driver, code: number): string[] =>
   core.events(driver.state).flatMap((event) => (event.code === code ? [event.text] : []));
 
-test("a machine waits for permit and period, other roles for the permit, and everything says so", () => {
+test("a virtual machine waits for permit and period, other roles for the permit, and all views show that", () => {
   const driver = announced();
   assert.match(core.explainRole(driver.state, "vm").whatWouldChangeIt.join(" "), /keeps running for 100 seconds/);
   cut(driver);
@@ -136,7 +136,7 @@ test("after a forced start a machine waits although its announcement is lost", (
 const released = (driver: Driver): unknown =>
   driver.step({ kind: "released", from: driver.member(1), released: driver.member(2) });
 
-test("a fence agent's word ends the wait, also when it comes before the view", () => {
+test("a fence agent's confirmation finishes the wait, even when it comes before the view", () => {
   const [late, early] = [announced(), announced()];
   cut(late);
   released(late);
@@ -146,7 +146,7 @@ test("a fence agent's word ends the wait, also when it comes before the view", (
   failsOverAfter(early, 0);
 });
 
-test("declare-off ends the wait", () => {
+test("declare-off finishes the wait", () => {
   const driver = announced();
   cut(driver);
   staysFor(driver, PERMIT_WAIT_MS);
@@ -173,7 +173,7 @@ for (const isCold of [false, true])
     assert.equal(eventTexts(driver, 1680).length, 1);
   });
 
-test("a node that returns without the guest ends the wait, and no failure is counted", () => {
+test("a node that returns without the guest finishes the wait, and no failure is counted", () => {
   const driver = announced();
   cut(driver);
   driver.incarnations.set(2, 2);
@@ -206,7 +206,7 @@ test("a restart of the service drains everything but the machine, and a stop dra
   assert.equal(core.describeGroup(stopped.state, "vm").movingTo, "node1");
 });
 
-test("why says that the period does not apply to a machine that a start would not fence", () => {
+test("why reports that the period does not apply to a virtual machine that a start would not fence", () => {
   for (const [values, why] of [
     [{ Disks: ["disk0 source=iscsi://10.0.0.9/iqn.2026-01.test:a/0 slot=8"] }, /disk 'disk0' is not an RBD image/],
     [{ StateDirectory: "/ClusterStorage/vms/vm" }, /StateDirectory/],

@@ -178,7 +178,7 @@ describe("links", () => {
       assert.equal(line(), null);
     });
 
-    test("without another one, the help says what is needed", () => {
+    test("without another one, the help states what is needed", () => {
       for (const node of [1, 2]) discover(node, [`10.0.0.${node}/24`]);
       assert.deepEqual(line(), [only("Network 1"), "muster network link --help"]);
     });

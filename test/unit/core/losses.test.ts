@@ -26,7 +26,7 @@ const textOf = (driver: Driver): string =>
     .risks.map(({ text }) => text)
     .join("\n");
 
-test("three nodes and roles that may run on all: nothing to say", () => {
+test("three nodes and roles that may run on all: nothing to report", () => {
   const driver = cluster(3);
   driver.role("web");
   assert.deepEqual(risks(driver), { risks: [], accepted: 0 });
@@ -82,7 +82,7 @@ test("a role that would have to give way to another has no place either", () => 
   assert.deepEqual(lost, ["small"]);
 });
 
-test("what is on hold says so itself, and not that it has no other node", () => {
+test("a role on hold reports the hold, and not that it has no other node", () => {
   const driver = cluster(3);
   driver.role("db");
   driver.do({ verb: "group.set", group: "db", properties: { OnHold: 1 } });

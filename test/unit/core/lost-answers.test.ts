@@ -45,7 +45,7 @@ function report(
   });
 }
 
-describe("a moment that has passed is no deadline any more", () => {
+describe("a moment that has passed is no longer a deadline", () => {
   /** A role that waits for another one, which is offline; its time is up. */
   function waiting(preferred: string, then: (driver: Driver) => void): Driver {
     const driver = Driver.started(3);
@@ -76,7 +76,7 @@ describe("a moment that has passed is no deadline any more", () => {
 });
 
 describe("an order that was lost is given again", () => {
-  test("although the node still tells of a failure of an earlier stay", () => {
+  test("although the node still reports a failure from an earlier time there", () => {
     const driver = Driver.started(2);
     driver.role("web", { preferred: ["node1", "node2"], properties: { RestartThreshold: 0 } });
     const former: InventoryItem = {
@@ -100,7 +100,7 @@ describe("an order that was lost is given again", () => {
     assert.equal(row(driver).state, "Online");
   });
 
-  test("what became of it answers it, also when it is said of a later order", () => {
+  test("its outcome answers it, even when that is reported for a later order", () => {
     const driver = Driver.started(2);
     driver.role("web", { preferred: ["node1"] });
     driver.command({ verb: "group.offline", group: "web" });
@@ -129,10 +129,10 @@ describe("an order that was lost is given again", () => {
   });
 });
 
-describe("what the permit of a node ended has not failed", () => {
+describe("a resource that was stopped by the expiry of its node's permit has not failed", () => {
   const OUTAGES = 10;
 
-  test("the inventory says so: it starts again where it was, however often", () => {
+  test("the inventory reports it: it starts again where it was, however often", () => {
     const driver = Driver.started(3);
     driver.role("web", { preferred: ["node1"] });
     for (let outage = 0; outage < OUTAGES; outage++) {
@@ -156,7 +156,7 @@ describe("what the permit of a node ended has not failed", () => {
     assert.deepEqual([row(driver).failuresMs, core.describeGroup(driver.state, "web").ownerNode], [[], "node1"]);
   });
 
-  test("the monitor says so, in the view or when it is asked for an answer that was lost", () => {
+  test("the monitor reports it, in the view or when it is asked for an answer that was lost", () => {
     const driver = Driver.started(3);
     driver.role("web", { preferred: ["node1"] });
     for (let outage = 0; outage < OUTAGES; outage++) {
@@ -200,7 +200,7 @@ describe("what the permit of a node ended has not failed", () => {
     assert.equal(row(driver).failuresMs.length, 1);
   });
 
-  test("what shall be offline stays so", () => {
+  test("a resource that is set to offline stays offline", () => {
     const driver = Driver.started(3);
     driver.role("web", { preferred: ["node1"] });
     const { id, lastEffect } = row(driver);
@@ -221,7 +221,7 @@ describe("what the permit of a node ended has not failed", () => {
   });
 });
 
-test("a drain that failed for want of nodes is tried again when a quarantine ends", () => {
+test("a drain that failed for lack of nodes is tried again when a quarantine expires", () => {
   const driver = Driver.started(2);
   driver.do({ verb: "cluster.set", properties: { QuarantineThreshold: 1, QuarantineDuration: 60 } });
   driver.role("web", { preferred: ["node1"] });

@@ -95,7 +95,7 @@ test("the owner changes in the step that has the source's report, and nothing is
   assert.equal(cluster.operation, "succeeded It runs on node2: 72 MiB.");
 });
 
-test("a migration that fails leaves the guest running, and says why", () => {
+test("a migration that fails leaves the guest running, and reports why", () => {
   const cluster = withMachine();
   const result = cluster.sending(cluster.copying(), "failed", "the guest writes faster than the link");
   assert.deepEqual(ordersOf(result), ["2 terminate web-vm"]);
@@ -264,7 +264,7 @@ test("a guest with a shared disk is moved only if it may be shut down", () => {
   assert.equal(core.stopModeOf(cluster.state, effects[0]!.resource), "shutDown");
 });
 
-test("a dry run of a move ends on the target, also while a migration is under way", () => {
+test("a dry run of a move predicts the target as owner, even during a migration", () => {
   const cluster = withMachine();
   const move = { verb: "group.move", group: "web", node: "node2" } as const;
   const after = (steps: Parameters<typeof rehearse>[1]): string | null =>

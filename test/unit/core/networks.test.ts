@@ -49,7 +49,7 @@ const derivations: {
 ];
 
 for (const { says, network, interfaces } of derivations) {
-  test(`nodes say ${says.map((text) => `"${text}"`).join(" ")}: ${network}`, () => {
+  test(`nodes report ${says.map((text) => `"${text}"`).join(" ")}: ${network}`, () => {
     const derived = deriveNetwork(
       says.map((text, position) => ({
         id: `i${position}`,
@@ -79,7 +79,7 @@ test("two interfaces of one node do not lose each other", () => {
   );
 });
 
-test("an interface that nobody answers has failed, also when its node has another one that works", () => {
+test("an interface that no node answers has failed, even when its node has another one that works", () => {
   const seen = [
     { id: "1/a", node: 1, nodeUp: true, report: { linkUp: true, hears: [2] } },
     { id: "1/b", node: 1, nodeUp: true, report: { linkUp: true, hears: [] } },
@@ -127,7 +127,7 @@ function adapter(
   return { adapter: name, hardwareAddress: `02:00:00:00:00:0${name.at(-1)}`, addresses, defaultGateway: false };
 }
 
-test("what a node tells again writes nothing", () => {
+test("a repeated report of a node writes nothing", () => {
   const driver = Driver.started(2);
   const tell = (): core.StepResult =>
     driver.command({

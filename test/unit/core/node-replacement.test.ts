@@ -103,7 +103,7 @@ test("a machine that is up, is heard, or may still run its roles is not replaced
   check(JOIN);
 });
 
-test("a claim on a disk without a fence ends only when the old machine is declared off", () => {
+test("a claim on a disk without a fence is released only when the old host is declared off", () => {
   const driver = machines();
   driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "plain" });
   driver.do({ verb: "group.create", name: "db", preferredOwners: ["node3"] });

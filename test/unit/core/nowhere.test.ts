@@ -14,7 +14,7 @@ function decide(after: readonly (string | null)[], before: readonly (string | nu
   return whyNowhere(NODES, new Map(findings));
 }
 
-test("a resource is refused when every node says that it cannot run there, with the reasons of each", () => {
+test("a resource is refused when every node reports that it cannot run there, with the reasons of each", () => {
   assert.equal(decide([NO_PROGRAM, NO_PROGRAM, NO_PROGRAM]), `n1, n2, n3: ${NO_PROGRAM}.`);
   assert.equal(decide([NO_PROGRAM, "no user 'www'", NO_PROGRAM]), `n1, n3: ${NO_PROGRAM}. n2: no user 'www'.`);
 });

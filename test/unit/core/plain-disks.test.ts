@@ -59,7 +59,7 @@ function guarded(driver = withDisk()): { readonly driver: Driver; readonly promi
 const loseOwner = (driver: Driver): void =>
   view(driver, [1, 3], { holds: [{ node: 2, incarnation: 1, leaseMs: 1_000, permitMs: 7_000 }] });
 
-test("a promised watchdog ends the claim after the permit and two timeouts, and the risk is not listed", () => {
+test("a promised watchdog releases the claim after the permit and two timeouts, and the risk is not listed", () => {
   const { driver, promise } = guarded();
   assert.match(checkLoss(driver.state, 2).stranded[0]!.why, /no fence/);
   driver.do(promise);
@@ -88,7 +88,7 @@ function guardedVirtual(): ReturnType<typeof guarded> {
 }
 
 for (const when of ["before", "after"])
-  test(`a virtual watchdog ends no claim if its acceptance is withdrawn ${when} the promise`, () => {
+  test(`a virtual watchdog releases no claim if its acceptance is withdrawn ${when} the promise`, () => {
     const { driver, promise } = guardedVirtual();
     for (const command of when === "before" ? [trust(0), promise] : [promise, trust(0)]) driver.do(command);
     const [risk] = checkLoss(driver.state, 2).stranded;
@@ -101,7 +101,7 @@ for (const when of ["before", "after"])
     assert.match(time.text, /TrustVirtualWatchdog=1/);
   });
 
-test("an accepted virtual watchdog ends the claim, and the role names the pause that is harmful", () => {
+test("an accepted virtual watchdog releases the claim, and the role names the pause that is harmful", () => {
   const { driver, promise } = guardedVirtual();
   driver.do(promise);
   const { waitMs, text } = describeRole(driver.state, "db").failoverTime!;
@@ -124,7 +124,7 @@ const spoiled: Readonly<Record<string, (promise: Command) => readonly Command[]>
 };
 
 for (const [name, commandsFor] of Object.entries(spoiled))
-  test(`no time ends the claim ${name}`, () => {
+  test(`the claim never expires ${name}`, () => {
     const { driver, promise } = guarded();
     for (const command of commandsFor(promise)) start(driver, command);
     assert.equal(driver.resourceState("data"), "Online");

@@ -54,7 +54,7 @@ describe("what if", () => {
     assert.match(plan.notes.join(" "), /node4.*node5/);
   });
 
-  test("who was lost and comes back makes it go on", () => {
+  test("the cluster continues when a lost node returns", () => {
     const driver = cluster(3);
     driver.role("web", { preferred: ["node3"] });
     const plan = core.whatIf(driver.state, [
@@ -86,7 +86,7 @@ describe("what if", () => {
     assert.match(plan.notes.join(" "), new RegExp(`^${[first, second].sort().join(", ")} `));
   });
 
-  test("a role goes where it was said, however many views were tried before the next one", () => {
+  test("a role goes where predicted, however many views were tried before the next one", () => {
     for (const views of [0, 1, 2, 3, 4]) {
       const driver = cluster(5);
       driver.role("web", { preferred: ["node1"] });
@@ -128,7 +128,7 @@ describe("what if", () => {
     assert.equal(core.recomputedHashes(driver.state).state, core.stateHash(driver.state));
   });
 
-  test("the loss of nodes ends as was said, whatever the roles are like", () => {
+  test("the loss of nodes has the predicted outcome, for any roles", () => {
     const role = fc.record({
       preferred: fc.uniqueArray(fc.integer({ min: 1, max: 5 }), { maxLength: 3 }),
       possible: fc.uniqueArray(fc.integer({ min: 1, max: 5 }), { maxLength: 3 }),

@@ -142,7 +142,7 @@ for (const { name, properties, group, waits, states } of cases) {
   });
 }
 
-test("a role that starts nowhere tours all nodes and ends failed, with reason and command", () => {
+test("a role that starts nowhere tries all nodes and stays failed, with reason and command", () => {
   const driver = Driver.started(3);
   driver.role("web", { preferred: ["node2"], online: false });
   driver.command({ verb: "group.online", group: "web" });
@@ -272,7 +272,7 @@ test("only the answer to an order proves that nothing runs", () => {
   assert.deepEqual(ordersOf(driver.answer(terminate)), ["2 online web-program"]);
 });
 
-test("inventory: adopts, re-orders, counts what is missing as failed, ends what does not belong", () => {
+test("inventory: adopts, re-orders, counts what is missing as failed, stops what does not belong", () => {
   const driver = Driver.started(2);
   driver.role("web", { preferred: ["node1"] });
   const resource = core.describeResource(driver.state, "web-program").id;
@@ -387,7 +387,7 @@ test("a failure that may be older than the order to go offline ends nothing: the
   assert.deepEqual(ordersOf(driver.answer(offline)), ["2 online web-program"]);
 });
 
-test("a copy that waits to be ended does not hold a role back when its node is lost", () => {
+test("a copy that waits to be stopped does not hold a role back when its node is lost", () => {
   const driver = Driver.started(2);
   driver.role("web", { preferred: ["node1"], online: false });
   const resource = core.describeResource(driver.state, "web-program").id;

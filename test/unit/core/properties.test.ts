@@ -75,7 +75,7 @@ test("the changes of the steps, applied to rows, are the database", () => {
   }, 15);
 });
 
-test("after every step: the hash kept equals the hash made anew; restore(snapshot) goes on like the original", () => {
+test("after every step: the kept hash equals a recomputed one; restore(snapshot) continues like the original", () => {
   forEachSeed((seed) => {
     let copy: ClusterState | null = null;
     const world = new World(seed, 3, (current, _before, { stamp, input }, result) => {

@@ -48,7 +48,7 @@ test("an order to start carries what the resource depends on, and nothing withou
   );
 });
 
-test("the same order given again carries them as they are then; an order to end carries none", () => {
+test("a repeated order carries their current values; an order to stop carries none", () => {
   const driver = withName();
   driver.command({ verb: "group.online", group: "web" });
   const [a, b] = driver.orders.splice(0);

@@ -50,7 +50,7 @@ test("one request for many changes, a second after the first; when it is carried
   );
 });
 
-test("a request that nothing comes of is asked again a few times, and anew in the next view", () => {
+test("a request without effect is repeated a few times, and again in the next view", () => {
   const driver = Listening.begun(2);
   driver.role("a");
   driver.wait(24 * 3_600_000);

@@ -130,7 +130,7 @@ test("a copy that the returning node still has is stopped first", () => {
   startsElsewhere(driver);
 });
 
-test("neither a proof about an earlier incarnation, nor a watchdog, nor a new resource ends the wait", () => {
+test("neither a proof about an earlier incarnation, nor a watchdog, nor a new resource finishes the wait", () => {
   const driver = running();
   driver.do({ verb: "node.set", node: "node2", properties: { Watchdog: "/dev/watchdog" } });
   assert.deepEqual(core.unguardedDisks(driver.state, 2), []);

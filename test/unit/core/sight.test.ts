@@ -75,13 +75,13 @@ describe("a node without a majority", () => {
     assert.equal(core.describeNode(driver.state, "node1").state, "Joining");
   });
 
-  test("what it ended itself is offline", () => {
+  test("what it stopped itself is offline", () => {
     lose();
     assert.deepEqual([role("db").state, role("db").reason.rule], ["Offline", "no majority"]);
     assert.equal(core.describeResource(driver.state, "db app").state, "Offline");
   });
 
-  test("what still runs here is told of by its monitor, also while the cluster is on hold", () => {
+  test("what still runs here is reported by its monitor, even while the cluster is on hold", () => {
     lose({ runs: runs("db app") });
     assert.equal(role("db").state, "Online");
     lose({ runs: runs("db app"), isOnHold: true });

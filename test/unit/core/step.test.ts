@@ -47,7 +47,7 @@ test("a refusal at run time has written nothing durable but the request's number
   );
 });
 
-test("a copy of an earlier generation that ended by order counts as ended, once it answers the newest order", () => {
+test("a copy of an earlier generation that was ordered to stop counts as stopped, once it answers the newest order", () => {
   const driver = Driver.started(2);
   driver.role("web", { online: false });
   driver.command({ verb: "group.online", group: "web" });
@@ -278,7 +278,7 @@ test("what if: the plan is what then happens, also for timers and for what is un
   );
 });
 
-test("deleting by force ends what runs and remembers it until it is gone", () => {
+test("deleting by force stops what runs and remembers it until it is gone", () => {
   const driver = Driver.started(2);
   driver.role("web", { preferred: ["node1"] });
   const { id } = core.describeResource(driver.state, "web-program");

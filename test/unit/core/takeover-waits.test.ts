@@ -122,7 +122,7 @@ describe("a start waits for a node that was left out", () => {
     assert.deepEqual(bench.starts, [1]);
   });
 
-  test("until its monitor says that nothing is left, or a later life of it has nothing", () => {
+  test("until its monitor reports that nothing is left, or a later incarnation runs nothing", () => {
     const released = new Bench();
     released.view([1, 2], [LOST]);
     released.driver.step({

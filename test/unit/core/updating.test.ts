@@ -38,7 +38,7 @@ test("NodeOrder and SiteAwareUpdatingOrder decide the order, and FailbackMode wh
   assert.ok(!owners(cluster).includes("node1"));
 });
 
-test("a preview says what would be installed, where roles would be and what is in the way, and changes nothing", () => {
+test("a preview shows what would be installed, where roles would be and what blocks them, and changes nothing", () => {
   const cluster = new Updating();
   cluster.driver.role("pinned", { possible: ["node3"] });
   cluster.pending.delete(2);
@@ -226,7 +226,7 @@ test("a node that fails during an installation keeps the installing one from its
   assert.match(cluster.node(1).note, /not restarted: node4 is down/);
 });
 
-test("stop kills a script that hangs, and says that PostUpdateScript has not run", () => {
+test("stop kills a script that hangs, and reports that PostUpdateScript has not run", () => {
   const cluster = new Updating();
   cluster.onTask = (_node, { kind }) => (kind === "script" ? "hang" : undefined);
   cluster.start({ PreUpdateScript: "/pre", PostUpdateScript: "/post" });

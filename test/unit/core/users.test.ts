@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { userWith } from "../../../src/core/index.ts";
 import { Driver } from "./driver.ts";
 
-test("who shows a token is the user of the token, whatever the login name says", () => {
+test("a caller with a token is the user of that token, whatever the login name is", () => {
   const driver = Driver.started(1);
   driver.do({ verb: "user.create", name: "ada", access: "Read", login: "ada" });
   driver.do({ verb: "user.create", name: "robot", access: "Full" });

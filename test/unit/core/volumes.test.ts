@@ -78,7 +78,7 @@ test("the mount of a former incarnation is barred too", () => {
   assert.deepEqual(dutyOf(driver, 1).serving!.clients, ["1.0", "3.0"]);
 });
 
-test("a confirmation says nothing about another start of the server", () => {
+test("a confirmation does not apply to another start of the server", () => {
   const driver = cluster();
   driver.do({ verb: "resource.restart", resource: "data volume server" });
   driver.do({ verb: "group.restart", group: "web" });
@@ -88,7 +88,7 @@ test("a confirmation says nothing about another start of the server", () => {
   assert.equal(placeOf(driver), "Online node2");
 });
 
-test("the grace period ends when every living node has been answered by the new server", () => {
+test("the grace period is over when every living node has been answered by the new server", () => {
   const driver = cluster();
   driver.down(1);
   driver.wait(60_000);
@@ -145,7 +145,7 @@ test("a role leaves a node that cannot mount its volume, and what-if foresees a 
   assert.match(core.describeHealth(driver.state, null).broken[0]!.text, /Unavailable on node2: it is broken/);
 });
 
-test("why names the volume that a role waits for, and what ends the wait", () => {
+test("why names the volume that a role waits for, and the condition for its start", () => {
   const driver = cluster();
   const why = (): string => {
     const { summary, whatWouldChangeIt, command } = core.explainRole(driver.state, "web");
@@ -233,7 +233,7 @@ test("a volume that a role uses is not deleted as a role or as a resource either
   driver.do({ verb: "group.delete", group: "data volume", force: true });
 });
 
-test("why says that the volume of a running role is paused", () => {
+test("why reports that the volume of a running role is paused", () => {
   const driver = cluster();
   report(driver, 2, ({ mounts }) => ({ mounts: [{ ...mounts[0]!, answeredBy: null }], servers: [] }));
   const { summary, command } = core.explainRole(driver.state, "web");

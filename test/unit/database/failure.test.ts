@@ -174,7 +174,7 @@ test("a queue that is full answers busy, and takes nothing more, so that there i
   });
 });
 
-test("when the thread dies, everything that waits is told, and what comes after", async () => {
+test("when the thread dies, all waiting and later calls fail", async () => {
   await withDirectory(async (directory) => {
     const workerFile = join(directory, "worker.mjs");
     writeFileSync(

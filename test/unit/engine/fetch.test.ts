@@ -88,7 +88,7 @@ test("a wrong key gets no answer to a fetch", async () => {
   }
 });
 
-test("20 MiB are fetched while multicasts go on", async (t) => {
+test("20 MiB are fetched while multicasts continue", async (t) => {
   const cluster = new TestCluster();
   try {
     const members = await cluster.form(3);

@@ -38,7 +38,7 @@ test("a frame that is too long, or has no type, is malformed before a byte of it
   }
 });
 
-test("reading ends when the holder says so", () => {
+test("reading stops when the holder requests it", () => {
   const reader = new FrameReader(10);
   let count = 0;
   reader.push(Buffer.concat([frame(1), frame(2), frame(3)]), () => ++count < 2);

@@ -94,7 +94,7 @@ test("kill -9 of a member and of the sequencer is a membership change", async (t
   );
 });
 
-test("a member that hangs is dropped, and comes back with the same incarnation when it goes on", async (t) => {
+test("a member that hangs is dropped, and comes back with the same incarnation when it resumes", async (t) => {
   await withCluster({ hangTimeoutMs: 600 }, async (cluster) => {
     const [one, two, three] = await cluster.form(3);
     assert.ok(one !== undefined && two !== undefined && three !== undefined);
@@ -120,7 +120,7 @@ test("a member that hangs is dropped, and comes back with the same incarnation w
   });
 });
 
-test("a sequencer that hangs is left behind, and joins the others when it goes on", async (t) => {
+test("a sequencer that hangs is left behind, and joins the others when it resumes", async (t) => {
   await withCluster({ hangTimeoutMs: 600 }, async (cluster) => {
     const [one, two, three] = await cluster.form(3);
     assert.ok(one !== undefined && two !== undefined && three !== undefined);
@@ -170,7 +170,7 @@ test("a short pause of the sequencer changes nothing", async () => {
   });
 });
 
-test("all hang for long and go on: one membership", async () => {
+test("all hang for a long time and resume: one membership", async () => {
   await withCluster({ hangTimeoutMs: 400 }, async (cluster) => {
     const members = await cluster.form(3);
     for (const member of members) member.signal("SIGSTOP");
@@ -251,7 +251,7 @@ test("stop while it still looks for a sequencer: start is refused and nothing st
   }
 });
 
-test("a newer incarnation takes the place of the older, which is told", async () => {
+test("a newer incarnation replaces the older one, which is notified", async () => {
   await withCluster({}, async (cluster) => {
     const [one, two] = await cluster.form(2);
     assert.ok(one !== undefined && two !== undefined);

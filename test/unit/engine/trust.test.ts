@@ -33,7 +33,7 @@ async function squat(
   };
 }
 
-test("a wrong key is refused: the node stays outside and is told who refused it", async () => {
+test("a wrong key is refused: the node stays outside and learns which node refused it", async () => {
   const { clusterId, key } = newCluster();
   const one = record({ clusterId, key, self: { node: 1, incarnation: 1 } });
   const stranger = record({ clusterId, key: randomBytes(32), self: { node: 2, incarnation: 1 } });
@@ -90,7 +90,7 @@ for (const [what, behave] of squatters) {
   });
 }
 
-test("a squatter on the highest number there is does not stop anybody", async () => {
+test("a squatter on the highest possible number blocks no node", async () => {
   const { clusterId, key } = newCluster();
   const squatter = await squat(sequencerName(clusterId, 2 ** 31), () => {});
   const one = record({ clusterId, key, self: { node: 1, incarnation: 1 }, hangTimeoutMs: 400 });

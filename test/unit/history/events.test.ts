@@ -91,7 +91,7 @@ describe("what happened", () => {
     assert.deepEqual(ids(mergeEvents([own, log], { limit: 2 })), ["0.3.4000", "6.4.1"]);
   });
 
-  test("page by page, back and forth, nothing is told twice and nothing is left out", () => {
+  test("page by page, in both directions, no event is repeated or left out", () => {
     const all = Array.from({ length: 95 }, (_, number) =>
       number % 5 === 0 ? event(ownEventId(2, number * 3), number * 3) : event(`1.${number}.1`, number * 3),
     );
@@ -113,7 +113,7 @@ describe("what happened", () => {
     file.close();
   });
 
-  test("what was known is kept as it was; a file begins where it ended, within its limits", () => {
+  test("known events are kept unchanged; a file begins where the last one stopped, within its limits", () => {
     const path = join(directory, "kept.sqlite");
     const first = new EventFile(path, EVENT_LIMITS);
     first.record([event("1.1.1", 10, { text: "as it was" }), event("1.1.2", 10)]);

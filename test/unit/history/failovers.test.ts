@@ -88,7 +88,7 @@ describe("what took the time of a failover", () => {
     assert.deepEqual(byId, [web]);
   });
 
-  test("nobody measured the silence: it is not known, and neither is the whole", async () => {
+  test("the silence was not measured: it is unknown, and so is the total", async () => {
     driver.down(1);
     driver.settle();
     const [web] = await store.failovers({ group: "web", limit: 10 });
@@ -99,7 +99,7 @@ describe("what took the time of a failover", () => {
     assert.ok(!web!.steps.some(({ what }) => what === "lease"), "there was no lease to wait for");
   });
 
-  test("a planned move is a stop and a start; one that does not end has no end", async () => {
+  test("a planned move is a stop and a start; an unfinished one has no end time", async () => {
     driver.do({ verb: "group.move", group: "web", node: "node3" });
     driver.command({ verb: "group.move", group: "mail", node: "node3" });
     const [web, mail] = await store.failovers({ limit: 10 });

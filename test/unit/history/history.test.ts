@@ -59,7 +59,7 @@ function play(driver: Remembering): void {
 
 describe("history", () => {
   test(
-    "its thread ends when there is no work, and nothing is lost that comes before, while or after it does",
+    "its thread exits when there is no work, and nothing is lost that comes before, while or after it does",
     inDirectory(async (directory) => {
       const threads: Promise<unknown>[] = [];
       const count = (worker: Worker): number => threads.push(once(worker, "exit"));
@@ -118,7 +118,7 @@ describe("history", () => {
   );
 
   test(
-    "what is played again is what was, at any moment",
+    "a replay gives the original state, at any moment",
     inDirectory(async (directory) => {
       const store = createHistory({
         path: join(directory, "history.sqlite"),
@@ -167,7 +167,7 @@ describe("history", () => {
   );
 
   test(
-    "the list finds what speaks of a role, and an entry tells what was decided",
+    "the list finds the entries about a role, and an entry shows what was decided",
     inDirectory(async (directory) => {
       const store = createHistory({
         path: join(directory, "history.sqlite"),

@@ -16,7 +16,7 @@ test("late is a renewal when less than one tick was left", () => {
   assert.equal(isLate({ leftMs: -1, leaseMs: LEASE_MS }), true);
 });
 
-test("one or two say nothing, nor do several of one pause; the third in five minutes does", () => {
+test("one or two are not reported, nor are several from one pause; the third in five minutes is", () => {
   const renewals = new LateRenewals();
   for (const atMs of [0, 90, 180, MINUTE_MS]) renewals.add(late(atMs));
   assert.equal(renewals.worst(MINUTE_MS), null);

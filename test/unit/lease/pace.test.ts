@@ -79,7 +79,7 @@ test("an answer is given at once, but not sooner than a P after the last message
   assert.equal(pace.answer(2 * tickMs, tickMs), "tick", "it would be due soon");
 });
 
-test("a peer's tick is answered with the same number again and newer echoes, which nobody answers", () => {
+test("a peer's tick is answered with the same number and newer echoes, which get no answer", () => {
   const bench = new Bench();
   bench.under(terms());
   const own = bench.sent.at(-1)!;

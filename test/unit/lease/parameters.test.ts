@@ -47,7 +47,7 @@ test("the hold of a permit is counted the same way, with the time that killing t
   assert.equal(leaseParameters({ tokenMs: 200, permitMs: 2_000, killBudgetMs: 0 }).permitWaitMs, 2_445 + 30);
 });
 
-test("a cut that is shorter than the token changes nothing, and a longer one ends all when the permit is over", () => {
+test("a cut that is shorter than the token changes nothing, and a longer one stops all when the permit expires", () => {
   const profile = leaseParameters({ tokenMs: 500 });
   assert.deepEqual(cutUnder(profile, 500), { survivedMs: 500, endedMs: 6_000 });
   // Heartbeats of 2 s, 15 of them: measured were 12 s without harm.

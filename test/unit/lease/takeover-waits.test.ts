@@ -156,7 +156,7 @@ test("RELEASED cancels the takeover wait of that incarnation and of those before
   );
 });
 
-test("an incarnation that serves is waited for, also when one with a higher number is known to have ended", () => {
+test("an incarnation that serves is waited for, even when one with a higher number is known to have stopped", () => {
   const bench = new Bench();
   const deliver = (epoch: number, life: number): void =>
     void bench.run(

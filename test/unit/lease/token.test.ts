@@ -92,7 +92,7 @@ test("holds are by the longest token, whichever way it changes", () => {
   }
 });
 
-test("a new life goes by what its INSTALL brings, which tells the former token", () => {
+test("a new incarnation follows its INSTALL, which carries the former token", () => {
   const bench = new Bench();
   const [hold] = bench.run(bench.ledger.accept(install(6, [2], [changed(2, 100, 2_000)])));
   assert.deepEqual([hold?.leaseMs, hold?.incarnation], [LONG.takeoverWaitMs, null]);

@@ -66,7 +66,7 @@ describe("a device that is a file", () => {
     });
   const permit = (untilMs: number, seconds = 5) => ({ untilMs, seconds });
 
-  test("is fed each second, and stopped when the last role has ended", () => {
+  test("is fed each second, and stopped when the last role has stopped", () => {
     const keeper = standIn((seconds) => seconds);
     keeper.order({ device, isNeeded: true }, 0, permit(PERMIT_MS));
     for (let nowMs = 0; nowMs <= 3_000; nowMs += 100) keeper.tick(nowMs, permit(nowMs + PERMIT_MS));
@@ -92,7 +92,7 @@ describe("a device that is a file", () => {
     assert.equal(written(), "----");
   });
 
-  test("takes another time when the permit changes, and says when it cannot", () => {
+  test("takes another timeout when the permit changes, and reports when it cannot", () => {
     const keeper = standIn((seconds) => Math.max(seconds, 30));
     keeper.order({ device, isNeeded: true }, 0, permit(PERMIT_MS));
     assert.match(views.at(-1)?.problem ?? "", /after 30 s, others wait for 5 s/);

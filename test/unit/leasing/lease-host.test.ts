@@ -78,7 +78,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await nodes[0]!.ask("own", [ADDRESS]);
   }
 
-  test("the gate opens with a majority's evidence after ACTIVE, and closes when it ends", async (context) => {
+  test("the gate opens with a majority's evidence after ACTIVE, and closes when that expires", async (context) => {
     await start();
     await serveOnFirst();
     await sleep(300);
@@ -184,7 +184,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await until("the gate to open again", () => isOpen(1));
   });
 
-  test("a main loop that stands still: the process ends, and the gate is closed", async () => {
+  test("a main loop that hangs: the process exits, and the gate is closed", async () => {
     await start();
     await serveOnFirst();
     for (const node of nodes) await node.ask("active", view);
@@ -198,7 +198,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     assert.doesNotMatch(listed, /goto/);
   });
 
-  test("the holds of an ACCEPT tell of the last echo", async () => {
+  test("the holds of an ACCEPT reflect the last echo", async () => {
     await start();
     for (const node of nodes) await node.ask("active", view);
     await until("the gate to open", () => isOpen(1));
@@ -251,7 +251,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     assert.equal(await isOpen(1), true);
   });
 
-  test("somebody flushes the rule set: the gate is made anew, said, and opens with the next evidence", async () => {
+  test("the rule set is flushed: the gate is recreated, that is reported, and it opens with the next evidence", async () => {
     await start();
     await serveOnFirst();
     for (const node of nodes) await node.ask("active", view);
@@ -264,7 +264,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     assert.ok(figures.repairs >= 1);
   });
 
-  test("close ends the worker with the gate closed, or gone when nothing is left to protect", async () => {
+  test("close stops the worker with the gate closed, or removed when nothing is left to protect", async () => {
     await start();
     for (const node of nodes) await node.ask("active", view);
     await until("the gate to open", () => isOpen(1));
@@ -276,7 +276,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await assert.rejects(nodes[0]!.ask("own", []), /does not run/);
   });
 
-  test("real-time priority works where it is allowed, or says why not; it never stops the start", async (context) => {
+  test("real-time priority works where it is allowed, or the reason is reported; it never prevents the start", async (context) => {
     await start([1], { realTimePriority: 20 });
     const { realTime } = await status(1);
     context.diagnostic(JSON.stringify(realTime));
@@ -284,7 +284,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     assert.equal(realTime.problems.length === 0, realTime.priority === 20);
   });
 
-  test("a start that cannot work says why", async () => {
+  test("a start that cannot work reports why", async () => {
     await assert.rejects(
       start([1], { channel: { kind: "corosync", group: "g", module: "file:///nowhere/cpg.js" } }),
       /nowhere/,

@@ -234,7 +234,7 @@ describe("past the group's order", () => {
     assert.equal(cluster.view(1).length, 3);
   });
 
-  test("where acknowledgements do not arrive, nobody waits for ticks for long", () => {
+  test("where acknowledgements do not arrive, no node waits long for ticks", () => {
     cluster.losesDatagram = (_from, to, message) => to === 1 && message.kind === "acknowledge";
     for (let number = 1; number <= 4; number++) {
       request(number);
@@ -303,7 +303,7 @@ describe("past the group's order", () => {
     );
   });
 
-  test("whoever stood still itself hears first what has come meanwhile", () => {
+  test("a node that was paused first handles what has arrived meanwhile", () => {
     request(1);
     cluster.at(1).nowMs += 1_000;
     cluster.at(1).step({ kind: "tick" });

@@ -3,7 +3,7 @@ import { beforeEach, describe, test } from "node:test";
 import { LogCluster } from "./support.ts";
 
 /** That nothing but the lack of a majority stops the log for good. */
-describe("three nodes go on", () => {
+describe("three nodes continue", () => {
   let cluster: LogCluster;
 
   beforeEach(() => {
@@ -24,7 +24,7 @@ describe("three nodes go on", () => {
     cluster.settle();
   }
 
-  test("when all of them heard nobody for a while, although the engine saw no change", () => {
+  test("when all of them received nothing for a while, although the engine saw no change", () => {
     for (const node of cluster.nodes) node.lost = true;
     cluster.pass(3_000);
     assert.deepEqual(
@@ -98,7 +98,7 @@ describe("three nodes go on", () => {
     assert.deepEqual(cluster.view(1), [1, 3]);
   });
 
-  test("without losing one whose connection alone was made anew", () => {
+  test("without losing a node that only reconnected", () => {
     cluster = new LogCluster(5);
     cluster.members(1, 2, 3, 4, 5);
     cluster.settle();

@@ -79,7 +79,7 @@ describe("CLAIM: four nodes and a witness", () => {
     assert.equal(cluster.phase(1), "forming");
   });
 
-  test("who wins goes on, and needs everybody of the view for each update", () => {
+  test("the winner continues, and needs every member of the view for each update", () => {
     const [claim] = cluster.at(1).claims;
     cluster.at(1).step({ kind: "claimed", epoch: claim!.epoch, outcome: { kind: "won" } });
     cluster.settle();
@@ -94,7 +94,7 @@ describe("CLAIM: four nodes and a witness", () => {
     assert.deepEqual(cluster.payloads(1), ["a"]);
   });
 
-  test("who is refused waits and says why; so does who gets no answer", () => {
+  test("a node that is refused, or gets no answer, waits and reports why", () => {
     cluster.at(1).step({
       kind: "claimed",
       epoch: cluster.at(1).claims[0]!.epoch,
@@ -118,7 +118,7 @@ describe("CLAIM: four nodes and a witness", () => {
     assert.deepEqual([cluster.phase(1), cluster.view(1)], ["forming", []]);
   });
 
-  test("asking takes its time without anybody else losing patience", () => {
+  test("a slow request causes no timeout on other nodes", () => {
     cluster.pass(1_800);
     assert.deepEqual(
       cluster.nodes.map((node) => node.claims.length),
@@ -158,7 +158,7 @@ describe("forced start", () => {
     assert.ok(status.phase === "active" && status.epoch > 60 && Number.isSafeInteger(status.epoch * 2 ** 22));
   });
 
-  test("others that went on without it give up what they had, and it is said", () => {
+  test("others that continued without it discard their changes, and that is reported", () => {
     cluster.cut = new Set([1]);
     cluster.members(2, 3);
     cluster.settle();

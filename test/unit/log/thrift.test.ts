@@ -41,7 +41,7 @@ test("in a stream, the member that the quorum does not need gets many rounds tog
   assert.deepEqual(remind(), [0, 0, 0], "or when the stream has ended");
 });
 
-test("a command after a pause goes to everybody, behind what was owed", () => {
+test("a command after a pause goes to all members, after the messages that were pending", () => {
   assert.deepEqual(write(), [0, 0, 1]);
   assert.deepEqual(write({ afterMs: 20 }), [0, 0, 0]);
 });
@@ -70,7 +70,7 @@ test("nothing is committed on one disk; a quick member that stalls is replaced",
   assert.deepEqual(write(), [0, 2, 0]);
 });
 
-test("members that get no acknowledgements are told what is committed", () => {
+test("members that get no acknowledgements are sent the commit position", () => {
   cluster.losesDatagram = (_from, to, { kind }) => to !== 1 && kind === "acknowledge";
   assert.deepEqual(write(), [0, 1, 1]);
   assert.deepEqual(write({ afterMs: 10 }), [0, 2, 2]);

@@ -50,7 +50,7 @@ describe("ticks go past the group", () => {
     assert.deepEqual(others, [0, 0]);
   });
 
-  test("when datagrams stop, the group carries all of them at once, and nobody is missed", () => {
+  test("when datagrams stop, the group carries all of them at once, and no node counts as lost", () => {
     cluster.passesDatagrams = false;
     const counts = byGroup(3_000);
     for (const count of counts) assert.ok(count >= 3_000 / PERIOD_MS - 3, counts.join());

@@ -46,7 +46,7 @@ for (const [tokenMs, formerTokenMs, waitMs] of [
   });
 }
 
-test("a new view counts the time anew: only its own orderer knows of the commit since when", () => {
+test("a new view restarts the count: only its own orderer knows the time of the commit", () => {
   const cluster = started();
   withToken(cluster, 200, 500);
   cluster.pass(800);

@@ -10,7 +10,7 @@ describe("three nodes", () => {
     cluster = new LogCluster(3);
   });
 
-  test("rules 2-7: a majority forms a view, the rest joins it, a minority waits and says for whom", () => {
+  test("rules 2-7: a majority forms a view, the rest joins it, a minority waits and reports for which nodes", () => {
     cluster.members(1);
     cluster.settle();
     assert.deepEqual(cluster.at(1).log.status, { phase: "waiting", waitingFor: [2, 3], reason: null });
@@ -77,7 +77,7 @@ describe("three nodes", () => {
     );
   });
 
-  test("rule 1: a membership change ends the epoch; what was not acknowledged is carried out once", () => {
+  test("rule 1: a membership change closes the epoch; what was not acknowledged is carried out once", () => {
     cluster.members(1, 2, 3);
     cluster.settle();
     cluster.at(3).step({ kind: "request", durable: true, number: 1, payload: "a" });
@@ -116,7 +116,7 @@ describe("three nodes", () => {
     assert.equal(cluster.at(3).left[0], "leftOut");
   });
 
-  test("rule 3: one that hears nobody does not send the majority away", () => {
+  test("rule 3: a node that receives nothing does not exclude the majority", () => {
     cluster.members(1, 2, 3);
     cluster.settle();
     cluster.cut.add(3);
@@ -127,7 +127,7 @@ describe("three nodes", () => {
     assert.equal(cluster.phase(1), "active");
   });
 
-  test("rule 3: a member that is merely slow is not left out when the rest cannot go on without it", () => {
+  test("rule 3: a member that is merely slow is not left out when the rest cannot continue without it", () => {
     cluster.members(1, 2);
     for (const node of cluster.nodes) node.take();
     cluster.at(1).step({ kind: "tick" });
@@ -188,7 +188,7 @@ describe("three nodes", () => {
     assert.deepEqual(cluster.at(2).readsReady, [7]);
   });
 
-  test("rule 12: whoever differs from the orderer leaves", () => {
+  test("rule 12: a node that differs from the orderer leaves", () => {
     cluster.members(1, 2, 3);
     cluster.settle();
     cluster.at(3).step({ kind: "stepped", index: 0, hash: "different" });

@@ -30,7 +30,7 @@ test("what was not foreseen keeps its cause", () => {
   assert.equal(wrapped.cause, cause);
 });
 
-test("every error says what to do, and is used somewhere", () => {
+test("every error has advice, and is used somewhere", () => {
   for (const code of Object.keys(ErrorCatalogue) as ErrorCode[]) {
     const { message, next, httpStatus, exitCode } = ErrorCatalogue[code];
     assert.ok(message.length > 0 && next.length > 0, code);

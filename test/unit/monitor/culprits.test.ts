@@ -7,7 +7,7 @@ import { Culprits } from "../../../src/monitor/supervisor/culprits.ts";
 const call = (resource: string): Call => ({ resource, what: `isAlive of '${resource}'` });
 const HOUR_MS = 3_600_000;
 
-test("a monitor that is gone still says which calls it was in", () => {
+test("the calls that a monitor was in are known after it has exited", () => {
   const descriptor = openJournal();
   assert.ok(descriptor !== null);
   const journal = new CallJournal(descriptor);

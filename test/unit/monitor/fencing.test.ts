@@ -56,7 +56,7 @@ describe("nothing outlives its monitor", () => {
     );
   }
 
-  test("kill -9 of the service: the monitor ends the tree and itself", async () => {
+  test("kill -9 of the service: the monitor kills the tree and exits", async () => {
     const made = await service(1);
     const tree = await wideTree(made, "k1");
     made.child.kill("SIGKILL");
@@ -64,7 +64,7 @@ describe("nothing outlives its monitor", () => {
     await untilGone(made.monitorProcessId);
   });
 
-  test("kill -9 of the monitor: the guard ends the tree, the host says so and starts another", async () => {
+  test("kill -9 of the monitor: the guard kills the tree, the host reports it and starts another", async () => {
     const made = await service(1);
     const tree = await wideTree(made, "k2");
     process.kill(made.monitorProcessId, "SIGKILL");
@@ -75,7 +75,7 @@ describe("nothing outlives its monitor", () => {
     assert.ok(runs(again));
   });
 
-  test("kill -9 of service and monitor together: the guard ends the tree", async () => {
+  test("kill -9 of service and monitor together: the guard kills the tree", async () => {
     const made = await service(1);
     const tree = await wideTree(made, "k3");
     process.kill(made.monitorProcessId, "SIGKILL");
@@ -83,7 +83,7 @@ describe("nothing outlives its monitor", () => {
     await allGone(tree, "kill -9 of both");
   });
 
-  test("kill -9 of service, monitor and guard: the next life of the node ends the tree before it starts", async () => {
+  test("kill -9 of service, monitor and guard: the next incarnation of the node kills the tree before it starts", async () => {
     const made = await service(1);
     const tree = await wideTree(made, "k4");
     const guards = readProcesses().filter(
@@ -121,7 +121,7 @@ describe("nothing outlives its monitor", () => {
     await allGone(tree, "kill -9 of both, with a replaced guard");
   });
 
-  test("SIGSTOP of the monitor: the host notices, ends monitor and tree, and starts another", async () => {
+  test("SIGSTOP of the monitor: the host notices, kills monitor and tree, and starts another", async () => {
     const made = await service(1, { hangTimeoutMs: 1000 });
     const tree = await wideTree(made, "k6");
     const startedMs = monotonicMs();
@@ -135,7 +135,7 @@ describe("nothing outlives its monitor", () => {
     await made.online(bench.online(bench.application("k6", "sleep 1000"), 2));
   });
 
-  test("a stopped service that goes on does not blame its monitor", async () => {
+  test("a stopped service that resumes does not blame its monitor", async () => {
     const made = await service(1, { hangTimeoutMs: 2_000 });
     await made.online(bench.online(bench.application("k7", "sleep 1000")));
     made.child.kill("SIGSTOP");
@@ -153,7 +153,7 @@ describe("nothing outlives its monitor", () => {
     assert.ok(runs(made.monitorProcessId) && runs(processId));
   });
 
-  test("a new owner while the old service and monitor stand still: the old tree ends first", async () => {
+  test("a new owner while the old service and monitor hang: the old tree is killed first", async () => {
     const old = await service(1);
     // Binds no port; each run writes its id while it lives, so two at a time would be seen.
     const program = `sh -c 'echo start $$ >>runs.txt; while :; do echo $$ >>beats.txt; sleep 0.02; done'`;
@@ -222,7 +222,7 @@ describe("nothing outlives its monitor", () => {
     }
   });
 
-  test("leftovers of one node are ended, those of another are not", async () => {
+  test("leftovers of one node are killed, those of another are not", async () => {
     const one = await service(1);
     const two = await service(2);
     const left = await one.online(bench.online(bench.application("t4", "sleep 1000"), 1));

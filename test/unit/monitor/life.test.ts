@@ -128,7 +128,7 @@ describe("the life of a resource", () => {
     assert.ok(runs(online.processId ?? 0));
   });
 
-  test("a program that ends is failed at once, with its exit and its last line", async () => {
+  test("a program that exits is failed at once, with its exit status and its last line", async () => {
     const order = bench.online(bench.application("a3", `sh -c 'sleep 0.3; echo "cannot open the thing" >&2; exit 3'`));
     const online = await node.bringOnline(order);
     const failed = await node.reaches("a3", "failed");
@@ -144,21 +144,21 @@ describe("the life of a resource", () => {
     assert.match((await node.reaches("a4", "failed")).reason, /SIGKILL/);
   });
 
-  test("a program that ends at once never comes online", async () => {
+  test("a program that exits at once never comes online", async () => {
     const order = bench.online(bench.application("a5", "false"));
     node.host.send(order);
     assert.match((await node.reaches("a5", "failed", order.effect)).reason, /\b1\b/);
     assert.ok(!node.reports.some((report) => report.resource === "a5" && report.state === "online"));
   });
 
-  test("nor does one that ends after it has computed for a while, as on a busy machine", async () => {
+  test("nor does one that exits after it has computed for a while, as on a busy host", async () => {
     const order = bench.online(bench.application("a61", "perl -e '1 while (times)[0] < 0.1; exit 3'"));
     node.host.send(order);
     assert.match((await node.reaches("a61", "failed", order.effect)).reason, /\b3\b/);
     assert.ok(!node.reports.some((report) => report.resource === "a61" && report.state === "online"));
   });
 
-  test("what cannot be started says why, and what to do", async () => {
+  test("a program that cannot be started reports why, and what to do", async () => {
     const cases: [string, Parameters<Workbench["application"]>[2], RegExp][] = [
       ["no-such-program-here --flag", {}, /'no-such-program-here'/],
       ["./not-here", {}, /'.\/not-here'/],
@@ -183,7 +183,7 @@ describe("the life of a resource", () => {
     assert.deepEqual(node.deaths, [], "none of it hurt the monitor");
   });
 
-  test("a file that is no program fails with what the system said", async () => {
+  test("a file that is not a program fails with the error of the system", async () => {
     writeFileSync(bench.path("garbage"), Buffer.from([0x7f, 0x45, 0x4c, 0x46, 0, 0, 0, 0]), { mode: 0o755 });
     const order = bench.online(bench.application("a6", "./garbage"));
     node.host.send(order);
@@ -267,7 +267,7 @@ describe("the life of a resource", () => {
     assert.match((await node.reaches("a7c", "failed", order.effect)).reason, /'sleep'/);
   });
 
-  test("SIGTERM gives a program the time to end by itself", async () => {
+  test("SIGTERM gives a program the time to exit by itself", async () => {
     const online = await node.bringOnline(
       bench.online(
         bench.application("a8", `sh -c 'trap "echo cleaned >clean.txt; exit 0" TERM; while :; do sleep 0.05; done'`),
@@ -301,7 +301,7 @@ describe("the life of a resource", () => {
     assert.match(bench.output("a9"), /StopTimeout \(300 ms\)/);
   });
 
-  test("StopSignal ends a program that takes SIGTERM for something else", async () => {
+  test("StopSignal stops a program that uses SIGTERM for something else", async () => {
     const line = `sh -c 'trap "" TERM; trap "echo fast >stopped.txt; exit 0" INT; while :; do sleep 0.05; done'`;
     await node.bringOnline(bench.online(bench.application("a9b", line, { StopSignal: "SIGINT" })));
     node.host.send({ kind: "offline", effect: bench.effect(), generation: 1, resource: "a9b", reason: "test" });
@@ -309,7 +309,7 @@ describe("the life of a resource", () => {
     assert.equal(readFileSync(bench.path("stopped.txt"), "utf8"), "fast\n");
   });
 
-  test("StopCommand ends it instead of a signal; when it fails, the signal is sent", async () => {
+  test("StopCommand stops it instead of a signal; when it fails, the signal is sent", async () => {
     const line =
       `sh -c 'trap "echo signal >>how.txt; exit 0" TERM; ` +
       `until test -e stop; do sleep 0.05; done; echo command >>how.txt'`;
@@ -348,7 +348,7 @@ describe("the life of a resource", () => {
     assert.match((await node.reaches("a9g", "failed", order.effect)).reason, /^User: .*'no-such-user'/);
   });
 
-  test("a program that goes to the background is told to stay in the foreground", async () => {
+  test("a program that goes to the background fails with the advice to stay in the foreground", async () => {
     const order = bench.online(bench.application("a9h", "sh -c 'setsid sleep 1000 & exit 0'"));
     node.host.send(order);
     assert.match((await node.reaches("a9h", "failed", order.effect)).reason, /background.*foreground/);
@@ -405,7 +405,7 @@ describe("the life of a resource", () => {
     assert.ok(!existsSync(bench.path("stale.txt")));
   });
 
-  test("orders that chase each other end in what the last one says", async () => {
+  test("of orders in quick succession, the last one determines the state", async () => {
     const resource = bench.application("a14", "sh -c 'echo $$ >>runs.txt; exec sleep 1000'");
     for (let round = 0; round < 6; round++) {
       node.host.send(bench.online(resource));
@@ -457,7 +457,7 @@ describe("permits", () => {
   });
   after(() => bench.close());
 
-  test("without a newer permit everything ends, and nothing starts until there is one", async () => {
+  test("without a newer permit everything stops, and nothing starts until there is one", async () => {
     const node = await bench.host().start();
     const online = await node.bringOnline(bench.online(bench.application("p1", "sleep 1000")));
     node.host.send({ kind: "permit", untilMs: monotonicMs() + 400 });
@@ -486,7 +486,7 @@ describe("permits", () => {
     assert.match((await node.reaches("p7", "offline")).reason, /permit/);
   });
 
-  test("the permit counts while things are being ended with grace, and can be renewed", async () => {
+  test("the permit applies during a graceful stop, and can be renewed", async () => {
     const node = await bench.host(3).start();
     const online = await node.bringOnline(
       bench.online(

@@ -119,7 +119,7 @@ describe("the output file of a role", () => {
     assert.equal(statSync(output.path).mode & 0o777, 0o600);
   });
 
-  test("rotation keeps this file and one older one, whoever writes, and loses no line in between", async () => {
+  test("rotation keeps this file and one older one, with any writer, and loses no line in between", async () => {
     const output = new RoleOutput(directory, "long", "node1", 10_000);
     const line = (number: number): string => `line ${String(number).padStart(6, "0")}\n`;
     let number = 0;
@@ -144,7 +144,7 @@ describe("output of a role that runs", () => {
   const bench = new Workbench();
   after(() => bench.close());
 
-  test("is emptied while it runs and goes on", async () => {
+  test("is emptied while it runs, and continues", async () => {
     const node = await bench.host().start();
     const online = await node.bringOnline(
       bench.online(

@@ -74,7 +74,7 @@ describe("the process table", () => {
     rmSync(directory, { recursive: true });
   });
 
-  test("a resource that nobody started has no processes", () => {
+  test("a resource that was not started has no processes", () => {
     assert.deepEqual(findRoleProcesses(clusterId, "nothing"), []);
   });
 });
@@ -112,7 +112,7 @@ describe("role locks", () => {
     assert.deepEqual(readLockHolders(path), []);
   });
 
-  test("the record is a fence: lower generations are refused, equal and higher ones go on", async () => {
+  test("the record is a fence: lower generations are refused, equal and higher ones proceed", async () => {
     for (const generation of [5, 5, 8]) {
       const lock = await takeRoleLock(directory, record(generation), 2000);
       assert.deepEqual(lock.ended, []);
@@ -125,7 +125,7 @@ describe("role locks", () => {
     other.release();
   });
 
-  test("a holder of the descriptor that shows neither token nor mark is ended too", async () => {
+  test("a holder of the descriptor that shows neither token nor mark is killed too", async () => {
     const lock = await takeRoleLock(directory, record(1, "shy"), 2000);
     const shy = spawn("sleep", ["1000"], {
       env: {},

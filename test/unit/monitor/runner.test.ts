@@ -25,7 +25,7 @@ const RESOURCE: ResourceRecord = {
   privateProperties: {},
 };
 
-describe("a resource that takes its time to end", () => {
+describe("a resource that is slow to stop", () => {
   let directory: string;
   let copies: number;
   let said: {
@@ -146,7 +146,7 @@ describe("a resource that takes its time to end", () => {
     assert.deepEqual(warnings, ["offlinePending: it is turned off"]);
   });
 
-  test("what an order ends is told as that order's, also when the permit runs out meanwhile", async () => {
+  test("a stop by order is reported as that order's outcome, even when the permit expires meanwhile", async () => {
     start("1.10.1", 1);
     await reaches("online");
     end("1.20.1", 1);
@@ -158,7 +158,7 @@ describe("a resource that takes its time to end", () => {
     assert.equal(said.at(-1)!.effect, "1.20.1");
   });
 
-  test("what the permit ended is told as the outcome of the order that started it", async () => {
+  test("a stop at the expiry of the permit is reported as the outcome of the order that started the resource", async () => {
     start("1.10.1", 1);
     await reaches("online");
     runner.endWithPermit("the permit ran out");
@@ -171,7 +171,7 @@ describe("a resource that takes its time to end", () => {
     await runner.settled();
   });
 
-  test("a start that is ended while it waits for its predecessor is not gone before that one is", async () => {
+  test("a start that is cancelled while it waits for its predecessor is not gone before that one is", async () => {
     start("1.10.1", 1);
     await reaches("online");
     start("1.20.1", 2);

@@ -48,7 +48,7 @@ describe("separate monitors", () => {
   });
 
   for (const trouble of ["exit", "loop", "throw"])
-    test(`a type that breaks (${trouble}) ends nothing of others, and is known as the one`, async () => {
+    test(`a type that breaks (${trouble}) stops no other resource, and is identified as the cause`, async () => {
       const healthy = await Promise.all([
         node.bringOnline(bench.online(bench.application(`h-${trouble}`, "sleep 1000"))),
         node.bringOnline(bench.online(resource(`s-${trouble}`, "Sound"))),
@@ -131,7 +131,7 @@ describe("separate monitors", () => {
   });
 });
 
-test("kill -9 of the service: every monitor ends what it runs, and nothing of them is noted any more", async () => {
+test("kill -9 of the service: every monitor stops what it runs, and no record of them remains", async () => {
   const bench = new Workbench();
   const service = await new ServiceProcess(bench.hostOptions(1)).started();
   try {

@@ -35,7 +35,7 @@ export default {
 };
 `;
 
-describe("what a type says beside the state", () => {
+describe("the status that a type reports beside the state", () => {
   let bench: Workbench;
   let node: TestHost;
   before(async () => {
@@ -117,7 +117,7 @@ describe("what a type says beside the state", () => {
     assert.ok(reportsOf("s8").every(({ state }) => state !== "failed"));
   });
 
-  test("a status that nobody knows, or no status at all, is a failure with its name", async () => {
+  test("an unknown status, or no status at all, is a failure with its name", async () => {
     for (const [id, word, problem] of [
       ["s3", "sleepy", /setStatus: 'sleepy' .*locked/],
       ["s4", "embeddedFailure", /setStatus: 'embeddedFailure' /],
@@ -130,7 +130,7 @@ describe("what a type says beside the state", () => {
     }
   });
 
-  test("what a life says after its end does not count", async () => {
+  test("what an incarnation reports after it has stopped is ignored", async () => {
     await node.bringOnline(bench.online(resource("s6")));
     put("s6", "late");
     await new Promise((resolve) => setTimeout(resolve, 150));

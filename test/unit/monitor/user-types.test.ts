@@ -131,7 +131,7 @@ describe("resource types of users", () => {
     assert.match(missing.problems[0]?.problem ?? "", /ENOENT/);
   });
 
-  test("modules that hang while they are loaded are left out; one that blocks is ended", async () => {
+  test("modules that hang while they are loaded are left out; one that blocks is killed", async () => {
     const hanging = bench.path("hanging");
     mkdirSync(hanging);
     for (const name of ["one", "two", "three"])
@@ -235,14 +235,14 @@ describe("resource types of users", () => {
     assert.match((await node.reaches("u10", "failed", order.effect)).reason, /online .*\b200 ms/);
   });
 
-  test("a start that says how far it is has more time, but only for what is new", async () => {
+  test("a start that reports progress gets more time, but only for new progress", async () => {
     await node.bringOnline(bench.online(probe("u9b", "tells online", { PendingTimeout: 1500 })));
     const order = bench.online(probe("u9c", "repeats online", { PendingTimeout: 1000 }));
     node.host.send(order);
     assert.match((await node.reaches("u9c", "failed", order.effect)).reason, /PendingTimeout \(1 s\): still 5 %/);
   });
 
-  test("so has a program that writes it, and people are told", async () => {
+  test("so does a program that writes its progress, and users see it", async () => {
     const script = "for i in 1 2 3 4 5; do echo MUSTER_PROGRESS=$i of 5 disks; sleep 1; done; touch ready; sleep 1000";
     const resource = bench.application(
       "u9d",
@@ -265,7 +265,7 @@ describe("resource types of users", () => {
     assert.ok(!runs(online.processId ?? 0));
   });
 
-  test("a call that exceeds DeadlockTimeout ends the monitor; the host starts another", async () => {
+  test("a call that exceeds DeadlockTimeout terminates the monitor; the host starts another", async () => {
     assert.deepEqual(node.deaths, []);
     const bystander = await node.bringOnline(bench.online(bench.application("u12", "sleep 1000")));
     node.host.send(bench.online(probe("u13", "never online", { DeadlockTimeout: 1000 })));
@@ -281,7 +281,7 @@ describe("resource types of users", () => {
     await node.bringOnline(bench.online(probe("u13", ""), 2));
   });
 
-  test("an error that a type lets escape ends the monitor in good order", async () => {
+  test("an uncaught error of a type shuts the monitor down cleanly", async () => {
     const deaths = node.deaths.length;
     await node.bringOnline(bench.online(probe("u14", "crash"), 2));
     await until("the death", () => node.deaths.length > deaths);
@@ -291,7 +291,7 @@ describe("resource types of users", () => {
 });
 
 describe("the contract of resource types", () => {
-  test("the built-in types are what the model says, with code", () => {
+  test("the built-in types match the model, and have code", () => {
     assert.deepEqual(
       builtInTypes.map(toResourceTypeRecord),
       builtInResourceTypes.map(({ name, description, properties, privateProperties, protection }) => ({

@@ -128,7 +128,7 @@ test("with OverrideAddressMatch, adapters of containers do not count", () => {
   );
 });
 
-test("ARP: probes say nothing of the sender, announcements do; who conflicts", () => {
+test("ARP: probes omit the sender's address, announcements include it; which packets conflict", () => {
   const own = "0a:00:00:00:00:01";
   const probe = decodeArp(arpProbe(own, "10.1.1.1"));
   assert.deepEqual(probe, {

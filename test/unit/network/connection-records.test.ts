@@ -20,7 +20,7 @@ function connection(address: string, port: number, next: number): Buffer {
 const count = (datagrams: readonly Buffer[]): number =>
   datagrams.reduce((sum, { length }) => sum + (length - 1) / RECORD_BYTES, 0);
 
-describe("what a host tells of its connections", () => {
+describe("the records that a host sends about its connections", () => {
   test("to who may take its address: what is new or has gone on far, and all of it again later", () => {
     const told = new ToldConnections("changed");
     const at = (ms: number, next: number): number => count(told.changes(connection("10.0.0.1", 1, next), ms));
@@ -30,7 +30,7 @@ describe("what a host tells of its connections", () => {
     );
   });
 
-  test("to who would end them with true numbers: only what stands still", () => {
+  test("to a peer that would reset them with true numbers: only idle ones", () => {
     const told = new ToldConnections("still");
     const at = (ms: number, next: number): number => count(told.changes(connection("10.0.0.1", 1, next), ms));
     assert.deepEqual(

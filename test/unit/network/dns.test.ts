@@ -38,7 +38,7 @@ test("names, addresses and servers as DNS writes them", () => {
     assert.equal(parseServer(text), null, text);
 });
 
-test("a marker says whose the name is; what is none is nobody's", () => {
+test("a marker names the owner of the name; other text names no owner", () => {
   const marker = { clusterId: "c-1", clusterName: "Web \"one\" 'ä'\\", generation: 281_474_976_710_656 };
   assert.deepEqual(parseMarker(printMarker(marker)), marker);
   assert.doesNotMatch(printMarker(marker), /["\\]/);
@@ -81,7 +81,7 @@ test("an update is made under the condition that nothing changed", () => {
   assert.ok(registerAgain(SERVER, registration, "old").includes(replaced));
 });
 
-test("what nsupdate says", () => {
+test("the output of nsupdate", () => {
   const told = (code: number | null, errors: string): string => {
     const outcome = readOutcome(code, errors, SERVER);
     return "problem" in outcome ? `${outcome.kind}: ${outcome.problem}` : outcome.kind;

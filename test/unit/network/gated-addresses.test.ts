@@ -60,7 +60,7 @@ describe("the gate never shuts what keeps a machine reachable", { skip: CANNOT }
     await until("the gate to be for it", async () => (await clustered()).length === 1);
   });
 
-  test("what Muster itself put there stays behind the gate, and is not told as the machine's", async () => {
+  test("an address that Muster added stays behind the gate, and is not reported as the host's", async () => {
     const holder = lab.remote(1, new URL("./table-node.ts", import.meta.url));
     await holder.ask("add", ROLE, 24);
     assert.deepEqual(await clustered(), [ROLE]);

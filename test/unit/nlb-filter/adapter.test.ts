@@ -46,7 +46,7 @@ test(
 );
 
 test(
-  "another adapter under its name, or another hardware address, is told once; an address that the plans gave it is not",
+  "another adapter under its name, or another hardware address, is reported once; an address from the plans is not",
   { skip: CANNOT },
   async () => {
     const lab = new TestNetwork(1);

@@ -94,7 +94,7 @@ describe("the filter in nftables", { skip: CANNOT }, () => {
   const refused = async (address: string, port = PORT): Promise<boolean> =>
     !(await connects(address, port, (localPort += 1), null, REFUSED_AFTER_MS));
 
-  test("a connection is taken when its bucket is owned, and nobody answers the others", async () => {
+  test("a connection is accepted when its bucket is owned, and the others get no answer", async () => {
     await load(plan([rule(share())]));
     for (const address of [FOUR, SIX]) {
       const seen = { taken: 0, left: 0 };
@@ -193,7 +193,7 @@ describe("the filter in nftables", { skip: CANNOT }, () => {
     assert.ok(lab.pings(2, FOUR) && lab.pings(2, SIX));
   });
 
-  test("clients are told the cluster's hardware address, in answers and in requests", async () => {
+  test("clients get the cluster's hardware address, in answers and in requests", async () => {
     await load(plan([], { isDefaultHost: true }));
     lab.forgetNeighbours(2);
     assert.ok(lab.pings(2, FOUR) && lab.pings(2, SIX));
@@ -208,8 +208,8 @@ describe("the filter in nftables", { skip: CANNOT }, () => {
   });
 
   test(
-    "extended affinity: a client stays with the host that remembers it, and is left alone by the one that is " +
-      "told to",
+    "extended affinity: a client stays with the host that remembers it, and is ignored by the one that is " +
+      "instructed to",
     async () => {
       const all = Array.from({ length: BUCKETS }, (_, bucket) => bucket);
       const extended = (owned: readonly number[], affinity: "single" | "network" = "single"): FilterPlan =>

@@ -9,7 +9,7 @@ import { SKIP } from "./xdp-support.ts";
 const VIRTUAL = "10.77.0.100";
 
 test(
-  "a balanced host changes its engine while it serves, and says which one it has and why",
+  "a balanced host changes its engine while it serves, and reports which one it has and why",
   { skip: SKIP },
   async () => {
     const lab = new TestNetwork(2);

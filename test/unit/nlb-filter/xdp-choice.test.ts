@@ -9,7 +9,7 @@ import { ALL, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
 
 const FAST: EngineFacts = { adapter: "eth0", hasHardware: true, speedMbit: 25_000, problem: null };
 
-test("the engine is chosen by what the adapter is, and says why", () => {
+test("the engine is chosen by the kind of adapter, with a reason", () => {
   const cases: readonly (readonly [FilterEngine, Partial<EngineFacts>, string, boolean, RegExp])[] = [
     ["auto", {}, "xdp", false, /25000 Mbit/],
     ["auto", { speedMbit: 1_000 }, "nftables", false, /1000 Mbit/],

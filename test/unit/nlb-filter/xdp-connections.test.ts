@@ -60,7 +60,7 @@ test("tracked connections are read from the kernel's text", () => {
 });
 
 test(
-  "a connection is over when another host answers its ports, or nobody looked for a while",
+  "a connection is over when another host answers its ports, or it was not checked for a while",
   { skip: SKIP },
   async () => {
     const lab = new FilterNetwork();
@@ -146,7 +146,7 @@ test("what is passed on to a container is known to the program too", { skip: SKI
   }
 });
 
-test("connections that nobody tracked are found among the kernel's sockets", { skip: SKIP }, async () => {
+test("untracked connections are found among the kernel's sockets", { skip: SKIP }, async () => {
   const lab = new FilterNetwork();
   try {
     for (const address of VIRTUAL)

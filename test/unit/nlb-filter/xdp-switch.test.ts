@@ -29,7 +29,7 @@ function giveAddresses(lab: FilterNetwork): void {
     ]);
 }
 
-test("downloads and new connections go on while engines change", { skip: SKIP }, async (t) => {
+test("downloads and new connections continue while engines change", { skip: SKIP }, async (t) => {
   const lab = new FilterNetwork();
   try {
     giveAddresses(lab);
@@ -339,7 +339,7 @@ test("a later life finds what was left, closes it, and takes it away", { skip: S
   }
 });
 
-test("when somebody takes the program off, the tables decide at the next lease", { skip: SKIP }, async () => {
+test("when the program is detached from outside, the tables decide at the next lease", { skip: SKIP }, async () => {
   const lab = new FilterNetwork();
   try {
     await lab.host.ask("probe");

@@ -84,7 +84,7 @@ test("a host that is back in time keeps its clients", async () => {
   }
 });
 
-test("a kernel that refuses once ends nothing: the next look asks again", async (context) => {
+test("a kernel that refuses once stops nothing: the next check asks again", async (context) => {
   context.mock.timers.enable({ apis: ["setInterval"] });
   const { affinity, away, logged, thread, seen } = exchanging();
   thread.snapshot = seen(1);

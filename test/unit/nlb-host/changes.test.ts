@@ -43,7 +43,7 @@ describe("virtual addresses", () => {
       assert.throws(() => changedCluster(BEFORE, { kind: "addAddress", address }), { name: "MusterError" }, address);
   });
 
-  test("one goes, unless it is the primary one, the last one, or a rule names it; the refusal says what to do", () => {
+  test("one is removed, unless it is the primary one, the last one, or a rule names it; the refusal has advice", () => {
     assert.deepEqual(changedCluster(BEFORE, { kind: "removeAddress", address: "FD77::10" }).additionalAddresses, [
       "10.77.0.11",
     ]);
@@ -59,7 +59,7 @@ describe("virtual addresses", () => {
     assert.throws(() => changedCluster(BEFORE, { kind: "removeAddress", address: "10.77.0.99" }), /10\.77\.0\.10,/);
   });
 
-  test("one is replaced: its rules go with it, and what a host says of them", () => {
+  test("one is replaced: its rules follow it, and so do the hosts' settings for them", () => {
     const after = changedCluster(BEFORE, { kind: "replaceAddress", address: "10.77.0.11", to: "10.77.0.12" });
     assert.deepEqual(after.additionalAddresses, ["10.77.0.12", "fd77::10"]);
     assert.equal(after.rules[1]!.virtualAddress, "10.77.0.12");

@@ -60,7 +60,7 @@ describe("open connections", () => {
     assert.deepEqual(parseSockets("", VIRTUAL), []);
   });
 
-  test("that are passed on are those of which another address answers, until both sides have ended", () => {
+  test("that are passed on are those of which another address answers, until both sides have closed", () => {
     const tracked = (state: string, answersFrom: string): TrackedConnection => ({
       client: "10.0.0.2",
       clientPort: 40_000,

@@ -77,7 +77,7 @@ test("a deadline of a command that was refused does not count, and takes away no
   assert.equal(state.mode, "stopped");
 });
 
-test("who drains already keeps the deadline, or gets another one; a start ends it", async (context) => {
+test("a host that already drains keeps the deadline, or gets another one; a start cancels it", async (context) => {
   const { state, obey, pass } = controlled(context);
   await obey("drainstop", { deadlineMs: 60_000 });
   assert.equal(await obey("drainstop"), ReturnCode.already);

@@ -35,7 +35,7 @@ test("a host that drains keeps counting", () => {
   );
 });
 
-test("whoever keeps asking gets counts for a tenth of the time at most", () => {
+test("for a client that keeps asking, counting takes a tenth of the time at most", () => {
   assert.deepEqual(
     counts(500, 26, () => STEADY, true),
     [0, 6, 12, 18, 24],

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { noteLife, readLife, writeLife } from "../../../src/nlb/host/files.ts";
 
-test("what a host does is kept for its next start; where it cannot be, the host goes on and says so", () => {
+test("the state of a host is saved for its next start; where that fails, the host continues and reports it", () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-nlb-"));
   const gone = join(directory, "none");
   const logged: string[] = [];

@@ -131,14 +131,14 @@ describe("what a command would change", () => {
     });
   });
 
-  test("one that starts takes its part, unless its parameters differ; with nobody there it takes all", () => {
+  test("a host that starts takes its part, unless its parameters differ; a host that is alone takes all", () => {
     const starts = trial(4, { wasRunning: false });
     assert.deepEqual(after([starts]), { 1: 60, 2: 60, 3: 60, 4: 60 });
     assert.deepEqual(after([{ ...starts, wanted: "0000000000000001" }]), { 1: 80, 2: 80, 3: 80 });
     assert.deepEqual(after([trial(1, { wasRunning: false })], RULES[1], snapshot([])), { 1: 240 });
   });
 
-  test("with nobody left nobody has anything", () => {
+  test("with no host left, nothing is assigned", () => {
     const { rules, defaultHost } = forecastOf(
       snapshot(),
       CLUSTER,
@@ -159,7 +159,7 @@ describe("what a command would change", () => {
     assert.equal(defaultHost.after, 0);
   });
 
-  test("moves are told from whom to whom, part by part", () => {
+  test("moves are listed with source and target, part by part", () => {
     assert.deepEqual(movesBetween(Uint8Array.of(1, 1, 2, 3), Uint8Array.of(1, 2, 1, 2)), [
       { from: 1, to: 2, parts: [1] },
       { from: 2, to: 1, parts: [2] },

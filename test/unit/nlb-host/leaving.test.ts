@@ -5,7 +5,7 @@ import { CANNOT, TestNetwork } from "../network/test-network.ts";
 import { balancerOn, optionsOf, snapshotOf } from "./support.ts";
 
 test(
-  "a host that stops in good order tells the others that it holds nothing any more, before it ends",
+  "a host that stops cleanly notifies the others that it no longer holds anything, before it exits",
   { skip: CANNOT },
   async () => {
     const lab = new TestNetwork(2);
@@ -30,7 +30,7 @@ test(
   },
 );
 
-test("a host whose adapter is made anew ends, and says why", { skip: CANNOT }, async () => {
+test("a host whose adapter is recreated exits, and reports why", { skip: CANNOT }, async () => {
   const lab = new TestNetwork(1);
   try {
     const host = balancerOn(lab, 1);

@@ -53,7 +53,7 @@ test("what a probe finds after it was taken away counts no more", async () => {
   }
 });
 
-test("a balancer that begins later is told what is known", async () => {
+test("a balancer that starts later receives the known results", async () => {
   const told: (readonly [string, boolean])[] = [];
   const probed = rule({ probe: { kind: "command", command: "exit 1", intervalMs: 1, timeoutMs: 20_000 } });
   const probes = new Probes((key, { isHealthy }) => told.push([key, isHealthy]));
@@ -70,7 +70,7 @@ test("a balancer that begins later is told what is known", async () => {
   }
 });
 
-test("a command that does not end takes with it what it has started", async () => {
+test("a command that does not finish is killed with the processes that it has started", async () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-probe-"));
   const path = join(directory, "process");
   const isThere = (): boolean => {
@@ -102,7 +102,7 @@ test("a command that does not end takes with it what it has started", async () =
   }
 });
 
-test("a command says with its status how it is, and with its first line why not", async () => {
+test("the exit status of a command gives the health, and its first line the reason", async () => {
   const look = (command: string): Promise<string | null> =>
     problemOf({ kind: "command", command, intervalMs: 1_000, timeoutMs: 20_000 });
   assert.equal(await look("echo all is healthy"), null);

@@ -36,7 +36,7 @@ describe("the hosts of a balancing cluster", () => {
   });
   afterEach(() => rmSync(place, { recursive: true, force: true }));
 
-  test("one that is not heard any more is missed once, and stays in the list", () => {
+  test("a host that is no longer heard is reported as missing once, and stays in the list", () => {
     assert.deepEqual(look(peer(2), peer(3)), []);
     assert.deepEqual(look(peer(2)), [3]);
     assert.deepEqual(look(peer(2)), []);
@@ -62,7 +62,7 @@ describe("the hosts of a balancing cluster", () => {
     );
   });
 
-  test("one that has left the cluster is missed by nobody", () => {
+  test("a host that has left the cluster is not reported as missing", () => {
     look(peer(2), peer(3));
     roster.forget([3]);
     assert.deepEqual([look(peer(2)), silent()], [[], []]);

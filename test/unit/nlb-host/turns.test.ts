@@ -50,7 +50,7 @@ test("two hosts that are changed at once refuse each other's change, and do not 
   assert.deepEqual([one.parameters, two.parameters], ["c", "c"]);
 });
 
-test("what comes when a host has told, or has not begun to, is the last word on both", async () => {
+test("what arrives when a host has finished sending, or has not begun, is final for both", async () => {
   const [one, two] = pair(() => Promise.resolve());
   const first = one.change("a");
   await Promise.resolve();

@@ -61,7 +61,7 @@ test("weights are honoured within one bucket, and moves are the least, whatever 
   );
 });
 
-test("who is drained, disabled or not healthy counts nothing; when nobody is healthy, health is not looked at", () => {
+test("drained, disabled and unhealthy hosts have no weight; when no host is healthy, health is ignored", () => {
   assert.deepEqual(
     countingWeights([
       contender(1),

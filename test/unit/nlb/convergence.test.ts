@@ -65,7 +65,7 @@ test("a host that stops in good order is not waited for", () => {
   assert.equal(wire.plans.get(3)!.isMember, false);
 });
 
-test("draining: nothing new, and it ends when nothing is open", () => {
+test("draining: nothing new, and it finishes when nothing is open", () => {
   const wire = converged();
   assert.equal(wire.command(1, { verb: "drainstop" }), ReturnCode.ok);
   wire.run(300);
@@ -115,7 +115,7 @@ test("health and weights move shares", () => {
   assert.ok(single.kind === "whole" && single.accepts);
 });
 
-test("a host with other parameters is kept out, told why, and the others go on", () => {
+test("a host with other parameters is kept out and learns why, and the others continue", () => {
   const wire = converged();
   wire.add(cluster([rule()]), host(4));
   wire.run(2_000);

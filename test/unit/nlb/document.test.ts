@@ -31,7 +31,7 @@ function randomRule(random: Random, port: number): PortRule {
   };
 }
 
-test("a cluster that is made what its file says stays as it is", () => {
+test("applying a cluster's own file changes nothing", () => {
   const random = new Random(SEED);
   for (let world = 0; world < 200; world++) {
     const rules = Array.from({ length: 4 }, (_, place) => randomRule(random, 80 + 2 * place));
@@ -49,7 +49,7 @@ test("a cluster that is made what its file says stays as it is", () => {
   }
 });
 
-test("what differs is said, and what cannot be is refused with its place", () => {
+test("differences are reported, and invalid values are refused with their position", () => {
   const document = documentOf(CLUSTER, []);
   assert.deepEqual(document.rules, { "both all:0-65535": {} });
   const wanted = { ...document, rules: { "TCP all:80-80": { affinity: "none" as const } } };

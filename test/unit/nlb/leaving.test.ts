@@ -52,7 +52,7 @@ test("who drains beside a host that does not gives the default part away first",
   );
 });
 
-test("a host that stops says that it holds nothing in the very step in which its kernel has let go", () => {
+test("a host that stops announces that it holds nothing in the same step in which its kernel has released it", () => {
   const wire = converged();
   const state = wire.states.get(3)!;
   // Whatever it has just sent to the others.

@@ -27,7 +27,7 @@ function warnings(wire: Wire): number {
   ).length;
 }
 
-test("the last host reads its lists in anew, of nobody, before it takes", () => {
+test("the last host reloads its lists, now empty, before it takes over", () => {
   const { wire, asked } = aloneWithLists(true);
   assert.deepEqual(asked.at(-1), []);
   assert.equal(wire.stateOf(1), "default");

@@ -22,7 +22,7 @@ const stateWith = (
   }) as unknown as NlbState;
 
 describe("parts that were lost", () => {
-  test("are forgotten when no connection is open, and that is told once", () => {
+  test("are forgotten when no connection is open, and that is reported once", () => {
     const state = stateWith({ rule: 0 }, [
       ["text", [1, 0]],
       [DEFAULT_HOST_PART, [0]],

@@ -39,7 +39,7 @@ function hearing(): (incarnation: number, sequence: number) => boolean {
     ) !== null;
 }
 
-test("a machine with the number of another one drives it out of nobody's hearing, however often it starts", () => {
+test("a host with the number of another one never displaces it at a receiver, however often it starts", () => {
   const hears = hearing();
   assert.ok(hears(ORIGINAL, 1));
   for (let start = 1; start <= 3 * LIVES_MAX; start++) {
@@ -57,7 +57,7 @@ test("a machine whose clock is behind is heard, also after it has started twice"
     assert.ok(hears(incarnation, 1), String(incarnation));
 });
 
-test("recordings of former lives, played at once, drive out nobody, and each counts once", () => {
+test("recordings of former incarnations, replayed at once, displace no host, and each counts once", () => {
   for (const order of [1, -1]) {
     const hears = hearing();
     assert.ok(hears(ORIGINAL, 1));

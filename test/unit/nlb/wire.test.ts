@@ -116,7 +116,7 @@ test(`${RUNS} changed packets and random bytes: no bit may differ, nothing is th
   );
 });
 
-test(`${RUNS} packets that whoever has the key could send: read as they were meant, or malformed`, () => {
+test(`${RUNS} packets that a holder of the key could send: read as they were meant, or malformed`, () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), (content) => {
       const body = Uint8Array.of(0x4d, 0x4c, 1, ...content);

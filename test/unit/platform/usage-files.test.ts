@@ -32,7 +32,7 @@ test("processor time of a group, and disk traffic of a process", () => {
   assert.equal(files.parseProcessTraffic("rchar: 99\nread_bytes: 1\nwrite_bytes: 2\ncancelled_write_bytes: 4\n"), 3);
 });
 
-test("what a file does not say is null", () => {
+test("a value that a file lacks is null", () => {
   const { parseProcessors, parseGroupBusyMs, parseGroupMemory, parseProcessMemory, parseProcessTraffic } = files;
   for (const parse of [parseProcessors, parseGroupBusyMs, parseGroupMemory, parseProcessMemory, parseProcessTraffic])
     assert.equal(parse("Name:\tzombie\n"), null);

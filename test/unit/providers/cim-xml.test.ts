@@ -118,7 +118,7 @@ describe("CIM-XML", () => {
     assert.match(text, /<VALUE>\/srv\/program &quot;Zürich&quot; &amp; &lt;x&gt;<\/VALUE>/);
   });
 
-  test("neither the type of what is sent nor the headers of CIM are looked at", async () => {
+  test("the content type and the headers of CIM are ignored", async () => {
     const asked = operation("GetInstance", { InstanceName: role("web") });
     const all: Readonly<Record<string, string>>[] = [{}, { "content-type": "text/plain" }, { "content-type": "x" }];
     for (const headers of [...all, { cimobject: "nothing", cimmethod: "nothing" }])
@@ -158,14 +158,14 @@ describe("CIM-XML", () => {
       assert.match((await errorOf(sent)).text, problem);
   });
 
-  test("what a client is told back of its own words breaks no answer", async () => {
+  test("client input that is echoed breaks no answer", async () => {
     const odd = "&quot;&lt;x&gt;&amp;";
     const asked = operation("Explode").replace("4711", odd).replace("Explode", odd);
     assert.match((await errorOf(asked)).text, /The operation '"<x>&' is not possible/);
     await errorOf(method("Explode", role("web")).replace("Explode", odd).replace("MSCluster_R", odd));
   });
 
-  test("a text that was emptied on its way changes nothing, and says why", async () => {
+  test("a text that was emptied in transit changes nothing, and the answer gives the reason", async () => {
     await post(changed(ROLE, "web", property("Description", "for people")));
     const { code, text } = await errorOf(changed(ROLE, "web", property("Description", "")));
     assert.deepEqual([code, /Description is empty.*&#44;/.test(text)], [4, true]);
@@ -220,7 +220,7 @@ describe("CIM-XML", () => {
     assert.equal((await post(some)).children[0]!.children[0]!.children.length, 1);
   });
 
-  test("a method says what it needs, and where a role went", async () => {
+  test("a method reports what it needs, and where a role went", async () => {
     const moving = (parameters: Readonly<Record<string, string>>): string =>
       method("MoveToNewNode", role("web"), parameters);
     const [returned, node] = (await post(moving({ NodeName: value("n2"), TimeOut: value("5") }))).children;

@@ -10,7 +10,7 @@ const listOf = (length: number): List => ({
   namespace: null,
 });
 
-test("who begins many lists, or long ones, pushes out the oldest; and each ends with its time", () => {
+test("many lists, or long ones, evict the oldest; and each expires in time", () => {
   const lists = new Lists();
   for (let number = 0; number < 40; number++) lists.keep(`short ${number}`, listOf(1), 0);
   assert.deepEqual([lists.has("short 7"), lists.has("short 8")], [false, true]);

@@ -224,7 +224,7 @@ describe("rights of management tools", () => {
         assert.ok(!isRefused((await send(url, urls[url], tokens["all"]!)).text), name);
     });
 
-  test("the record says who changed what from where, and nothing of the protocol", async () => {
+  test("the record shows who changed what from where, and nothing of the protocol", async () => {
     facade.written.splice(0);
     address = 9;
     const moved = method("CreateGroup", className("MSCluster_ResourceGroup"), { GroupName: value("written") });

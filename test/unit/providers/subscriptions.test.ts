@@ -76,7 +76,7 @@ describe("subscriptions of management tools", () => {
   const list = async (of: string): Promise<readonly XmlElement[]> =>
     ((await call("EnumerateInstanceNames", { ClassName: className(of) })) as XmlElement).children;
 
-  test("a tool says where it listens and for what, and finds all of it again", async () => {
+  test("a tool specifies where it listens and for what, and can read all of it back", async () => {
     const query = "select Text, Level from MSCluster_Event where EventObjectName = 'web'";
     const filter = await create(made(FILTER, "owned:tool:1", { Query: query, QueryLanguage: "WQL" }));
     const destination = await create(made(LISTENER, "owned:tool:2", { Destination: url }));

@@ -31,7 +31,7 @@ describe("dynamic quorum and dynamic witness (Windows: dynamic quorum)", () => {
     assert.equal(new Votes(1, true).voting, "1");
   });
 
-  test("whoever is not there has no vote, and whoever returns has one again", () => {
+  test("an absent node has no vote, and a node that returns has one again", () => {
     const votes = new Votes(5, false);
     assert.equal(votes.lose(5), true);
     assert.equal(votes.weights.votes.find((vote) => vote.node === 5)?.votes, 0);
@@ -75,7 +75,7 @@ describe("dynamic quorum and dynamic witness (Windows: dynamic quorum)", () => {
     }
   });
 
-  test("otherwise it is drawn, and whoever has none now keeps it so", () => {
+  test("otherwise it is drawn by lot, and a node without a vote stays without one", () => {
     const drawn = new Set(Array.from({ length: 40 }, (_, seed) => new Votes(4, false, { seed }).voting));
     assert.equal(drawn.size, 4, "every node can be drawn");
     const votes = new Votes(4, false);
@@ -123,7 +123,7 @@ describe("dynamic quorum and dynamic witness (Windows: dynamic quorum)", () => {
     assert.equal(votes.voting, "1 3", "once node 1 is back");
   });
 
-  test("an evicted node is not mentioned any more", () => {
+  test("an evicted node is no longer mentioned", () => {
     const votes = new Votes(4, false);
     votes.rules = { ...votes.rules, nodes: votes.rules.nodes.filter((node) => node.id !== 2) };
     votes.settle();
@@ -149,7 +149,7 @@ describe("dynamic quorum and dynamic witness (Windows: dynamic quorum)", () => {
     assert.equal(votes.weights.witness?.id, "w2");
   });
 
-  test("when nobody who may vote is there, the votes stay", () => {
+  test("when no eligible voter is present, the votes stay", () => {
     const votes = new Votes(2, false);
     const before = votes.weights;
     votes.rules = { ...votes.rules, nodes: votes.rules.nodes.map((node) => ({ ...node, weight: 0 })) };
@@ -224,7 +224,7 @@ describe("what a cluster survives", () => {
     assert.equal(votes.lose(2), false);
   });
 
-  test("losing half or more of the votes at once cannot be mended", () => {
+  test("losing half or more of the votes at once cannot be repaired", () => {
     assert.equal(new Votes(5, false).lose(1, 2, 3), false);
     assert.equal(new Votes(6, true).lose(1, 2, 3), true, "half of the nodes, with the witness");
     assert.equal(new Votes(6, true).lose(1, 2, 3, 4), false);
@@ -246,7 +246,7 @@ describe("what a cluster survives", () => {
     assert.equal(votes.lose(holder), true);
   });
 
-  test("the witness is lost: its vote ends, and the nodes are made odd", () => {
+  test("the witness is lost: its vote is removed, and the number of node votes is made odd", () => {
     const votes = new Votes(4, true);
     assert.equal(votes.witness(false), true);
     assert.equal(votes.voting.split(" ").length, 3);
@@ -254,7 +254,7 @@ describe("what a cluster survives", () => {
     assert.equal(votes.voting, "1 2 3 4 w");
   });
 
-  test("of two sites without a witness the one with more votes goes on", () => {
+  test("of two sites without a witness, the one with more votes continues", () => {
     const votes = new Votes(4, false, { lowerQuorumPriorityNode: 4 });
     assert.equal(new Votes(4, false, { lowerQuorumPriorityNode: 4 }).lose(1, 2), false);
     assert.equal(votes.lose(3, 4), true);

@@ -58,7 +58,7 @@ describe("who may claim", () => {
     assert.equal(judgeClaim(claims, request(9, { 2: 6, 4: 3 })).kind, "allowed");
   });
 
-  test("a view that was accepted and not confirmed does not end the claim before it", () => {
+  test("a view that was accepted and not confirmed does not cancel the claim before it", () => {
     const joining = { ...request(9, { 1: 7 }), confirmed: 3 };
     assert.equal(judgeClaim([FIRST, record(1, 6, [2])], joining).kind, "partitionInTime");
     assert.equal(judgeClaim([FIRST, record(1, 6, [1])], joining).kind, "allowed", "its own claim");
@@ -101,7 +101,7 @@ describe("quorum in a claimed view", () => {
   };
   const members = [voter(1), voter(2)];
 
-  test("everybody who votes, and no fewer", () => {
+  test("all voters, and no fewer", () => {
     assert.equal(isQuorum([weights], members), false, "the witness never counts");
     assert.equal(isViewQuorum([weights], members, members, null), false, "nobody claimed");
     assert.equal(isViewQuorum([weights], members, members, members), true);

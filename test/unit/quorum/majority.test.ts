@@ -43,7 +43,7 @@ const TABLE: readonly (readonly [readonly (number | null)[], number])[] = [
   [[101, 102, 103, 103, null], 102],
 ];
 
-test("plain majorities commit what other people's tables say", () => {
+test("plain majorities commit what the published tables of others specify", () => {
   for (const [acknowledged, expected] of TABLE) {
     assert.equal(
       committed([among(...acknowledged.map((_, position) => position + 1))], acknowledged),

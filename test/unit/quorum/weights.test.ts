@@ -79,7 +79,7 @@ test("while new weights are not known committed a decision needs both", () => {
   assert.equal(votesOf([voting, before], { node: 3, store: "new" }), 0);
 });
 
-test("adding a voter never ends a quorum", () => {
+test("adding a voter never breaks a quorum", () => {
   const before = equalWeights(5);
   const weights = [admitStore(before, { node: 5, store: "new" }), before];
   const all = [...voters(1, 2, 3, 4, 5), { node: 5, store: "new" }];

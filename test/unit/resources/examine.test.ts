@@ -20,7 +20,7 @@ after(() => bench.close());
 const examine = (privateProperties: PropertyBag, type = "Generic Application"): Promise<Examined> =>
   node.host.examine({ type, privateProperties });
 
-test("a node says what a program would lack there, and starts nothing", async () => {
+test("a node reports what a program would lack there, and starts nothing", async () => {
   const isRoot = process.getuid?.() === 0;
   const cases: readonly (readonly [PropertyBag, RegExp | null])[] = [
     [{ CommandLine: "sleep 1000", HealthCheckCommand: "true", ...(isRoot ? { User: "nobody" } : {}) }, null],

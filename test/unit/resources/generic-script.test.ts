@@ -82,7 +82,7 @@ describe("Generic Script", () => {
       assert.match(bench.output(id), /serving hello/);
     });
 
-    test(`a ${kind} that says it is not alive has failed, with its reason`, async () => {
+    test(`a ${kind} that reports that it is not alive has failed, with its reason`, async () => {
       const id = `${kind}-sick`;
       const Environment = environment(bench.path(id));
       await node.bringOnline(bench.online(script(id, write(file, text), { Environment }), 1));
@@ -113,7 +113,7 @@ describe("Generic Script", () => {
     }
   });
 
-  test("a script that hangs ends, and disturbs no other", async () => {
+  test("a script that hangs is stopped, and disturbs no other", async () => {
     const hangs = write(
       "hangs.mjs",
       "export const LooksAlive = () => true, IsAlive = LooksAlive; export function Online() { for (;;); }",
@@ -125,7 +125,7 @@ describe("Generic Script", () => {
     await node.reaches("beside", "online", undefined, 8_000);
   });
 
-  test("a node says what it lacks", async () => {
+  test("a node reports what it lacks", async () => {
     const values = { CurrentDirectory: "", Environment: [], User: "" };
     const place = { isGated: false, workingDirectory: bench.directory, isReadinessCheck: false, mayRunHere: true };
     const ask = async (ScriptFilepath: string): Promise<string | null> =>

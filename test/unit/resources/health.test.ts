@@ -77,7 +77,7 @@ describe("health of a Generic Application", () => {
     rmSync(bench.path("sick"));
   });
 
-  test("a program that ends before it answers fails at once", async () => {
+  test("a program that exits before it answers fails at once", async () => {
     const order = bench.online(
       bench.application("h3", `sh -c 'echo no luck; sleep 0.2; exit 4'`, { HealthCheckUrl: "tcp://127.0.0.1:1" }),
     );
@@ -115,7 +115,7 @@ describe("health of a Generic Application", () => {
       assert.ok(!node.reports.some((report) => report.resource === id && report.state === "failed"));
   });
 
-  test("a start that takes its time says what it waits for, and on which port the program listens", async () => {
+  test("a slow start reports what it waits for, and on which port the program listens", async () => {
     const port = await freePort();
     const listen = `require("node:net").createServer().listen(${port}, "127.0.0.1")`;
     const values = { HealthCheckUrl: "tcp://127.0.0.1:1" };
@@ -129,7 +129,7 @@ describe("health of a Generic Application", () => {
     assert.match(told.waits ?? "", new RegExp(`^tcp://127.0.0.1:1 .*refused.*port ${port}$`));
   });
 
-  test("SIGSTOP is noticed by LooksAlive, and the reason says so", async () => {
+  test("SIGSTOP is noticed by LooksAlive, and the reason shows that", async () => {
     const online = await node.bringOnline(
       bench.online(bench.application("h5", "sleep 1000", {}, { LooksAlivePollInterval: 100 })),
     );
@@ -159,7 +159,7 @@ describe("health of a Generic Application", () => {
     assert.ok(!bench.output("h6").split("\n").includes("recovering"), "the role's log is the program's");
   });
 
-  test("a health check command that hangs is ended and counts as failed", async () => {
+  test("a health check command that hangs is killed and counts as failed", async () => {
     const properties = {
       HealthCheckCommand: "sh -c 'test ! -e hang || { echo $$ >check.pid; sleep 1000; }'",
       HealthCheckTimeout: 2000,

@@ -13,7 +13,7 @@ describe("what a service that Muster knows needs in a role", () => {
     assert.equal(redis("bind 127.0.0.1\n", []), "bind 127.0.0.1\n");
   });
 
-  test("cups lets others print, keeps jobs at once, and does not end when it is idle", () => {
+  test("cups lets others print, keeps jobs at once, and does not exit when it is idle", () => {
     const cups = (text: string, addresses = HERE): string => adapt("cups.service", text, addresses);
     const shipped = "Listen localhost:631\nListen /run/cups/cups.sock\n<Location />\n  Order allow,deny\n</Location>\n";
     const own = cups(shipped);
@@ -26,7 +26,7 @@ describe("what a service that Muster knows needs in a role", () => {
     assert.doesNotMatch(cups(shipped, []), /@LOCAL/);
   });
 
-  test("kea serves from the role's address, tries again, and keeps what else its file says", () => {
+  test("kea serves from the role's address, tries again, and keeps the other settings of its file", () => {
     const interfaces = (text: string, addresses = HERE): unknown => {
       const settings = JSON.parse(adapt("kea-dhcp4-server.service", text, addresses)) as {
         readonly Dhcp4: { readonly "interfaces-config": Record<string, unknown>; readonly note?: string };

@@ -116,7 +116,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     await offline(await online(record({ Address: ADDRESS })));
   });
 
-  test("before it is made, the node says that another machine has the address, or that no adapter fits", async () => {
+  test("before it is created, the node reports that another host has the address, or that no adapter fits", async () => {
     const examine = (Address: string, type?: string): Promise<string | null> =>
       node.ask("examine", record({ Address }, type));
     assert.equal(await examine(ADDRESS), null);
@@ -149,7 +149,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     await offline(id);
   });
 
-  test("no adapter in its subnet: the reason says what there is", async () => {
+  test("no adapter in its subnet: the reason lists what the host has", async () => {
     assert.match(await failure(record({ Address: "10.99.0.1" })), /10\.99\.0\.1\b.*eth0 \(.*10\.77\.0\.1\/24/);
     const id = await online(record({ Address: "10.99.0.1", SubnetMask: "255.255.0.0", OverrideAddressMatch: 1 }));
     assert.match(onAdapter(), /inet 10\.99\.0\.1\/16/);
@@ -157,7 +157,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     await offline(id);
   });
 
-  test("in a subnet that only roles are in, each goes on when another one leaves or comes back", async () => {
+  test("in a subnet that only roles are in, each keeps working when another one leaves or comes back", async () => {
     const [first, second] = ["10.99.0.10", "10.99.0.11"];
     const client = "10.99.0.250/24";
     const values = { SubnetMask: "255.255.255.0", OverrideAddressMatch: 1 };

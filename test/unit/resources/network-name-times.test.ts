@@ -77,7 +77,7 @@ describe("a Network Name as time passes", { skip: CANNOT }, () => {
     await registration.end();
   });
 
-  test("it is registered again after the refresh time, until it ends", async () => {
+  test("it is registered again after the refresh time, until it is stopped", async () => {
     const { registration, lines, troubles } = started({ Name: "daily" });
     await registration.start();
     dns.update(key, `zone ${ZONE}`, `update delete daily.${ZONE}. A`, `update delete _muster.daily.${ZONE}. TXT`);
@@ -91,7 +91,7 @@ describe("a Network Name as time passes", { skip: CANNOT }, () => {
     assert.deepEqual(troubles, []);
   });
 
-  test("trouble is told once, tried again with bounded patience, and over when the server is back", async () => {
+  test("a failure is reported once, retried with bounded pauses, and cleared when the server is back", async () => {
     await dns.stop();
     const { registration, lines, troubles } = started({ Name: "again" });
     await registration.start();

@@ -141,7 +141,7 @@ describe("Network Name", { skip: CANNOT }, () => {
     await offline(web);
   });
 
-  test("held by somebody else: refused, with who it is, whatever RequireDNS says; nothing is changed", async () => {
+  test("held by another owner: refused with the owner's name, regardless of RequireDNS; nothing is changed", async () => {
     assert.match(await failure(record(HELD)), /held\.cluster\.test .*192\.0\.2\.99\b.*DnsName/);
     assert.match(await failure(record(ALIAS)), /held\.cluster\.test/);
     assert.match(
@@ -178,7 +178,7 @@ describe("Network Name", { skip: CANNOT }, () => {
     await Promise.all([offline(one), offline(all)]);
   });
 
-  test("without an address it fails, and says what to do", async () => {
+  test("without an address it fails, with advice", async () => {
     assert.match(await failure(record("bare"), 1, []), /IP Address .*muster resource depend 'Name \d+'/);
     const order = bench.online(record("bare"), 1, { providers: [provider("127.0.9.1", false)] });
     node.host.send(order);
@@ -214,8 +214,8 @@ describe("Network Name", { skip: CANNOT }, () => {
   });
 
   test(
-    "a wrong key, none, or one without the right: with RequireDNS it fails and says why, without it is online and " +
-      "says so",
+    "a wrong key, none, or one without the right: with RequireDNS it fails with the reason, without is online and " +
+      "warns",
     async () => {
       assert.match(
         await failure(record("w1", { TsigKeyFile: wrongKey, RequireDNS: 1 })),
@@ -232,7 +232,7 @@ describe("Network Name", { skip: CANNOT }, () => {
     },
   );
 
-  test("a reverse record that is somebody else's stays, and is told; the name is online", async () => {
+  test("a reverse record of another owner stays, and is reported; the name is online", async () => {
     dns.update(key, "zone 2.0.192.in-addr.arpa", `update add 41.2.0.192.in-addr.arpa. 60 PTR old.${ZONE}.`);
     const name = record("pointer", { PublishPTRRecords: 1, RequireDNS: 1 });
     await online(name, 1, "192.0.2.41", "10.9.9.9");
@@ -244,8 +244,7 @@ describe("Network Name", { skip: CANNOT }, () => {
   });
 
   test(
-    "with RequireDNS the server is asked: what was taken away is put back, what somebody else put there is a " +
-      "failure",
+    "with RequireDNS the server is asked: a removed record is put back, a record of another owner is a " + "failure",
     async () => {
       const watched = record("watched", { RequireDNS: 1 }, { IsAlivePollInterval: 100 });
       await online(watched, 1, "192.0.2.51");

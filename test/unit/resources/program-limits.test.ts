@@ -47,7 +47,7 @@ describe("what a program may take", () => {
       .flatMap((parent) => readdirSync(parent).map((name) => join(parent, name)))
       .filter((path) => path.includes(`${bench.clusterId}:g1:`));
 
-  test("MemoryMax ends it when all its processes together need more, and the reason says so", async (t) => {
+  test("MemoryMax kills it when all its processes together need more, and the reason shows that", async (t) => {
     if (cannot("memoryBytes") !== false) return t.skip(String(cannot("memoryBytes")));
     const alone = await fails("m1", GREEDY, { MemoryMax: 64 * MEBIBYTE });
     assert.match(alone.reason, /killed by SIGKILL, after it reached MemoryMax \(64M\)/);
@@ -60,7 +60,7 @@ describe("what a program may take", () => {
     assert.equal(together.exceeded, "MemoryMax", together.reason);
   });
 
-  test("a program that lives on when one of its processes was killed: the role's log says so", async (t) => {
+  test("a program that survives when one of its processes was killed: the role's log reports it", async (t) => {
     if (cannot("memoryBytes") !== false) return t.skip(String(cannot("memoryBytes")));
     const line = `sh -c "perl -e 'my \\$a = 1 x 209715200'; echo done; sleep 1000"`;
     const resource = bench.application("m3", line, { MemoryMax: 64 * MEBIBYTE }, { LooksAlivePollInterval: 50 });
@@ -98,7 +98,7 @@ describe("what a program may take", () => {
     assert.ok(Number(said) > 0.6, `${said} s`);
   });
 
-  test("the group that limits it holds its children as well, and is removed when it has ended", async (t) => {
+  test("the group that limits it holds its children as well, and is removed when it has exited", async (t) => {
     if (cannot("tasks") !== false) return t.skip(String(cannot("tasks")));
     const values = { TasksMax: 50, MemoryMax: 256 * MEBIBYTE, HealthCheckCommand: "true" };
     const order = bench.online(bench.application("g1", "sh -c 'sleep 1000 & wait'", values));

@@ -79,25 +79,29 @@ describe("programs people run", () => {
   });
 
   const hasNginx = spawnSync("nginx", ["-v"], { stdio: "ignore" }).status === 0;
-  test("nginx in the background is told to stay in the foreground, and serves there", { skip: !hasNginx }, async () => {
-    const port = await freePort();
-    const places = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
-    writeFileSync(
-      bench.path("nginx.conf"),
-      `pid nginx.pid; error_log /dev/stderr; events {} http { access_log /dev/stdout; ${places.join(" ")} ` +
-        `server { listen 127.0.0.1:${port}; location / { return 200 hello; } } }`,
-    );
-    const words = ["nginx", "-p", bench.directory, "-c", bench.path("nginx.conf")];
-    const url = `http://127.0.0.1:${port}/`;
-    const values = { HealthCheckUrl: url, StopSignal: "SIGQUIT" };
-    node.host.send(bench.online(bench.application("nginx", quoteCommandLine(words), values), 1));
-    assert.match((await node.reaches("nginx", "failed")).reason, /background.*daemon off;/);
-    const line = quoteCommandLine([...words, "-g", "daemon off;"]);
-    await node.bringOnline(bench.online(bench.application("nginx", line, values), 2));
-    await until("the request in its log", () => /"GET \/ HTTP/.test(bench.output("nginx")));
-    node.host.send({ kind: "offline", effect: bench.effect(), generation: 2, resource: "nginx", reason: "test" });
-    assert.equal((await node.reaches("nginx", "offline")).exceeded, undefined);
-  });
+  test(
+    "nginx in the background fails with the advice to stay in the foreground, and serves there",
+    { skip: !hasNginx },
+    async () => {
+      const port = await freePort();
+      const places = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
+      writeFileSync(
+        bench.path("nginx.conf"),
+        `pid nginx.pid; error_log /dev/stderr; events {} http { access_log /dev/stdout; ${places.join(" ")} ` +
+          `server { listen 127.0.0.1:${port}; location / { return 200 hello; } } }`,
+      );
+      const words = ["nginx", "-p", bench.directory, "-c", bench.path("nginx.conf")];
+      const url = `http://127.0.0.1:${port}/`;
+      const values = { HealthCheckUrl: url, StopSignal: "SIGQUIT" };
+      node.host.send(bench.online(bench.application("nginx", quoteCommandLine(words), values), 1));
+      assert.match((await node.reaches("nginx", "failed")).reason, /background.*daemon off;/);
+      const line = quoteCommandLine([...words, "-g", "daemon off;"]);
+      await node.bringOnline(bench.online(bench.application("nginx", line, values), 2));
+      await until("the request in its log", () => /"GET \/ HTTP/.test(bench.output("nginx")));
+      node.host.send({ kind: "offline", effect: bench.effect(), generation: 2, resource: "nginx", reason: "test" });
+      assert.equal((await node.reaches("nginx", "offline")).exceeded, undefined);
+    },
+  );
 
   test("a Node HTTP server", async () => {
     const port = await freePort();

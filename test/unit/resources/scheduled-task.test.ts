@@ -76,13 +76,13 @@ describe("Scheduled Task", () => {
     assert.equal(notes("ticks").length, count);
   });
 
-  test("a run that fails is told with its last line, and the task stays online", async () => {
+  test("a run that fails is reported with its last line, and the task stays online", async () => {
     await node.bringOnline(bench.online(task("fails", "echo the tape is full; exit 3"), 1));
     await until("the failure to be told", () => /code 3 .*the tape is full/.test(statusOf("fails") ?? ""));
     assert.equal(node.reports.findLast(({ resource }) => resource === "fails")?.state, "online");
   });
 
-  test("no run begins beside another one, one that takes too long ends, and so does one on the way out", async () => {
+  test("runs do not overlap; one that takes too long is killed, and so is one that runs when the task stops", async () => {
     await node.bringOnline(bench.online(task("slow", "echo $$ >> $NOTES; sleep 1000"), 1));
     await until("a run to be left out", () => /still under way/.test(statusOf("slow") ?? ""));
     assert.equal(notes("slow").split("\n").length, 2);
@@ -96,7 +96,7 @@ describe("Scheduled Task", () => {
     await until("the limit to be told", () => /TimeLimit/.test(statusOf("limited") ?? ""));
   });
 
-  test("an administrator has it run now; it is busy until the run has ended", async () => {
+  test("an administrator runs it now; it is busy until the run has finished", async () => {
     const resource = task("now", "echo run >> $NOTES; sleep 0.2", { Schedule: LAST_MINUTE });
     const quick = { ...resource, properties: { LooksAlivePollInterval: 50 } };
     await node.bringOnline(bench.online(quick, 1));

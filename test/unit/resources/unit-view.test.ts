@@ -119,7 +119,7 @@ describe("how a unit of systemd is", () => {
     assert.equal(serviceTemplateOf("unheard-of"), null);
   });
 
-  test("what runs or starts it beside the cluster has the command that ends that, and nothing of the cluster's", () => {
+  test("what runs or starts it outside the cluster is listed with the command that stops that; the cluster's own is not", () => {
     const socket = { ...RUNNING, ...dead, name: "web.socket" };
     const ours = { isCluster: true, mayRun: false };
     const theirs = { isCluster: false, mayRun: false };

@@ -180,7 +180,7 @@ test("an installation of keys that was interrupted is completed", async () => {
   assert.deepEqual(keysIn(copy).current, keys);
 });
 
-test("certificates are valid whatever the clock says, and a node issues its own when it needs one", async () => {
+test("certificates are valid regardless of the clock, and a node issues its own when it needs one", async () => {
   const copy = copyOf(sound);
   const { identity, current } = keysIn(copy);
   for (const certificate of [identity.certificate, current.authority])

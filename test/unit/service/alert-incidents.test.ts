@@ -140,7 +140,7 @@ test("a node that flaps is reported twice at most, and its end when it is steady
   }
 });
 
-test("a role that stays failed is one incident, which ends when the role is deleted", async (context) => {
+test("a role that stays failed is one incident, which is closed when the role is deleted", async (context) => {
   const cluster = new Cluster(context, "error");
   const { driver } = cluster;
   driver.do({ verb: "group.set", group: "web", properties: { FailoverThreshold: 0 } });

@@ -68,7 +68,7 @@ class World {
 
 const NEWS = { level: "critical", code: EventCatalogue.ViewActive.code } as const;
 
-test("what waited while nobody answered comes in order, from another node as well", async () => {
+test("alerts that waited for an unreachable receiver arrive in order, from another node as well", async () => {
   const world = new World();
   const [first, second] = [world.sender(1), world.sender(2)];
   world.isAway = true;
@@ -91,7 +91,7 @@ test("what waited while nobody answered comes in order, from another node as wel
   await Promise.all([first.stop(), second.stop()]);
 });
 
-test("a node without a majority says so itself, and tells the cluster later what it has said", async () => {
+test("a node without a majority sends an alert itself, and later reports that alert to the cluster", async () => {
   const world = new World();
   world.own.push(OWN);
   world.active = [];
@@ -107,7 +107,7 @@ test("a node without a majority says so itself, and tells the cluster later what
   assert.equal(world.sent.length, 1);
 });
 
-test("what is wrong with a receiver or a program is said without what may be secret", async () => {
+test("a problem with a receiver or a program is reported without possible secrets", async () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-alerts-"));
   const message: AlertMessage = messageOf(reportOf(OWN), "test", "node2");
   const server = createServer((_request, response) => response.writeHead(403).end("secret"));

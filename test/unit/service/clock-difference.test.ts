@@ -4,7 +4,7 @@ import { ClockDifference } from "../../../src/service/checks/clock-difference.ts
 
 const HOUR_MS = 3_600_000;
 
-test("of three clocks the one that is wrong is found, whoever is heard first", () => {
+test("of three clocks the wrong one is found, whichever node is heard first", () => {
   const right = new ClockDifference();
   right.follow([2, 3]);
   for (let sample = 0; sample < 3; sample++) right.learn(3, HOUR_MS, 0);

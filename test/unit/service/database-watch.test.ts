@@ -32,7 +32,7 @@ function changing(...keys: readonly string[]): StepResult {
   };
 }
 
-test("every change is told once, with its place; what concerns other tables is not", () => {
+test("every change is reported once, with its position; changes of other tables are not", () => {
   const watch = new DatabaseWatch();
   const told: DatabaseChange[] = [];
   const stop = watch.listen((change) => told.push(change));
@@ -53,7 +53,7 @@ test("every change is told once, with its place; what concerns other tables is n
   ]);
 });
 
-test("who caught up by a copy is told to read again", () => {
+test("after catching up by a copy, watchers are asked to read again", () => {
   const watch = new DatabaseWatch();
   const told: DatabaseChange[] = [];
   watch.listen((change) => told.push(change));

@@ -62,7 +62,7 @@ test("the old link goes when the new one has reached every member for a moment",
   assert.deepEqual(seen, [[0, 1], [0, 1], [0, 1], [0, 1], [1]]);
 });
 
-test("a member that is not reached any more begins the time again; nodes that are down do not count", () => {
+test("a member that is no longer reached restarts the timer; nodes that are down do not count", () => {
   const both = { 2: [0, 1] };
   const seen = follow(
     nodes({ 0: "10.0.0" }),

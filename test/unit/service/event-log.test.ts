@@ -77,7 +77,7 @@ test("whichever node is asked, it is the same story; who does not answer is name
   assert.ok(!without.events.some(({ code }) => code === 1177));
 });
 
-test("a node that comes back knows what it missed, and tells those who follow", () => {
+test("a node that comes back learns what it missed, and sends it to its followers", () => {
   const [log] = new Nodes().logs as [EventLog];
   const told: string[] = [];
   log.listen(({ id }) => told.push(id));

@@ -39,7 +39,7 @@ async function outcome(driver: Driver, command: Command, down: readonly string[]
   }
 }
 
-test("every node that may run a new resource is asked, and all must say no", async () => {
+test("every node that may run a new resource is asked, and all must refuse", async () => {
   const driver = Driver.started(3);
   driver.do({ verb: "group.create", name: "web" });
   assert.equal(await outcome(driver, create("shop")), "made, node1 node2 node3");

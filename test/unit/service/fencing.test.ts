@@ -90,7 +90,7 @@ describe("a real agent", { skip: SKIP }, () => {
   const file = join(directory, "power");
   const agent = { name: "fence_dummy", parameters: [`status_file=${file}`] };
 
-  test("says whether the machine is on, and switches it", async () => {
+  test("reports whether the host is on, and switches it", async () => {
     writeFileSync(file, "on");
     assert.equal(await isMachineOn(agent), true);
     await switchMachine(agent, "off");

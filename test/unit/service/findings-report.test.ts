@@ -42,7 +42,7 @@ class Reporting {
   }
 }
 
-test("what lasts is told once, and once more when it is over", () => {
+test("a lasting finding is reported once, and once more when it is over", () => {
   const one = new Reporting();
   one.pass(20_000);
   assert.equal(one.said, 0);
@@ -56,19 +56,19 @@ test("what lasts is told once, and once more when it is over", () => {
   assert.deepEqual([one.known, one.said], [[], 2]);
 });
 
-test("what comes and goes within moments is not told", () => {
+test("a finding that comes and goes within moments is not reported", () => {
   const one = new Reporting();
   one.pass(120_000, (nowMs) => (one.found = nowMs % 4_000 < 2_000 ? [finding("slow")] : []));
   assert.equal(one.said, 0);
 });
 
-test("words that change all the time do not keep it back, and are not told each time", () => {
+test("a text that changes all the time does not delay the report, and is not reported each time", () => {
   const one = new Reporting();
   one.pass(60_000, (nowMs) => (one.found = [finding(`${Math.floor(nowMs / 1_000)} s`)]));
   assert.deepEqual([one.known.length, one.said], [1, 1]);
 });
 
-test("what was lost on its way is told again; a new life takes back what the former one found", () => {
+test("a report that was lost is sent again; a new incarnation withdraws the findings of the former one", () => {
   const one = new Reporting();
   one.isLost = true;
   one.found = [finding("slow")];

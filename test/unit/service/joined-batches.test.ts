@@ -66,7 +66,9 @@ test("a batch that may still take effect is not sent again", async () => {
   assert.deepEqual(sent, ["a", "bc"]);
 });
 
-test("nobody waits for ever: not for a batch that hangs, nor for a crowd that does not come back", async ({ mock }) => {
+test("no caller waits for ever: neither for a batch that hangs, nor for writers that do not come back", async ({
+  mock,
+}) => {
   const crowded = joining();
   await Promise.all([..."abcdefghijklmnop"].map((key) => crowded.write([set(key)])));
   assert.equal(await crowded.write([set("z")]), "done");

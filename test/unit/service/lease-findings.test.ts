@@ -38,7 +38,7 @@ test("a lease that is renewed late has a command that gives it more time", () =>
   assert.match(ranOut!.text, /renewed late, and has expired\./);
 });
 
-test("real-time priority that was refused is said of what asked for it", () => {
+test("a refusal of real-time priority is reported for the process that requested it", () => {
   const said = (problem: string | null, isEngine: boolean): string | undefined =>
     leaseFindings("n3", { late: new LateRenewals(), realTimeProblem: problem }, isEngine, 0)[0]?.text;
   const start = "When the machine of n3 is busy, its roles may pause or move: the system refused real-time priority to";
@@ -47,7 +47,7 @@ test("real-time priority that was refused is said of what asked for it", () => {
   assert.equal(said("refused", false), `${start} corosync and its lease.`);
 });
 
-test("the kernel says which process has real-time priority", async (context) => {
+test("the kernel reports which process has real-time priority", async (context) => {
   assert.equal(isRealTime(process.pid), false);
   assert.equal(isRealTime(2 ** 30), null);
   const child = spawn("chrt", ["-r", "1", "sleep", "60"], { stdio: "ignore" });

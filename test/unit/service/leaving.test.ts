@@ -48,7 +48,7 @@ test("it waits until the roles have left", async () => {
   assert.equal(driver.groupState("web"), "Online node2");
 });
 
-test("no longer than ShutdownTimeoutInMinutes, and not when somebody insists", async () => {
+test("no longer than ShutdownTimeoutInMinutes, and not when the stop is forced", async () => {
   const driver = cluster();
   driver.do({ verb: "cluster.set", properties: { ShutdownTimeoutInMinutes: 0 } });
   const lines: string[] = [];
@@ -63,7 +63,7 @@ test("no longer than ShutdownTimeoutInMinutes, and not when somebody insists", a
   );
 });
 
-test("without a view there is nobody to leave to", async () => {
+test("without a view there is no node to hand over to", async () => {
   const lines: string[] = [];
   await leaveInGoodOrder(serviceOfNode1(cluster(), true), never, (line) => lines.push(line));
   assert.match(lines.join(), /no view/);

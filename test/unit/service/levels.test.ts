@@ -34,7 +34,7 @@ test("the end of a life that is heard several times is one entry in a view, and 
   assert.equal(sent.length, 3);
 });
 
-test("that a start has begun is told only if it lasts", () => {
+test("a start in progress is reported only if it lasts", () => {
   const sent: CoreInput[] = [];
   const levels = levelsOf(sent);
   const report = { kind: "state", generation: 1, effect: "1.1.0", reason: "", processId: null } as const;

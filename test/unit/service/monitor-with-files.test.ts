@@ -113,7 +113,7 @@ describe("a start", () => {
     assert.deepEqual(world.effects, ["online 1.1.1"]);
   });
 
-  test("that nobody wants any more is not passed on", async () => {
+  test("that is no longer wanted is not passed on", async () => {
     world.monitor.send(online("1.1.1"));
     await turn();
     world.monitor.send({ kind: "offline", effect: "1.2.1", generation: 7, resource: resource.id, reason: "" });
@@ -180,7 +180,7 @@ describe("an end", () => {
     world.says("online", "1.1.1");
   }
 
-  test("that was planned is told when the last files are saved", async () => {
+  test("that was planned is reported when the last files are saved", async () => {
     await running();
     world.says("offline", "1.2.1");
     await turn();
@@ -190,7 +190,7 @@ describe("an end", () => {
     assert.deepEqual(world.reports, ["online 1.1.1", "offline 1.2.1"]);
   });
 
-  test("that is a failure is told at once", async () => {
+  test("that is a failure is reported at once", async () => {
     await running();
     world.says("failed", null);
     assert.deepEqual(world.reports, ["online 1.1.1", "failed null"]);

@@ -104,7 +104,7 @@ test("a cluster on one machine knows its network, and nothing is sent while noth
   assert.equal(machine.reads, 120, "two nodes ask the machine every 5 s");
 });
 
-test("what has changed is told at the next look", () => {
+test("a change is reported at the next check", () => {
   const machine = new Machine();
   machine.pass(2_000);
   machine.adapters = [
@@ -164,7 +164,7 @@ test("an address that the engine uses is missed at once when it, its route or it
   }
 });
 
-test("a lost carrier is told at once, and counts when it has lasted without a break", () => {
+test("a lost carrier is reported at once, and counts when it has lasted without a break", () => {
   const machine = new Machine(3);
   machine.pass(6_100);
   const counts = (): boolean => {
@@ -210,7 +210,7 @@ test("loopback counts only where there is nothing else", () => {
   assert.deepEqual(machine.states(), ["Network 2: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
 });
 
-test("a new view is told anew; without a view nothing is sent; a machine that does not say changes nothing", () => {
+test("a new view gets a new report; without a view nothing is sent; a host without data changes nothing", () => {
   const machine = new Machine();
   machine.active = false;
   assert.deepEqual(machine.pass(60_000), []);
@@ -225,7 +225,7 @@ test("a new view is told anew; without a view nothing is sent; a machine that do
   assert.deepEqual(machine.states(), ["Network 1: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
 });
 
-test("what the operating system says becomes adapters", () => {
+test("the data of the operating system becomes adapters", () => {
   const info = (address: string, cidr: string | null, internal = false): never =>
     ({ address, cidr, internal, mac: "02:fc:00:00:00:01", netmask: "", family: "IPv4" }) as never;
   const routes = [

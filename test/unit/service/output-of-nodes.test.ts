@@ -76,7 +76,7 @@ describe("the output of a role", () => {
     machines.isSilent = false;
   });
 
-  test("what is added is told, also after a failover and over a new file", async () => {
+  test("new output is sent, also after a failover and across a new file", async () => {
     const told: string[] = [];
     let hosts = ["n1"];
     const stop = machines

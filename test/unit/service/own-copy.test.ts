@@ -15,7 +15,7 @@ import { readOwnCopy } from "../../../src/service/directory/own-copy.ts";
 const DAY_MS = 86_400_000;
 const CHANGED_MS = Date.UTC(2026, 4, 4, 2, 13);
 
-test("a copy says when it was changed last and who was there then, and stays as it is", async () => {
+test("a copy shows when it was last changed and which nodes were present, and stays as it is", async () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-own-copy-"));
   try {
     assert.equal(readOwnCopy(directory, "n2"), null);
@@ -59,7 +59,7 @@ test("a copy says when it was changed last and who was there then, and stays as 
   }
 });
 
-test("what is said of the data: its age, and who had newer data as far as that is known", () => {
+test("the description of the data: its age, and which node had newer data, if known", () => {
   const own = { version: [7, 1], changedMs: CHANGED_MS, lastWith: ["n1"] } as const;
   const notes = (lastWith: readonly string[], ...answering: { node: string; isNewer: boolean }[]): string =>
     dataNotes("n2", { own: { ...own, lastWith }, answering }, CHANGED_MS + 3 * DAY_MS).join("\n");

@@ -102,7 +102,7 @@ test("of three clocks the wrong one is named by its own node, until it is right 
   assert.match(peers.node(2).watch.found(peers.nowMs)[0]!.text, /n2 is 40 s ahead/);
 });
 
-test("of two clocks nobody knows which is wrong: one node speaks for both", () => {
+test("of two clocks it is unknown which is wrong: one node reports for both", () => {
   const peers = new Peers([0, 40_000]);
   peers.pass(40_000);
   assert.deepEqual(peers.found(), [["clock"], []]);

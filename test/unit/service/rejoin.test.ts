@@ -4,7 +4,7 @@ import { Rejoin } from "../../../src/service/rejoin.ts";
 
 const HOUR_MS = 3_600_000;
 
-test("short lives in a row: the pauses grow up to a bound; a steady one begins anew", () => {
+test("short incarnations in a row: the pauses grow up to a bound; a steady one resets them", () => {
   const rejoin = new Rejoin();
   const pauses = Array.from({ length: 10 }, () => rejoin.after("leftOut", 1_000, 0));
   assert.deepEqual(pauses, [200, 200, 200, 400, 800, 1_600, 3_200, 5_000, 5_000, 5_000]);
@@ -12,7 +12,7 @@ test("short lives in a row: the pauses grow up to a bound; a steady one begins a
   assert.equal(rejoin.after("engine", 1_000, 0), 200);
 });
 
-test("whoever was ended by a forced start comes back at once, whoever has a sick disk later", () => {
+test("a node that a forced start stopped comes back at once, one with a failing disk later", () => {
   const rejoin = new Rejoin();
   for (let incarnation = 0; incarnation < 10; incarnation++) assert.equal(rejoin.after("forced", 1_000, 0), 200);
   assert.equal(rejoin.after("disk", HOUR_MS, 0), 5_000);

@@ -94,7 +94,7 @@ describe("files of a resource that moves", () => {
     assert.deepEqual(await names(1), ["a"]);
   });
 
-  test("come back when somebody deleted all of them there", async () => {
+  test("are restored when all of them were deleted there", async () => {
     await write(1, "one");
     await save(1, 1);
     await on(1, () => fs.rmSync(live(), { recursive: true }));
@@ -123,7 +123,7 @@ describe("files of a resource that moves", () => {
     assert.equal(await read(1), "changed, and not saved yet");
   });
 
-  test("are kept beside the new ones where somebody changed them meanwhile", async () => {
+  test("are kept beside the new ones where they were changed meanwhile", async () => {
     await write(1, "one");
     await save(1, 1);
     await take(2, 2);
@@ -169,7 +169,7 @@ describe("contents", () => {
     assert.equal(await read(3), "one");
   });
 
-  test("that nobody else takes are not called saved", async () => {
+  test("that no other node accepts are not reported as saved", async () => {
     const { keep } = ResourceFiles.prototype;
     for (const node of nodes.slice(1)) node.keep = async () => false;
     await write(1, "one");

@@ -13,7 +13,7 @@ const active = (orderer: number, ...nodes: number[]): LogStatus => ({
 });
 const forming: LogStatus = { phase: "forming", reason: "" };
 
-test("who leads the new view knows for how long a lost node had been silent, and nobody else tells", () => {
+test("the leader of the new view knows for how long a lost node had been silent, and no other node reports it", () => {
   let nowMs = 0;
   const watches = [1, 2].map(
     (self) =>

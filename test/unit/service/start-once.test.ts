@@ -9,7 +9,7 @@ import type { ServiceStatus } from "../../../src/service/facade.ts";
 const WRITTEN_MS = 1_700_000_000_000;
 const BOOT = "4c0a";
 
-describe("how the next start shall be, once", () => {
+describe("options that apply only to the next start", () => {
   let directory: string;
   let path: string;
   let said: string[];
@@ -49,7 +49,7 @@ describe("how the next start shall be, once", () => {
     });
   }
 
-  test("what cannot be read is removed, and the log says so", () => {
+  test("an unreadable file is removed, and that is logged", () => {
     for (const text of [
       "",
       "{",

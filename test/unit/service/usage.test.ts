@@ -50,7 +50,7 @@ describe("rings", () => {
     assert.deepEqual(stepsOf(ring, NOW + 10), [0, 10]);
   });
 
-  test("at the limit only a role that has left makes room, and after an hour it is forgotten", () => {
+  test("at the limit only a role that has left frees a slot, and after an hour it is forgotten", () => {
     const rings = new Rings(2);
     const kept = (): string => ["a", "b", "c"].filter((role) => rings.get(role) !== undefined).join("");
     for (const role of ["a", "b", "c"]) rings.put(role, NOW, figures, null);
@@ -67,7 +67,7 @@ describe("counters", () => {
   const growth = (before: Record<string, Counter>, now: Record<string, Counter>): number | null =>
     growthOf(new Map(Object.entries(before)), new Map(Object.entries(now)));
 
-  test("a first look and a reset say nothing; a counter that stands says 0", () => {
+  test("a first sample and a reset give no value; an unchanged counter gives 0", () => {
     assert.equal(growth({}, { a: { value: 900 } }), null);
     assert.equal(growth({ a: { value: 900 } }, { a: { value: 5 } }), null);
     assert.equal(growth({ a: { value: 900 } }, {}), null);
@@ -79,7 +79,7 @@ describe("counters", () => {
     assert.equal(growth(before, { b: { value: 30, isNew: true }, other: { value: 3 } }), 32);
   });
 
-  test("children that have ended are not counted again in their parent", () => {
+  test("children that have exited are not counted again in their parent", () => {
     const before = { a: { value: 10 }, b: { value: 100, heir: "a" }, c: { value: 500, heir: "b" } };
     assert.equal(growth(before, { a: { value: 617 } }), 7);
     // A parent that ignores SIGCHLD inherits nothing.

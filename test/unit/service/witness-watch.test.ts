@@ -44,7 +44,7 @@ function looking(): Looking {
   return made;
 }
 
-test("a share that is not mounted here: said with what to do, and no more once it is", () => {
+test("a share that is not mounted here is reported with advice, until it is mounted", () => {
   const { sight, looks, notices } = looking();
   sight.tick(0);
   looks[0]!({ kind: "missing" });
@@ -57,7 +57,7 @@ test("a share that is not mounted here: said with what to do, and no more once i
   assert.equal(notices.length, 2);
 });
 
-test("one that this node cannot reach: said with the reason", () => {
+test("one that this node cannot reach is reported with the reason", () => {
   const { sight, looks } = looking();
   sight.tick(0);
   looks[0]!({ kind: "unreachable", reason: "no route to host" });
@@ -65,7 +65,7 @@ test("one that this node cannot reach: said with the reason", () => {
 });
 
 test(
-  "one that does not answer is not asked again and again; what it says of a former configuration counts for " +
+  "one that does not answer is not asked again and again; its answer about a former configuration counts for " +
     "nothing",
   () => {
     const made = looking();
@@ -81,7 +81,7 @@ test(
   },
 );
 
-test("without a witness to look at, or when this node looks after it itself, there is nothing wrong", () => {
+test("without a witness to check, or when this node monitors it itself, there is no finding", () => {
   const made = looking();
   made.sight.tick(0);
   made.looks[0]!({ kind: "missing" });

@@ -117,7 +117,7 @@ describe("the judge", () => {
     assert.ok(open(withThird({ value: {} as MachineFacts })).includes("packages notChecked"));
   });
 
-  test("removes control characters from what machines say", () => {
+  test("removes control characters from the output of hosts", () => {
     assert.doesNotMatch(JSON.stringify(judge(observed({ pendingReboot: "\u001b[2Jx" }))), /u001b/);
   });
 });

@@ -52,7 +52,7 @@ test("an id cannot name another file", async () => {
   await assert.rejects(new Reports(join(directory, "none")).find("../other"), /there is no report/);
 });
 
-test("the text says what is wrong, what to run where, and why", () => {
+test("the text states what is wrong, what to run where, and why", () => {
   assert.match(
     reportText(reportAt(0)),
     /WARNING +No reboot.*\n +n3 needs a reboot: a new kernel.\n +Next, on n3: muster node drain n3 .*\n +Why it/,

@@ -159,7 +159,7 @@ describe("what a store may do", () => {
     await assert.rejects(proveCloud(bucket(), "muster-1"), /\b2\b/);
   });
 
-  test("a condition it does not know is said so", async () => {
+  test("an unsupported condition is reported as such", async () => {
     handler = () => ({
       status: 501,
       body: error("NotImplemented", "A header you provided implies functionality that is not implemented"),
@@ -222,7 +222,7 @@ describe("what a store may do", () => {
     await assert.rejects(cloudStore(bucket(), "f").read("a"), /1048576/);
   });
 
-  test("one that is not there is said so", async () => {
+  test("one that does not exist is reported as such", async () => {
     await assert.rejects(
       createAsk({ ...bucket(), endpoint: "http://127.0.0.1:1" })("GET", "a"),
       /127\.0\.0\.1:1 .*ECONNREFUSED/,
@@ -348,7 +348,7 @@ describe(
       assert.ok(names.includes(nameOf(CLAIMS_KEPT + 4)));
     });
 
-    test("says what is wrong, and not the key", async (t) => {
+    test("reports what is wrong, without the key", async (t) => {
       const wrong = async (changed: Partial<BucketAddress>): Promise<string> => {
         const answer = await read(createRecordWitness(cloudStore(bucket(changed), "muster-1/first")));
         assert.equal(answer.kind, "unreachable");

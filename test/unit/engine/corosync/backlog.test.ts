@@ -26,7 +26,7 @@ after(async () => {
   if (skip === false) await network.end();
 });
 
-test("more is sent at once than may wait: the connection is given up, and made anew", { skip }, async (t) => {
+test("more is sent at once than may be queued: the connection is closed, and opened again", { skip }, async (t) => {
   const [one, two] = members as [TestProcess, TestProcess];
   const marks = [one.mark, two.mark];
   const before = Number((await one.ask({ do: "usage" }, "usage"))["rss"]);

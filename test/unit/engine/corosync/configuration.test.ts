@@ -101,7 +101,7 @@ test("the same input gives the same text, whatever the order of the nodes", () =
   assert.equal(corosyncConfiguration(INPUT), corosyncConfiguration({ ...INPUT, nodes: INPUT.nodes.toReversed() }));
 });
 
-test("reading back tells who wrote it", () => {
+test("reading it back shows who wrote it", () => {
   const text = corosyncConfiguration(INPUT);
   assert.deepEqual(readCorosyncConfiguration(text), {
     origin: "muster",

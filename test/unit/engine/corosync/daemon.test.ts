@@ -43,7 +43,7 @@ test("files with the right content and rights; three nodes form", { skip }, asyn
 });
 
 test(
-  "corosync is killed: the supervisor says so and starts it again; the engine is alone, then with everybody",
+  "corosync is killed: the supervisor logs and restarts it; the engine is alone, then with all nodes",
   { skip },
   async () => {
     const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
@@ -133,7 +133,7 @@ test("a reload that corosync does not answer ends in time", { skip }, async () =
 });
 
 test(
-  "a supervisor was killed: its successor ends the old corosync first, and removes what it left",
+  "a supervisor was killed: its successor stops the old corosync first, and removes what it left",
   { skip },
   async () => {
     const supervisor = supervisors[3] as TestProcess;
@@ -230,7 +230,7 @@ test("another corosync on the machine is not touched, and named", { skip }, asyn
 });
 
 test(
-  "a program that is missing, and a configuration that corosync refuses, are told with their reasons",
+  "a missing program, and a configuration that corosync refuses, are reported with their reasons",
   { skip },
   async () => {
     const machine = machines[3]!;

@@ -20,7 +20,7 @@ describe("how datagrams are encrypted", () => {
   const one = new DatagramCipher("c", ONE, KEY);
   const two = new DatagramCipher("c", TWO, KEY);
 
-  test("the other member reads them, and nobody without the key", () => {
+  test("the other member reads them, and they are unreadable without the key", () => {
     const message = one.seal(Buffer.from("an update"));
     assert.equal(message.length, "an update".length + SEAL_BYTES);
     assert.equal(message.includes("an update"), false);

@@ -39,7 +39,7 @@ describe("corosync follows the configuration", () => {
     assert.deepEqual([asked, notices, follower.problem], [["a"], [], null]);
   });
 
-  test("a refusal is told once and asked again with growing pauses, until it is taken", async () => {
+  test("a refusal is reported once, and the request is retried with growing pauses until it is accepted", async () => {
     refusal = "it does not answer";
     follower.follow("a");
     await settle();

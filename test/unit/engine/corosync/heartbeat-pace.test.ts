@@ -39,7 +39,7 @@ test("while ticks arrive everywhere there is one heartbeat a second", () => {
   assert.deepEqual(play({}), { rates: [1, 1, 1], silentMs: PERIOD_MS });
 });
 
-test("when ticks stop, everywhere or in one direction, heartbeats are back before anybody counts as silent", () => {
+test("when ticks stop, everywhere or in one direction, heartbeats are back before any node counts as silent", () => {
   for (const isCut of [() => true, (from: number, to: number) => from === 1 && to === 2]) {
     const { rates, silentMs } = play({ loses: (what, from, to) => what === "datagram" && isCut(from, to) });
     assert.deepEqual(rates, [4, 4, 4]);
@@ -47,7 +47,7 @@ test("when ticks stop, everywhere or in one direction, heartbeats are back befor
   }
 });
 
-test("a node that reaches both sides of a cut passes on what they say at full pace", () => {
+test("a node that reaches both sides of a cut relays their heartbeats at the full rate", () => {
   assert.deepEqual(play({ loses: (_, from, to) => from !== 3 && to !== 3 }).rates, [4, 4, 4]);
 });
 

@@ -50,7 +50,7 @@ async function untilLinks(
   }
 }
 
-test("two nodes form over two links, whose states are told", { skip }, async () => {
+test("two nodes form over two links, whose states are reported", { skip }, async () => {
   const peers = Object.fromEntries(
     machines.map((machine) => [machine.node, { name: machine.name, addresses: [...machine.addresses] }]),
   );
@@ -71,7 +71,7 @@ test("two nodes form over two links, whose states are told", { skip }, async () 
   assert.match(readFileSync(join(machines[0]!.directory, "corosync.conf"), "utf8"), /link_mode: active/);
 });
 
-test("one link is cut: no membership change, its state is told; fetch takes the other one", { skip }, async (t) => {
+test("one link is cut: no membership change, its state is reported; fetch takes the other one", { skip }, async (t) => {
   const marks = members.map((member) => member.mark);
   const cutAt = clock();
   network.cut(machines[1]!, 0);

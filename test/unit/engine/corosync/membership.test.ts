@@ -24,7 +24,7 @@ after(async () => {
   if (skip === false) await network.end();
 });
 
-test("three nodes form, and each hears the same of everybody, itself included", { skip }, async () => {
+test("three nodes form, and each receives the same from every node, itself included", { skip }, async () => {
   members = machines.map((machine) => startMember(machine));
   await Promise.all(members.map((member) => member.membership(ALL)));
   await Promise.all(members.map((member) => member.event((event) => event.event === "started")));
@@ -113,7 +113,7 @@ test("a process that goes and comes inside of one membership of corosync is noti
   );
 });
 
-test("stop: the others see it at once, and the process ends", { skip }, async (t) => {
+test("stop: the others see it at once, and the process exits", { skip }, async (t) => {
   const [one, two, three] = members as [TestProcess, TestProcess, TestProcess];
   const mark = one.mark;
   const stopped = await three.ask({ do: "stop" }, "stopped");
@@ -131,52 +131,52 @@ test("stop: the others see it at once, and the process ends", { skip }, async (t
   );
 });
 
-test(
-  "process.exit without stop, and an exception that nobody catches, end the process as they should",
-  { skip },
-  async () => {
-    for (const [command, code] of [
-      [{ do: "exit", code: 7 }, 7],
-      [{ do: "fail" }, 1],
-      [{ do: "exit", code: 0 }, 0],
-    ] as const) {
-      const [one, two, three] = members as [TestProcess, TestProcess, TestProcess];
-      // With messages under way the thread is in the middle of its work.
-      for (const member of [one, two]) member.tell({ do: "stream", count: 2_000, bytes: 200, window: 50 });
-      for (const member of members) member.tell({ do: "quiet", quiet: true });
-      three.tell(command);
-      assert.equal(await three.exited, code, three.errors);
-      await one.membership([1, 2]);
-      members[2] = startMember(three.machine);
-      await Promise.all(members.map((member) => member.membership(ALL)));
-      for (const member of members) member.tell({ do: "quiet", quiet: false });
-    }
-  },
-);
-
-test("corosync is killed and comes back: alone, then everybody again, as the same incarnation", { skip }, async () => {
-  const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
-  const marks = members.map((member) => member.mark);
-  three.machine.corosync?.kill("SIGKILL");
-  await three.membership([3], marks[2]);
-  await one.membership([1, 2], marks[0]);
-  // Alone, it still hears itself.
-  three.tell({ do: "multicast", text: "to myself" });
-  await three.event((event) => event.event === "message" && event["text"] === "to myself", marks[2]);
-  three.machine.startCorosync();
-  const back = await three.membership(ALL, marks[2]);
-  assert.equal(back.members?.[2]?.incarnation, incarnationOf(three));
-  await one.membership(ALL, marks[0]);
-  three.tell({ do: "multicast", text: "back" });
-  await one.event((event) => event.event === "message" && event["text"] === "back", marks[0]);
-  assert.equal(
-    three.events.some((event) => event.event === "lost"),
-    false,
-  );
+test("process.exit without stop, and an uncaught exception, terminate the process as usual", { skip }, async () => {
+  for (const [command, code] of [
+    [{ do: "exit", code: 7 }, 7],
+    [{ do: "fail" }, 1],
+    [{ do: "exit", code: 0 }, 0],
+  ] as const) {
+    const [one, two, three] = members as [TestProcess, TestProcess, TestProcess];
+    // With messages under way the thread is in the middle of its work.
+    for (const member of [one, two]) member.tell({ do: "stream", count: 2_000, bytes: 200, window: 50 });
+    for (const member of members) member.tell({ do: "quiet", quiet: true });
+    three.tell(command);
+    assert.equal(await three.exited, code, three.errors);
+    await one.membership([1, 2]);
+    members[2] = startMember(three.machine);
+    await Promise.all(members.map((member) => member.membership(ALL)));
+    for (const member of members) member.tell({ do: "quiet", quiet: false });
+  }
 });
 
 test(
-  "corosync stands still: this node's main loop goes on and is told that it is alone; the others go on without it",
+  "corosync is killed and comes back: alone, then with all nodes again, as the same incarnation",
+  { skip },
+  async () => {
+    const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
+    const marks = members.map((member) => member.mark);
+    three.machine.corosync?.kill("SIGKILL");
+    await three.membership([3], marks[2]);
+    await one.membership([1, 2], marks[0]);
+    // Alone, it still hears itself.
+    three.tell({ do: "multicast", text: "to myself" });
+    await three.event((event) => event.event === "message" && event["text"] === "to myself", marks[2]);
+    three.machine.startCorosync();
+    const back = await three.membership(ALL, marks[2]);
+    assert.equal(back.members?.[2]?.incarnation, incarnationOf(three));
+    await one.membership(ALL, marks[0]);
+    three.tell({ do: "multicast", text: "back" });
+    await one.event((event) => event.event === "message" && event["text"] === "back", marks[0]);
+    assert.equal(
+      three.events.some((event) => event.event === "lost"),
+      false,
+    );
+  },
+);
+
+test(
+  "corosync hangs: this node's main loop keeps running and learns that it is alone; the others continue without it",
   { skip },
   async (t) => {
     const [one, two, three] = members as [TestProcess, TestProcess, TestProcess];
@@ -208,7 +208,7 @@ test(
   },
 );
 
-test("corosync stood still for a moment: whoever had been away is told again", { skip }, async () => {
+test("corosync hung for a moment: a node that was away is notified again", { skip }, async () => {
   const three = members[2] as TestProcess;
   const marks = members.map((member) => member.mark);
   three.machine.corosync?.kill("SIGSTOP");
@@ -239,7 +239,7 @@ test("stop and exit are not held up by a corosync that stands still", { skip }, 
   }
 });
 
-test("an engine that starts while corosync stands still is alone, and joins when it goes on", { skip }, async () => {
+test("an engine that starts while corosync hangs is alone, and joins when corosync resumes", { skip }, async () => {
   const three = members[2] as TestProcess;
   await three.ask({ do: "stop" }, "stopped");
   await three.exited;
@@ -294,7 +294,7 @@ test(
   },
 );
 
-test("a newer incarnation of a node replaces the older one, which is told", { skip }, async () => {
+test("a newer incarnation of a node replaces the older one, which is notified", { skip }, async () => {
   const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
   const mark = one.mark;
   members[2] = startMember(three.machine);

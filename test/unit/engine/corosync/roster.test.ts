@@ -38,7 +38,7 @@ function joined(...others: { nodeid: number; pid: number }[]): Roster {
   return roster;
 }
 
-test("only who has said who it is is a member, and only after this process has heard itself", () => {
+test("only a node that has identified itself is a member, and only after this process has heard itself", () => {
   const roster = new Roster(SELF, { protocolVersion: 1 }, "ffffffffffffffff");
   assert.deepEqual(roster.change([TWO, ME], [], [ME]), { isChanged: false, hasNew: true });
   assert.deepEqual(roster.hear(2, 200, hello(2, 7)), { kind: "nothing" });
@@ -51,7 +51,7 @@ test("only who has said who it is is a member, and only after this process has h
   assert.deepEqual(roster.hear(3, 300, hello(3, 1)), { kind: "nothing" }, "not in the group");
 });
 
-test("who leaves and joins in one change must say who it is again", () => {
+test("a node that leaves and joins in one change must identify itself again", () => {
   const roster = joined(TWO);
   roster.hear(2, 200, hello(2, 7));
   assert.deepEqual(roster.change([ME, TWO], [TWO], [TWO]), { isChanged: true, hasNew: true });
@@ -64,7 +64,7 @@ test("who leaves and joins in one change must say who it is again", () => {
   assert.deepEqual(roster.hear(2, 200, hello(2, 7)), { kind: "nothing" });
 });
 
-test("who is not listed any more is gone, even if nobody said that it left", () => {
+test("a node that is no longer listed is gone, even if its departure was not reported", () => {
   const roster = joined(TWO);
   roster.hear(2, 200, hello(2, 7));
   assert.deepEqual(roster.change([ME, THREE], [], [THREE]), { isChanged: true, hasNew: true });
@@ -113,7 +113,7 @@ test("releases that have a version in common are members, and one below the rais
   assert.equal(roster.members.length, 2);
 });
 
-test("another version: whoever comes second goes, and only a member sends somebody away", () => {
+test("another version: the node that comes second leaves, and only a member rejects another node", () => {
   const roster = joined(TWO);
   assert.equal(roster.hear(2, 200, hello(2, 7, { protocolVersion: 2, isWelcome: false })).kind, "refused");
   assert.deepEqual(roster.members, [SELF]);

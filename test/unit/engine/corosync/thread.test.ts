@@ -43,14 +43,14 @@ test("a thread that is held up: alone, another one is started, and after a few t
   await thread.stop();
 });
 
-test("a thread that ends by itself is started again, and this node is alone meanwhile", async () => {
+test("a thread that exits by itself is started again, and this node is alone meanwhile", async () => {
   const { thread, told } = start("ends", 300);
   await until("started again", () => told.notices.length >= 2);
   await until("alone", () => told.alone.length > 0);
   await thread.stop();
 });
 
-test("a thread that lives and has nothing to tell: alone, so that the service can start", async () => {
+test("a thread that runs and has nothing to report: alone, so that the service can start", async () => {
   const { thread, told } = start("silent", 300);
   await until("alone", () => told.alone.length > 0);
   assert.match(told.alone.join(), /^corosync has not formed a membership[^,]*$/);

@@ -161,7 +161,7 @@ test(
   },
 );
 
-test("nobody there: every address is named", { skip }, async () => {
+test("no peer answers: every address is named", { skip }, async () => {
   const one = transfer(ONE, authority!.issue("one"));
   try {
     await one.listen(answer);
@@ -228,7 +228,7 @@ test("a node cannot speak for another one, nor with another version, nor for ano
   }
 });
 
-test("a node is known by its key, whoever signed its certificate and whatever its dates are", { skip }, async () => {
+test("a node is known by its key, regardless of the issuer and the dates of its certificate", { skip }, async () => {
   const [first, second] = [authority!.issue("one", 0), stranger!.issue("two", 0)];
   await new Promise((expired) => setTimeout(expired, 1_100));
   const book = {
@@ -250,7 +250,7 @@ test("a node is known by its key, whoever signed its certificate and whatever it
   }
 });
 
-test("who only connects keeps nobody out", { skip }, async () => {
+test("a client that only connects does not block others", { skip }, async () => {
   await withPair(async (one) => {
     const mutes = Array.from({ length: 60 }, () => connect({ host: "127.8.0.2", port: PORT }).on("error", () => {}));
     try {
