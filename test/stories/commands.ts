@@ -9,6 +9,7 @@ import type { Command, CommandOf } from "../../src/model/inputs.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
 import type { ProtectionClass, WitnessKind } from "../../src/model/states.ts";
+import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
 
 /** An administrator's commands in a story, in the words of the command line; and some that only programs send. */
 export function parseCommand(words: readonly string[], state: ClusterState): Command {
@@ -25,6 +26,8 @@ export function parseCommand(words: readonly string[], state: ClusterState): Com
     }
     case "disk add":
       return { verb: "disk.add", name, id: `id-of-${name}`, driver: (rest[0] ?? "plain") as DiskDriverName };
+    case "volume add":
+      return { verb: "volume.add", disk: name };
     case "node add":
       return { verb: "node.add", name };
     case "network discover":
@@ -69,11 +72,21 @@ function discovery(node: string, pairs: readonly (readonly [string, string])[]):
   };
 }
 
-/** Most stories do not care what a resource is: a program, or an address if that type is given. */
+const NEEDED: Readonly<Record<string, PropertyBag>> = {
+  "IP Address": { Address: "127.0.0.100" },
+  [VOLUME_ACCESS]: {},
+  "Virtual Machine": {
+    Uuid: "00000000-0000-0000-0000-000000000001",
+    MachineType: "pc-q35-7.2",
+    Disks: ["disk0 source=rbd:vms/guest slot=8"],
+  },
+};
+
+/** Most stories do not care about the settings of a resource, so the required ones have defaults. */
 function withDefaults(command: CommandOf<"resource.create">): Command {
   if (!builtInResourceTypes.some(({ name }) => name === command.type)) return command;
   if (command.type === "Generic Service") return command;
-  const needed: PropertyBag = command.type === "IP Address" ? { Address: "127.0.0.100" } : { CommandLine: "program" };
+  const needed = NEEDED[command.type] ?? { CommandLine: "program" };
   return { ...command, privateProperties: { ...needed, ...command.privateProperties } };
 }
 

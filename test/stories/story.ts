@@ -19,6 +19,8 @@ import type {
 import type { PropertyValue } from "../../src/model/property-definition.ts";
 import type { ReadinessProblem } from "../../src/model/readiness.ts";
 import { parseCommand, parseHypotheses } from "./commands.ts";
+import { UpdateHosts } from "./update-hosts.ts";
+import type { UpdateKind } from "./update-hosts.ts";
 
 /**
  * Runs a story: lines of inputs in, a golden log out. The nodes are simulated here, with what each of them runs; the
@@ -39,6 +41,7 @@ export interface PlayedStory {
 /** How long a simulated resource takes to carry out an order. */
 const ONLINE_MS = 50;
 const OFFLINE_MS = 20;
+const MIGRATION_STEPS: readonly Effect["action"][] = ["receive", "send", "cancel", "resume", "takeBack"];
 const FIRST_WALL_MS = 1_800_000_000_000;
 
 interface PlayedNode {
@@ -86,12 +89,28 @@ class Story {
   /** Units that run without the cluster, whether or not their node has reported them. */
   #unmanaged: { readonly node: number; readonly resource: string; readonly name: string }[] = [];
   #checksManual = false;
+  #mountsManual = false;
   #epoch = 0;
   #index = -1;
   #now = 0;
   #processId = 100;
 
   readonly #decisions = createHash("sha256");
+
+  readonly #updateHosts = new UpdateHosts({
+    state: () => this.#cluster,
+    members: () => this.#nodes.filter(({ up }) => up).map(({ id }) => id),
+    nowWallMs: () => FIRST_WALL_MS + this.#now,
+    wait: (ms) => (this.#settle(), this.#followVotes(), this.#wait(ms)),
+    send: (command) => this.#command(command, false),
+    shutDown: (id) => {
+      this.#command({ verb: "node.shutdown", node: this.#nodeName(id), final: true }, false);
+      this.#followVotes();
+      this.#leave([this.#nodeName(id)]);
+    },
+    boot: (id) => this.#arrive([this.#nodeName(id)], false),
+    log: (id, text) => this.#say("host", `${this.#nodeName(id)}: ${text}`),
+  });
 
   result(): PlayedStory {
     return { log: `${this.#lines.join("\n")}\n`, decisions: this.#decisions.digest("hex").slice(0, 16) };
@@ -120,7 +139,8 @@ class Story {
 
   /** What a story does that is no command of an administrator. */
   readonly #verbs: Readonly<Record<string, (first: string, rest: readonly string[]) => void>> = {
-    cluster: (first, rest) => this.#begin([first, ...rest]),
+    cluster: (first, rest) => this.#begin([first, ...rest], false),
+    hosts: (first, rest) => this.#begin([first, ...rest], true),
     answers: (first) => {
       this.#answersManual = first === "manual";
     },
@@ -247,17 +267,39 @@ class Story {
     whatif: (first, rest) => this.#whatIf([first, ...rest]),
     dryrun: (first, rest) => this.#dryRun(parseCommand([first, ...rest], this.#cluster)),
     why: (first) => this.#why(first),
+    mounts: (first) => {
+      this.#mountsManual = first === "manual";
+    },
+    mounted: (first) => void this.#reportVolumes(this.#node(first)),
+    volumes: () => {
+      for (const { name, state, coordinator, nodes } of core.describeVolumes(this.#cluster)) {
+        this.#say("volume", `${name}: ${state}, coordinator ${coordinator ?? "none"}`);
+        for (const one of nodes) this.#say("volume", `  ${one.node}: ${one.state}. ${one.reason}`.trimEnd());
+      }
+    },
+    operations: () => {
+      for (const { id, status, result } of core.describeOperations(this.#cluster))
+        this.#say("work", `operation ${id}: ${status}. ${result}`.trimEnd());
+    },
+    outdated: (first, [kind = "works"]) => {
+      for (const name of first.split(",")) this.#updateHosts.pending.set(this.#node(name).id, kind as UpdateKind);
+    },
+    updating: () => this.#updateHosts.finishRun(),
   };
 
   // ---- the cluster and its nodes ------------------------------------------------
 
-  #begin(names: readonly string[]): void {
+  #begin(names: readonly string[], hasAddresses: boolean): void {
     for (const [position, name] of names.entries())
       this.#nodes.push({ id: position + 1, name, incarnation: 1, up: true, runs: new Map(), problems: new Map() });
     this.#state = core.createState({
       clusterId: "story",
       clusterName: "story",
-      nodes: this.#nodes.map(({ id, name }) => ({ id, name })),
+      nodes: this.#nodes.map(({ id, name }) => ({
+        id,
+        name,
+        ...(hasAddresses ? { addresses: [`10.0.0.${id}`] } : {}),
+      })),
     });
     this.#view();
   }
@@ -464,6 +506,24 @@ class Story {
     }
   }
 
+  /** The node has done what the state wants of it: mount, unmount, admit or fence clients. @returns false = nothing */
+  #reportVolumes(node: PlayedNode): boolean {
+    const report = core.expectedVolumesReport(this.#cluster, node.id);
+    if (core.hasVolumesReport(this.#cluster, node.id, report)) return false;
+    const parts = [
+      ...report.mounts.map(({ volume, isMounted }) => `${volume} is ${isMounted ? "mounted" : "not mounted yet"}`),
+      ...report.servers.map(({ volume, admitted }) => `serves ${volume} to the clients [${admitted.join(", ")}]`),
+    ];
+    this.#say("report", `${node.name}: ${parts.join("; ") || "no volume is mounted"}`);
+    this.#step({ kind: "volumes", from: this.#memberOf(node), ...report });
+    return true;
+  }
+
+  #followVolumes(): void {
+    if (this.#mountsManual || this.#state === null) return;
+    while (this.#nodes.some((node) => node.up && this.#reportVolumes(node)));
+  }
+
   #plant(nodeName: string, name: string, generation: string | undefined): void {
     const id = this.#id(name);
     const known = core.describeResources(this.#cluster).find((resource) => resource.id === id);
@@ -591,6 +651,7 @@ class Story {
     if (node === undefined || !node.up) return;
     const id = effect.resource.id;
     const had = node.runs.get(id);
+    if (MIGRATION_STEPS.includes(effect.action)) return this.#migrate(node, effect, problem);
     if (effect.action !== "online") {
       if (had !== undefined && had.generation > effect.generation) return;
       node.runs.delete(id);
@@ -618,12 +679,27 @@ class Story {
     this.#send(node, item, failure === null ? "online" : "failed", effect.id, failure ?? "", { ...more, ...status });
   }
 
+  /** One step of a live migration. Only `send` can fail in a story. */
+  #migrate(node: PlayedNode, effect: Effect, problem: string | null): void {
+    const answer = core.expectedAnswer(effect);
+    const sending = answer.status?.sending;
+    const outcome = sending && problem !== null ? ({ ...sending, phase: "failed", text: problem } as const) : sending;
+    const status = outcome === undefined ? answer.status : { sending: outcome };
+    const { resource, generation } = effect;
+    const processId = node.runs.get(resource.id)?.processId ?? (this.#processId += 1);
+    const item = { resource: resource.id, generation, state: answer.state, effect: answer.effect, processId };
+    const more = status === undefined ? {} : { status };
+    node.runs.set(resource.id, { ...item, ...more });
+    this.#send(node, item, answer.state, answer.effect, outcome ? `${outcome.phase}: ${outcome.text}` : "", more);
+  }
+
   // ---- time ---------------------------------------------------------------------
 
   /** Answers what is to be answered. */
   #settle(): void {
     for (;;) {
       this.#answerChecks();
+      this.#followVolumes();
       const next = this.#answers.reduce<Answer | null>(
         (best, answer) => (best === null || answer.at < best.at ? answer : best),
         null,
