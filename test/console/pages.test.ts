@@ -300,7 +300,7 @@ test("a connection that falls silent and is never closed is made again", async (
   assert.equal(page.url(), url.href);
 });
 
-test("the node that serves the page hangs: the page reports it, turns grey, and continues at another node", async () => {
+test("the node that serves the page hangs: the page reports it, turns grey, and switches nodes", async () => {
   await root.goto("/");
   const { port } = new URL(root.page.url());
   const nodes = await cluster.json<{ readonly name: string; readonly information: { readonly processId: number } }[]>(

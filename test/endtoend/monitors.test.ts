@@ -26,7 +26,7 @@ export default {
   },
 };`;
 
-test("a type that crashes its monitor: other roles keep running, and its resource gets a monitor of its own", async () => {
+test("a type that crashes its monitor: other roles keep running, and its resource gets its own monitor", async () => {
   const directory = sandbox.path("cluster");
   mkdirSync(join(directory, "resource-types"), { recursive: true, mode: 0o700 });
   const trouble = sandbox.path("trouble");

@@ -31,36 +31,33 @@ async function run(...words: readonly string[]): Promise<string> {
   return result.stdout;
 }
 
-test(
-  "the nodes discover the networks of the host; an administrator names them and specifies what they " + "are for",
-  async () => {
-    const interfaces = await until("all interfaces are up", async () => {
-      const all = await launcher.json<NetworkInterfaceView[]>("network", "interfaces");
-      return all.length > 0 && all.every((one) => one.state === "Up") && new Set(all.map((one) => one.node)).size === 3
-        ? all
-        : null;
-    });
-    const networks = await launcher.json<NetworkView[]>("network", "list");
-    assert.ok(networks.length > 0 && networks.every((one) => one.state === "Up"), JSON.stringify(networks));
-    assert.deepEqual(networks.flatMap((one) => one.interfaces).sort(), interfaces.map((one) => one.name).sort());
+test("the nodes discover the networks of the host; an administrator names them and sets their roles", async () => {
+  const interfaces = await until("all interfaces are up", async () => {
+    const all = await launcher.json<NetworkInterfaceView[]>("network", "interfaces");
+    return all.length > 0 && all.every((one) => one.state === "Up") && new Set(all.map((one) => one.node)).size === 3
+      ? all
+      : null;
+  });
+  const networks = await launcher.json<NetworkView[]>("network", "list");
+  assert.ok(networks.length > 0 && networks.every((one) => one.state === "Up"), JSON.stringify(networks));
+  assert.deepEqual(networks.flatMap((one) => one.interfaces).sort(), interfaces.map((one) => one.name).sort());
 
-    const name = networks[0]!.name;
-    await run("network", "set", name, "Metric=7", "--rename", "front");
-    const shown = await launcher.json<NetworkView>("network", "show", "front");
-    assert.deepEqual([shown.id, shown.properties["Metric"], shown.properties["AutoMetric"]], [networks[0]!.id, 7, 0]);
-    assert.match(await run("network", "list"), /front +Up +.* 7 /);
-    assert.match(await run("network", "show", "front"), /front: Up\./);
-    assert.match(await run("network", "interfaces"), /n1 - \S+ +front +Up/);
-    assert.equal(
-      (await launcher.muster("network", "set", "front", "Role=2", "--json")).error().code,
-      "MUSTER_INVALID_ARGUMENT",
-    );
-    assert.equal(
-      (await launcher.muster("network", "show", "nowhere", "--json")).error().code,
-      "MUSTER_NETWORK_NOT_FOUND",
-    );
-  },
-);
+  const name = networks[0]!.name;
+  await run("network", "set", name, "Metric=7", "--rename", "front");
+  const shown = await launcher.json<NetworkView>("network", "show", "front");
+  assert.deepEqual([shown.id, shown.properties["Metric"], shown.properties["AutoMetric"]], [networks[0]!.id, 7, 0]);
+  assert.match(await run("network", "list"), /front +Up +.* 7 /);
+  assert.match(await run("network", "show", "front"), /front: Up\./);
+  assert.match(await run("network", "interfaces"), /n1 - \S+ +front +Up/);
+  assert.equal(
+    (await launcher.muster("network", "set", "front", "Role=2", "--json")).error().code,
+    "MUSTER_INVALID_ARGUMENT",
+  );
+  assert.equal(
+    (await launcher.muster("network", "show", "nowhere", "--json")).error().code,
+    "MUSTER_NETWORK_NOT_FOUND",
+  );
+});
 
 test("an idle cluster does not report its networks again", async () => {
   const position = async (): Promise<number> =>

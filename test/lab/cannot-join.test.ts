@@ -5,7 +5,7 @@ import { sh } from "../support/sh.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { withLab } from "./support/with-lab.ts";
 
-test("a node that cannot catch up is not up, reports why, causes no new views, and joins when the port is open", async () => {
+test("a node that cannot catch up is not up, reports why, causes no views, and joins when the port opens", async () => {
   await withLab({ hosts: 3, logs: ["/var/lib/muster/nodes/*/service.log"] }, async (lab) => {
     const cluster = await LabCluster.create(lab);
     const n3 = async () => (await cluster.nodes("n1")).find(({ name }) => name === "n3")!;

@@ -19,7 +19,7 @@ export interface UpdatedCluster {
   log(node: number, text: string): void;
 }
 
-/** The kernel of a host has an update, which needs a reboot. `fails`: it cannot be installed. `dies`: it cannot boot. */
+/** An update of a host's kernel, which needs a reboot. `fails`: it cannot be installed. `dies`: it cannot boot. */
 export type UpdateKind = "works" | "fails" | "dies";
 
 const STEP_MS = 1_000;

@@ -47,7 +47,7 @@ test("a refusal at run time has written nothing durable but the request's number
   );
 });
 
-test("a copy of an earlier generation that was ordered to stop counts as stopped, once it answers the newest order", () => {
+test("a copy of an earlier generation that was ordered to stop is stopped once it answers the newest order", () => {
   const driver = Driver.started(2);
   driver.role("web", { online: false });
   driver.command({ verb: "group.online", group: "web" });

@@ -251,7 +251,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     assert.equal(await isOpen(1), true);
   });
 
-  test("the rule set is flushed: the gate is recreated, that is reported, and it opens with the next evidence", async () => {
+  test("the rule set is flushed: the gate is recreated with a report, and opens with the next evidence", async () => {
     await start();
     await serveOnFirst();
     for (const node of nodes) await node.ask("active", view);
@@ -276,7 +276,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await assert.rejects(nodes[0]!.ask("own", []), /does not run/);
   });
 
-  test("real-time priority works where it is allowed, or the reason is reported; it never prevents the start", async (context) => {
+  test("real-time priority works where allowed, or reports why not; it never prevents the start", async (context) => {
     await start([1], { realTimePriority: 20 });
     const { realTime } = await status(1);
     context.diagnostic(JSON.stringify(realTime));

@@ -83,7 +83,7 @@ describe("nothing outlives its monitor", () => {
     await allGone(tree, "kill -9 of both");
   });
 
-  test("kill -9 of service, monitor and guard: the next incarnation of the node kills the tree before it starts", async () => {
+  test("kill -9 of service, monitor and guard: the next incarnation kills the tree before it starts", async () => {
     const made = await service(1);
     const tree = await wideTree(made, "k4");
     const guards = readProcesses().filter(

@@ -158,7 +158,7 @@ describe("a resource that is slow to stop", () => {
     assert.equal(said.at(-1)!.effect, "1.20.1");
   });
 
-  test("a stop at the expiry of the permit is reported as the outcome of the order that started the resource", async () => {
+  test("a stop at the expiry of the permit is reported as the outcome of the start order", async () => {
     start("1.10.1", 1);
     await reaches("online");
     runner.endWithPermit("the permit ran out");

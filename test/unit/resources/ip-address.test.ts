@@ -34,7 +34,7 @@ describe("IP Address", () => {
     privateProperties: { Address: value },
   });
 
-  test("one holder on the host: a second cluster and a second role are refused, and the error names the holder", async () => {
+  test("one holder on the host: a second cluster and a second role are refused, naming the holder", async () => {
     const online = await node.bringOnline(bench.online(record("i1", address)));
     assert.equal(online.processId, null);
     const foreign = other.online(record("i2", address));

@@ -116,7 +116,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     await offline(await online(record({ Address: ADDRESS })));
   });
 
-  test("before it is created, the node reports that another host has the address, or that no adapter fits", async () => {
+  test("before its creation, the node reports that another host has the address, or that no adapter fits", async () => {
     const examine = (Address: string, type?: string): Promise<string | null> =>
       node.ask("examine", record({ Address }, type));
     assert.equal(await examine(ADDRESS), null);

@@ -141,7 +141,7 @@ describe("Network Name", { skip: CANNOT }, () => {
     await offline(web);
   });
 
-  test("held by another owner: refused with the owner's name, regardless of RequireDNS; nothing is changed", async () => {
+  test("held by another owner: refused with the owner's name, with any RequireDNS; nothing is changed", async () => {
     assert.match(await failure(record(HELD)), /held\.cluster\.test .*192\.0\.2\.99\b.*DnsName/);
     assert.match(await failure(record(ALIAS)), /held\.cluster\.test/);
     assert.match(
@@ -243,24 +243,21 @@ describe("Network Name", { skip: CANNOT }, () => {
     await offline(name);
   });
 
-  test(
-    "with RequireDNS the server is asked: a removed record is put back, a record of another owner is a " + "failure",
-    async () => {
-      const watched = record("watched", { RequireDNS: 1 }, { IsAlivePollInterval: 100 });
-      await online(watched, 1, "192.0.2.51");
-      dns.update(key, `zone ${ZONE}`, `update delete watched.${ZONE}. A`);
-      await untilAnswered("watched", "192.0.2.51");
-      dns.update(
-        key,
-        `zone ${ZONE}`,
-        `update delete watched.${ZONE}. A`,
-        `update delete _muster.watched.${ZONE}. TXT`,
-        `update add watched.${ZONE}. 60 A 192.0.2.98`,
-      );
-      assert.match((await node.reaches(watched.id, "failed")).reason, /192\.0\.2\.98/);
-      assert.equal(await dns.answers("watched"), "192.0.2.98");
-    },
-  );
+  test("with RequireDNS the server is asked: a removed record is put back, a foreign one is a failure", async () => {
+    const watched = record("watched", { RequireDNS: 1 }, { IsAlivePollInterval: 100 });
+    await online(watched, 1, "192.0.2.51");
+    dns.update(key, `zone ${ZONE}`, `update delete watched.${ZONE}. A`);
+    await untilAnswered("watched", "192.0.2.51");
+    dns.update(
+      key,
+      `zone ${ZONE}`,
+      `update delete watched.${ZONE}. A`,
+      `update delete _muster.watched.${ZONE}. TXT`,
+      `update add watched.${ZONE}. 60 A 192.0.2.98`,
+    );
+    assert.match((await node.reaches(watched.id, "failed")).reason, /192\.0\.2\.98/);
+    assert.equal(await dns.answers("watched"), "192.0.2.98");
+  });
 
   test("a server that is down or silent: online all the same, and registered when it is back", async () => {
     await dns.stop();

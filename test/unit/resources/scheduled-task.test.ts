@@ -82,7 +82,7 @@ describe("Scheduled Task", () => {
     assert.equal(node.reports.findLast(({ resource }) => resource === "fails")?.state, "online");
   });
 
-  test("runs do not overlap; one that takes too long is killed, and so is one that runs when the task stops", async () => {
+  test("runs do not overlap; one that takes too long is killed, as is one that runs when the task stops", async () => {
     await node.bringOnline(bench.online(task("slow", "echo $$ >> $NOTES; sleep 1000"), 1));
     await until("a run to be left out", () => /still under way/.test(statusOf("slow") ?? ""));
     assert.equal(notes("slow").split("\n").length, 2);

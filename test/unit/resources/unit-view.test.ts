@@ -119,7 +119,7 @@ describe("how a unit of systemd is", () => {
     assert.equal(serviceTemplateOf("unheard-of"), null);
   });
 
-  test("what runs or starts it outside the cluster is listed with the command that stops that; the cluster's own is not", () => {
+  test("what runs or starts it outside the cluster is listed with a command to stop it; the cluster's is not", () => {
     const socket = { ...RUNNING, ...dead, name: "web.socket" };
     const ours = { isCluster: true, mayRun: false };
     const theirs = { isCluster: false, mayRun: false };
