@@ -14,6 +14,7 @@ import { pythonModel, pythonTables, typescriptModel } from "./automation-model.t
 import { controlCodes } from "./cluster-api/control-codes.ts";
 import { functions } from "./cluster-api/functions.ts";
 import type { Family } from "./cluster-api/table.ts";
+import { answerSchemas } from "./docs/answer-schemas.ts";
 import { cataloguePages } from "./docs/catalogues.ts";
 import { commandPages } from "./docs/commands.ts";
 import { faultMatrixPage } from "./docs/fault-matrix.ts";
@@ -30,6 +31,8 @@ import { layers } from "./layers.ts";
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const isCheck = process.argv.includes("--check");
 const problems: string[] = [];
+// First, because the reference of the API reads it.
+publish("src/api/schemas/answers.json", answerSchemas(root));
 const reference = { ...commandPages(), ...propertyPages(), ...faultMatrixPage(), ...(await cataloguePages()) };
 for (const [path, text] of Object.entries(reference)) publish(`docs/reference/${path}`, text);
 // With --check, an obsolete page is reported because the sidebar lacks it.

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { consolePages } from "../browser/console-pages.ts";
 import type { ConsoleFiles } from "../browser/console-pages.ts";
+import { SessionSchema } from "../browser/session-routes.ts";
 import { ConsoleSessions } from "../browser/sessions.ts";
 import { isLoginRevoked } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
@@ -47,7 +48,8 @@ import { unitRoutes } from "./routes/units.ts";
 import { userRoutes } from "./routes/users.ts";
 import { validationRoutes } from "./routes/validation.ts";
 import { whatIfRoutes } from "./routes/what-if.ts";
-import { components } from "./schemas/index.ts";
+import { ClusterDocumentSchema } from "./schemas/document.ts";
+import { HypothesesSchema } from "./schemas/what-if.ts";
 
 /** Where the answering node stands: what any other phase than "active" shows is the last it knew. */
 const PHASE_HEADER = "muster-phase";
@@ -86,7 +88,8 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       facade.history.events.own("WrongTokens", `${address} keeps sending wrong tokens to ${facade.nodeName}.`),
     isOpen: (url) => [JOIN_PATH, READY_PATH, SHARED_KEYS_PATH].includes(url),
     explain: (error) => withNearest(error, stateOf(facade)),
-    components: [...components, ...bodySchemas],
+    components: [ClusterDocumentSchema, HypothesesSchema, SessionSchema, ...bodySchemas],
+    generated: async () => (await import("./schemas/answers.json", { with: { type: "json" } })).default,
     title: "Muster Failover Cluster API",
     description: "Every node answers for the whole cluster.",
   });

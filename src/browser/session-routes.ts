@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import * as Type from "typebox";
-import { failures, mutable } from "../http/answers.ts";
+import { failures } from "../http/answers.ts";
 import type { ApiServer, Shown } from "../http/http-server.ts";
 import { component, names, orNull, ref, text } from "../http/schemas.ts";
 import { MusterError } from "../model/errors.ts";
@@ -25,6 +25,8 @@ export const SessionSchema = component(
     ),
   }),
 );
+
+const session = Type.Unsafe<SessionView>(ref(SessionSchema));
 
 /** Server-specific settings. */
 interface SessionOptions {
@@ -54,10 +56,10 @@ export function sessionRoutes(server: ApiServer, options: SessionOptions): void 
     {
       schema: {
         ...about("The current user, their permissions, and the console addresses", "sessionShow"),
-        response: { 200: ref(SessionSchema), ...failures },
+        response: { 200: session, ...failures },
       },
     },
-    async (request) => mutable(sessionOf(request)),
+    async (request) => sessionOf(request),
   );
   server.post(
     "/session",
@@ -65,7 +67,7 @@ export function sessionRoutes(server: ApiServer, options: SessionOptions): void 
       config: { needs: "Read" },
       schema: {
         ...about("Log a browser in: it gets a cookie for the token or the code of this request", "sessionBegin"),
-        response: { 200: ref(SessionSchema), ...failures },
+        response: { 200: session, ...failures },
       },
     },
     async (request, reply) => {
@@ -75,7 +77,7 @@ export function sessionRoutes(server: ApiServer, options: SessionOptions): void 
         sessions.begin(shownBy(request, token), request.caller?.name ?? "root"),
         SESSION_MS / 1_000,
       );
-      return mutable(sessionOf(request));
+      return sessionOf(request);
     },
   );
   server.delete(

@@ -6,6 +6,12 @@ import type { TSchema } from "typebox";
 import { version } from "../model/version.ts";
 import { compilers } from "./validation.ts";
 
+/** JSON Schemas that were generated from types, by name. */
+export interface GeneratedSchemas {
+  readonly components: Readonly<Record<string, object>>;
+  readonly answers: Readonly<Record<string, object>>;
+}
+
 /** The input for the description of an API. */
 export interface ApiOutline {
   readonly title: string;
@@ -13,13 +19,14 @@ export interface ApiOutline {
   /** Schemas with a name, which routes refer to. */
   readonly components: readonly TSchema[];
   readonly routes: readonly Pick<RouteOptions, "method" | "url" | "schema">[];
+  readonly generated?: GeneratedSchemas;
 }
 
 /**
  * The API in OpenAPI 3.1. The library that writes it must be in a server before its routes are, so it gets a server of
  * its own: the one that answers need not carry it.
  */
-export async function describeApi({ title, description, components, routes }: ApiOutline): Promise<object> {
+export async function describeApi({ title, description, components, routes, generated }: ApiOutline): Promise<object> {
   const server = Fastify({ exposeHeadRoutes: false, schemaController: { compilersFactory: compilers } });
   await server.register(fastifySwagger, {
     openapi: {
@@ -32,9 +39,21 @@ export async function describeApi({ title, description, components, routes }: Ap
     refResolver: { buildLocalReference: (schema, _baseUri, _fragment, index) => String(schema["$id"] ?? index) },
   });
   for (const schema of components) server.addSchema(schema);
-  for (const route of routes) server.route({ ...route, handler: () => null });
+  for (const [$id, schema] of Object.entries(generated?.components ?? {})) server.addSchema({ ...schema, $id });
+  for (const route of routes)
+    server.route({ ...route, schema: withAnswer(route.schema, generated), handler: () => null });
   await server.ready();
   return server.swagger();
+}
+
+/** Replaces the name of a route's answer with its generated schema. */
+function withAnswer(schema: RouteOptions["schema"], generated?: GeneratedSchemas): RouteOptions["schema"] {
+  const response = schema?.response as { readonly 200?: { readonly answer?: string } } | undefined;
+  const name = response?.[200]?.answer;
+  if (name === undefined) return schema;
+  const answer = generated?.answers[name];
+  if (answer === undefined) throw new Error(`The answer '${name}' has no schema. Run: npm run docs`);
+  return { ...schema, response: { ...response, 200: answer } };
 }
 
 /** The rest of a path has no name in a route, and generators of clients cannot do without one. */

@@ -20,7 +20,7 @@ import type { BrowserLogin } from "../model/session.ts";
 import type { Access } from "../model/states.ts";
 import { markAuthenticated } from "../platform/connection-limits.ts";
 import { Attempts } from "./attempts.ts";
-import type { ApiOutline } from "./description.ts";
+import type { ApiOutline, GeneratedSchemas } from "./description.ts";
 import { allowWhile } from "./event-stream.ts";
 import { ErrorSchema } from "./schemas.ts";
 import { compilers } from "./validation.ts";
@@ -114,6 +114,8 @@ export interface HttpServerOptions {
   readonly isOpen: (url: string) => boolean;
   /** Schemas with a name, which routes refer to. */
   readonly components: readonly TSchema[];
+  /** Loads the schemas of the answers that routes give by name. Only /openapi.json needs them. */
+  readonly generated?: () => Promise<GeneratedSchemas>;
   /** Adds context to an error that the code which threw it did not have. */
   readonly explain?: (error: MusterError) => MusterError;
   readonly title: string;
@@ -181,7 +183,8 @@ function offerDescription(server: ApiServer, { title, description, ...options }:
   let described: Promise<object> | undefined;
   server.decorate("describe", async () => {
     const { describeApi } = await import("./description.ts");
-    return (described ??= describeApi({ title, description, components, routes }));
+    const generated = await options.generated?.();
+    return (described ??= describeApi({ title, description, components, routes, generated }));
   });
   server.get("/openapi.json", { schema: { hide: true } }, () => server.describe());
 }

@@ -32,7 +32,7 @@ export const OPERATIONS_KEPT = 200;
 export const OPERATION_RESULT_MAX = 1_000;
 
 export interface OperationRecord {
-  /** Counts from 1. */
+  /** Counts from 1. @asType integer */
   readonly id: number;
   readonly kind: OperationKind;
   /** The id of the resource that it works on; null = it is about the whole cluster. */

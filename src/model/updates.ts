@@ -51,6 +51,7 @@ export interface UpdateSettings {
 
 /** Its status and result are those of the operation with the same id. */
 export interface UpdateRun {
+  /** @asType integer */
   readonly id: number;
   readonly isPreview: boolean;
   readonly isScheduled: boolean;
@@ -82,6 +83,7 @@ export interface NodeUpdate {
   /** Rises with each change of the phase. A command for an earlier step does nothing, so each may be sent twice. */
   readonly step: number;
   readonly sinceWallMs: number;
+  /** @asType integer */
   readonly retries: number;
   /** The node's report for this step; null = nothing yet. */
   readonly outcome: { readonly error: string | null; readonly atWallMs: number } | null;
@@ -89,8 +91,10 @@ export interface NodeUpdate {
   readonly isPausedByRun: boolean;
   /** The first of `pendingCount`, as of the last scan. */
   readonly pending: readonly PackageUpdate[];
+  /** @asType integer */
   readonly pendingCount: number;
   readonly installed: readonly PackageUpdate[];
+  /** @asType integer */
   readonly installedCount: number;
   /** As of the last scan or installation. */
   readonly restarts: Restarts;

@@ -1,9 +1,7 @@
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { AlertTrialsSchema } from "../schemas/alerts.ts";
-import { NameSchema } from "../schemas/common.ts";
+import { NameSchema, responses } from "../schemas/common.ts";
 
 /** The route that tests the delivery of an alert. */
 export function alertRoutes(server: ApiServer, facade: ServiceFacade): void {
@@ -15,9 +13,9 @@ export function alertRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["alert"],
         summary: "Send a test alert from every node",
         params: Type.Object({ alert: NameSchema }),
-        response: { 200: AlertTrialsSchema, ...failures },
+        response: responses("alertTrials"),
       },
     },
-    async ({ params }) => [...(await facade.alerts.test(params.alert))],
+    ({ params }) => facade.alerts.test(params.alert),
   );
 }

@@ -1,11 +1,8 @@
 import type { FastifyRequest } from "fastify";
 import { watchSettings } from "../../core/index.ts";
-import { mutable } from "../../http/answers.ts";
-import type { Mutable } from "../../http/answers.ts";
 import { MusterError } from "../../model/errors.ts";
-import type { Plan } from "../../model/explanations.ts";
+import type { Done } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { SettingChange } from "../../model/restart-pending.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { requesterOf } from "../audit.ts";
 import { checkEffects, runnerOf } from "../callers.ts";
@@ -21,14 +18,6 @@ export interface ChangeQuery {
   readonly waitMs?: string;
 }
 
-export interface Done {
-  done: boolean;
-  note: string | null;
-  at: { epoch: number; index: number } | null;
-  plan: Mutable<Plan> | null;
-  changes?: SettingChange[];
-}
-
 /** Carries a command out, or plans it when asked for a dry run. */
 export async function change(
   facade: ServiceFacade,
@@ -41,7 +30,7 @@ export async function change(
   if (query.dryRun === "true") {
     const { plan, error } = await facade.dryRun(command, runnerOf(request));
     if (error !== null) throw MusterError.fromBody(error);
-    return { done: false, note: null, at: null, plan: mutable(plan) };
+    return { done: false, note: null, at: null, plan: plan };
   }
   const changesIn = watchSettings(facade.state(), command);
   const { note, at } = await facade.command(command, timeoutOf(query), requester);

@@ -1,12 +1,8 @@
 import * as Type from "typebox";
-import type { Static } from "typebox";
 import { describeAudit } from "../../core/index.ts";
-import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { number, orNull, text } from "../../http/schemas.ts";
-import type { AuditEntry } from "../../model/audit.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import type { Same } from "../schemas/common.ts";
+import { responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 
 const LIMIT_DEFAULT = 1_000;
@@ -19,16 +15,6 @@ const Query = Type.Object({
   untilMs: Digits("Only requests before this wall time."),
   limit: Digits(`The number of recent entries; ${LIMIT_DEFAULT} by default.`),
 });
-const AuditEntrySchema = Type.Object({
-  atMs: number("Wall time; of the newest request if there were several."),
-  who: Type.String(),
-  from: text("The client's address, or the name of the node for a local client."),
-  what: text("The command line that does the same, without secrets."),
-  role: orNull(Type.String()),
-  refusal: orNull(text("Why it was refused.")),
-  count: number("How many equal requests this entry stands for."),
-});
-true satisfies Same<AuditEntry, Static<typeof AuditEntrySchema>>;
 
 export function auditRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.get(
@@ -39,7 +25,7 @@ export function auditRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["event"],
         summary: "Who changed what, and what was refused, oldest first",
         querystring: Query,
-        response: { 200: Type.Array(AuditEntrySchema), ...failures },
+        response: responses("auditEntries"),
       },
     },
     async ({ query: { who, role, sinceMs = 0, untilMs = Infinity, limit = LIMIT_DEFAULT } }) => {

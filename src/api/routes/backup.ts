@@ -1,12 +1,12 @@
 import { changesBackTo, describeNodes, fork } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { mapSealed } from "../../model/secrets.ts";
 import type { Secrets } from "../../security/secrets.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { backupOf } from "../../service/witness-copy.ts";
 import { runnerOf } from "../callers.ts";
-import { ClusterBackupSchema, RestorePlanSchema } from "../schemas/document.ts";
+import { responses } from "../schemas/common.ts";
+import { ClusterBackupSchema } from "../schemas/document.ts";
 import { beforeReading } from "./answers.ts";
 import { ChangesQuerySchema, DOCUMENT_BYTES_MAX, inWords } from "./document.ts";
 
@@ -22,12 +22,12 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
         operationId: "clusterBackup",
         tags: ["cluster"],
         summary: "Back up the Cluster Database; secrets are encrypted",
-        response: { 200: ClusterBackupSchema, ...failures },
+        response: responses("backup"),
       },
     },
     async () => {
       await beforeReading(facade, { consistent: "true" });
-      return mutable(backupOf(facade.state()));
+      return backupOf(facade.state());
     },
   );
 
@@ -42,7 +42,7 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
         summary: "Plan a restore: the commands to run, and any obstacles",
         querystring: ChangesQuerySchema,
         body: ClusterBackupSchema,
-        response: { 200: RestorePlanSchema, ...failures },
+        response: responses("restorePlan"),
       },
     },
     async (request) => {
@@ -57,7 +57,7 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       const backup = { ...body, document: resealed(body.document, facade.secrets) };
       const wanted = changesBackTo(state, backup, query.delete === "true");
       const { commands, obstacles } = await facade.planRestore(state, wanted.commands);
-      return mutable({ ...(await runnerOf(request)(inWords(state, { ...wanted, commands }))), obstacles });
+      return { ...(await runnerOf(request)(inWords(state, { ...wanted, commands }))), obstacles };
     },
   );
 }

@@ -1,16 +1,13 @@
 import type { TSchema } from "typebox";
 import { expectedOf } from "../../client/settle.ts";
 import { withAdvice, withStoredValues } from "../../core/index.ts";
-import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { ref } from "../../http/schemas.ts";
 import { bodyFields, pathFields, schemaOf } from "../../model/commands/declaration.ts";
 import type { Declaration } from "../../model/commands/declaration.ts";
 import { commands } from "../../model/commands/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { ChangeQuerySchema } from "../schemas/common.ts";
-import { DoneSchema } from "../schemas/explanations.ts";
+import { ChangeQuerySchema, responses } from "../schemas/common.ts";
 import { effectOf, localReader } from "../waiting.ts";
 import { change } from "./answers.ts";
 import type { ChangeQuery } from "./answers.ts";
@@ -79,7 +76,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
         ...(route.inPath.length === 0 ? {} : { params: schemaOf(declaration, route.inPath) }),
         ...(hasBody ? { body: { $ref: `${bodyName(route)}#` } } : {}),
         querystring: ChangeQuerySchema,
-        response: { 200: ref(DoneSchema), ...failures },
+        response: responses("command"),
       },
       handler: async (request, reply) => {
         const { params, body } = request as { readonly params: Values; readonly body: Values };

@@ -4,10 +4,9 @@ import { sessionRoutes } from "../../browser/session-routes.ts";
 import type { ConsoleSessions } from "../../browser/sessions.ts";
 import { TEMPLATE_NAMES } from "../../client/role-templates.ts";
 import { describeUser, shareState } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
+import { failures } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { ref } from "../../http/schemas.ts";
 import { POSTGRESQL_ROOT } from "../../model/database-templates.ts";
 import type { SessionView } from "../../model/session.ts";
 import { installedVersions } from "../../platform/installed-versions.ts";
@@ -15,7 +14,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { consoleAddresses } from "../console-addresses.ts";
 import { OverviewStream } from "../overview-stream.ts";
 import { Overviews } from "../overviews.ts";
-import { OverviewSchema } from "../schemas/overview.ts";
+import { responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 import { PLACE } from "./changes.ts";
 
@@ -43,12 +42,12 @@ export function consoleRoutes(server: ApiServer, facade: ServiceFacade, around: 
         querystring: Type.Object({
           since: Type.Optional(Type.String({ pattern: PLACE, description: "`at` of the last answer." })),
         }),
-        response: { 200: ref(OverviewSchema), ...failures },
+        response: responses("overview"),
       },
     },
     async ({ query }) => {
       await beforeReading(facade, {});
-      return mutable(overviews.answer(query.since));
+      return overviews.answer(query.since);
     },
   );
   const stream = new OverviewStream(facade, overviews);

@@ -1,6 +1,6 @@
 import * as Type from "typebox";
 import { databaseKeys, databaseValue } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
+import { failures } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { DATABASE_VALUE_SCHEMA } from "../../model/commands/cluster.ts";
@@ -30,7 +30,7 @@ export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
     async (request) => {
       await beforeReading(facade, request.query);
-      return mutable(databaseKeys(facade.state(), request.query.prefix ?? ""));
+      return databaseKeys(facade.state(), request.query.prefix ?? "");
     },
   );
 
@@ -51,7 +51,7 @@ export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {
       const key = request.params["*"];
       const value = databaseValue(facade.state(), key);
       if (value === undefined) throw new MusterError("MUSTER_KEY_NOT_FOUND", { key });
-      return mutable(value);
+      return value;
     },
   );
 

@@ -1,9 +1,8 @@
 import * as Type from "typebox";
 import { describeNodes } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { DisksOfNodeSchema } from "../schemas/disks.ts";
+import { responses } from "../schemas/common.ts";
 import { fenceTestRoute } from "./fence-test.ts";
 import { rbdRoutes } from "./rbd.ts";
 
@@ -17,13 +16,13 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
         operationId: "diskDiscover",
         tags: ["disk"],
         summary: "The block devices that each node sees, and what is on them",
-        response: { 200: Type.Array(DisksOfNodeSchema), ...failures },
+        response: responses("devices"),
       },
     },
     async () => {
       const nodes = describeNodes(facade.state());
-      return mutable(
-        await Promise.all(nodes.map(async ({ name }) => ({ node: name, disks: await facade.rpc.ask(name, "disks") }))),
+      return await Promise.all(
+        nodes.map(async ({ name }) => ({ node: name, disks: await facade.rpc.ask(name, "disks") })),
       );
     },
   );
@@ -43,7 +42,7 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
             Type.String({ pattern: "^[1-9][0-9]{0,14}$", description: "Enlarge a Ceph image to this size first." }),
           ),
         }),
-        response: { 200: Type.Object({ name: Type.String(), sizeBytes: Type.Number() }), ...failures },
+        response: responses("grownDisk"),
       },
     },
     ({ params, query }) =>

@@ -1,7 +1,6 @@
 import * as Type from "typebox";
 import { changesToSliced, fork, pendingOfRole, shownLine, withoutUnits } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
@@ -11,7 +10,8 @@ import type { Sliced } from "../../model/sliced.ts";
 import { setsWhatIsKept } from "../../service/admission/secret-values.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { isAdministrator, runnerOf } from "../callers.ts";
-import { ClusterDocumentSchema, DocumentChangesSchema } from "../schemas/document.ts";
+import { responses } from "../schemas/common.ts";
+import { ClusterDocumentSchema } from "../schemas/document.ts";
 import { beforeReading } from "./answers.ts";
 
 /** Some thousand roles. */
@@ -48,7 +48,7 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
         summary: "The commands that make the cluster match a document",
         querystring: DiffQuerySchema,
         body: ref(ClusterDocumentSchema),
-        response: { 200: DocumentChangesSchema, ...failures },
+        response: responses("documentChanges"),
       },
     },
     async (request) => {
@@ -76,7 +76,7 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
         const role = state.tables.groups.get(state.groupIdNamed(name) ?? "");
         return role === undefined ? [] : (pendingOfRole(state, role).restartPending ?? []);
       });
-      return mutable({ ...(await run(inWords(state, { commands: needed, others }))), restartPending, warnings });
+      return { ...(await run(inWords(state, { commands: needed, others }))), restartPending, warnings };
     },
   );
 }

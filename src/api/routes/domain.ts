@@ -1,11 +1,10 @@
 import * as Type from "typebox";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { orNull, text } from "../../http/schemas.ts";
 import { changePassword } from "../../service/domain/cluster-account.ts";
 import { checkRoleName, joinCluster, joinRole, leaveCluster, leaveRole } from "../../service/domain/joining.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runnerOf } from "../callers.ts";
+import { responses } from "../schemas/common.ts";
 
 const line = (description: string) => Type.String({ pattern: "^[^\\x00-\\x1f]+$", maxLength: 512, description });
 const flag = Type.Optional(Type.Union([Type.Literal("true"), Type.Literal("false")]));
@@ -14,19 +13,7 @@ const params = Type.Object({ group: Type.String() });
 const config = { needs: "Full" } as const;
 const answering = {
   tags: ["domain"],
-  response: {
-    200: Type.Object({
-      object: text("The computer object; empty = none was checked."),
-      warnings: Type.Array(Type.String()),
-      restart: Type.Optional(
-        Type.Object({
-          resource: Type.String(),
-          at: orNull(Type.Object({ epoch: Type.Number(), index: Type.Number() })),
-        }),
-      ),
-    }),
-    ...failures,
-  },
+  response: responses("domainOutcome"),
 };
 const changing = { ...answering, querystring: Type.Object({ dryRun: flag }) };
 const leaving = { ...answering, querystring: Type.Object({ dryRun: flag, force: flag }) };
@@ -47,12 +34,12 @@ export function domainRoutes(server: ApiServer, facade: ServiceFacade): void {
   server.post(
     "/domain/join",
     { config, schema: { ...changing, operationId: "clusterJoinDomain", summary: "Join a domain", body } },
-    async (request) => mutable(await joinCluster(facade, request.body, request.query.dryRun === "true")),
+    async (request) => await joinCluster(facade, request.body, request.query.dryRun === "true"),
   );
   server.post(
     "/domain/leave",
     { config, schema: { ...leaving, operationId: "clusterLeaveDomain", summary: "Leave the domain" } },
-    async ({ query }) => mutable(await leaveCluster(facade, leavingOf(query))),
+    async ({ query }) => await leaveCluster(facade, leavingOf(query)),
   );
   const summary = "Change the password of the cluster's computer account now";
   server.post(
@@ -79,7 +66,7 @@ function roleRoutes(server: ApiServer, facade: ServiceFacade): void {
         }),
       },
     },
-    async ({ body }) => mutable(await checkRoleName(facade, body)),
+    async ({ body }) => await checkRoleName(facade, body),
   );
   server.post(
     "/groups/:group/join-domain",
@@ -95,13 +82,13 @@ function roleRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
     async (request) => {
       const how = { ou: request.body.ou, isDryRun: request.query.dryRun === "true", run: runnerOf(request) };
-      return mutable(await joinRole(facade, request.params.group, how));
+      return await joinRole(facade, request.params.group, how);
     },
   );
   const summary = "Take a file server out of the domain";
   server.post(
     "/groups/:group/leave-domain",
     { config, schema: { ...leaving, operationId: "roleLeaveDomain", summary, params } },
-    async ({ params: { group }, query }) => mutable(await leaveRole(facade, group, leavingOf(query))),
+    async ({ params: { group }, query }) => await leaveRole(facade, group, leavingOf(query)),
   );
 }

@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import * as Type from "typebox";
 import type { Static } from "typebox";
 import { fits } from "../../history/events.ts";
-import { failures, mutable } from "../../http/answers.ts";
+import { failures } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { choice } from "../../http/schemas.ts";
@@ -12,7 +12,7 @@ import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { EventRequest } from "../../service/events/event-log.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
-import { EventSchema } from "../schemas/events.ts";
+import { responses } from "../schemas/common.ts";
 
 /** The limit for one response. Clients page with `before` and `after`. */
 const EVENTS_MAX = 1_000;
@@ -48,7 +48,7 @@ export function eventRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["event"],
         summary: "Events of all nodes, oldest first; the header muster-missing lists unreachable nodes",
         querystring: Query,
-        response: { 200: Type.Array(EventSchema), ...failures },
+        response: responses("events"),
       },
     },
     async ({ query }, reply) => {
@@ -58,7 +58,7 @@ export function eventRoutes(server: ApiServer, facade: ServiceFacade): void {
         limit: Math.min(EVENTS_MAX, Number(query.limit ?? EVENTS_MAX)),
       });
       void reply.headers(missingHeader(missing));
-      return mutable(events);
+      return events;
     },
   );
 

@@ -1,11 +1,9 @@
 import * as Type from "typebox";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { ref } from "../../http/schemas.ts";
 import { FAILOVERS_MAX } from "../../model/failovers.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
-import { FailoverSchema } from "../schemas/failovers.ts";
+import { responses } from "../schemas/common.ts";
 
 const Wall = (description: string) => Type.Optional(Type.String({ pattern: "^[0-9]{1,15}$", description }));
 const Query = Type.Object({
@@ -30,7 +28,7 @@ export function failoverRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["history"],
         summary: "Failovers and moves with their timing, oldest first; muster-missing lists unreachable nodes",
         querystring: Query,
-        response: { 200: Type.Array(ref(FailoverSchema)), ...failures },
+        response: responses("failovers"),
       },
     },
     async ({ query }, reply) => {
@@ -43,7 +41,7 @@ export function failoverRoutes(server: ApiServer, facade: ServiceFacade): void {
         limit: Math.min(FAILOVERS_MAX, Number(limit)),
       });
       void reply.headers(missingHeader(missing));
-      return mutable(failovers);
+      return failovers;
     },
   );
 }

@@ -1,5 +1,6 @@
 import { describeHeartbeat, knownWeights } from "../../core/index.ts";
 import type { Command } from "../../model/commands/index.ts";
+import type { Done } from "../../model/explanations.ts";
 import {
   detectionTimeOf,
   HEARTBEAT_PROPERTIES,
@@ -10,7 +11,6 @@ import {
 import type { CutView, HeartbeatView } from "../../model/heartbeat.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import type { Done } from "./answers.ts";
 
 const DELAY_NOTE = " That stays in force until the previous change has settled: see 'muster cluster show'.";
 const PROFILE_NOTE =

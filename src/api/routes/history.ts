@@ -1,12 +1,11 @@
 import * as Type from "typebox";
 import type { Static } from "typebox";
 import { LINES_MAX } from "../../history/contract.ts";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { choice } from "../../http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import type { PastRequest } from "../../service/peers/payloads.ts";
-import { HistoryEntrySchema, HistoryLineSchema, PastSchema } from "../schemas/history.ts";
+import { responses } from "../schemas/common.ts";
 
 const Wall = (description: string) => Type.Optional(Type.String({ pattern: "^[0-9]{1,15}$", description }));
 const ListQuery = Type.Object({
@@ -41,19 +40,17 @@ export function historyRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["history"],
         summary: "Entries this node handled, oldest first",
         querystring: ListQuery,
-        response: { 200: Type.Array(HistoryLineSchema), ...failures },
+        response: responses("historyLines"),
       },
     },
     async ({ query }) =>
-      mutable(
-        await facade.history.list({
-          sinceMs: numberOrNull(query.sinceMs),
-          untilMs: numberOrNull(query.untilMs),
-          about: query.about ?? null,
-          decisions: query.decisions === "true",
-          limit: Math.min(LINES_MAX, Number(query.limit ?? LINES_DEFAULT)),
-        }),
-      ),
+      await facade.history.list({
+        sinceMs: numberOrNull(query.sinceMs),
+        untilMs: numberOrNull(query.untilMs),
+        about: query.about ?? null,
+        decisions: query.decisions === "true",
+        limit: Math.min(LINES_MAX, Number(query.limit ?? LINES_DEFAULT)),
+      }),
   );
 
   server.get(
@@ -64,10 +61,10 @@ export function historyRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["history"],
         summary: "The state of the cluster at a past time, replayed from the history",
         querystring: AtQuery,
-        response: { 200: PastSchema, ...failures },
+        response: responses("past"),
       },
     },
-    async ({ query }) => mutable(await facade.history.at(pastRequest(query))),
+    async ({ query }) => await facade.history.at(pastRequest(query)),
   );
 
   server.get(
@@ -78,10 +75,10 @@ export function historyRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["history"],
         summary: "One entry: what came in, and what was decided",
         params: Params,
-        response: { 200: HistoryEntrySchema, ...failures },
+        response: responses("historyEntry"),
       },
     },
-    async ({ params }) => mutable(await facade.history.find(params.id)),
+    async ({ params }) => await facade.history.find(params.id),
   );
 }
 

@@ -1,14 +1,9 @@
-import { failures, mutable } from "../../http/answers.ts";
+import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import {
-  IssueTokenSchema,
-  JoinAnswerSchema,
-  JoinRequestSchema,
-  JoinTokenSchema,
-  ReadySchema,
-} from "../schemas/joining.ts";
+import { responses } from "../schemas/common.ts";
+import { IssueTokenSchema, JoinRequestSchema, ReadySchema } from "../schemas/joining.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -46,7 +41,7 @@ export function joiningRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["node"],
         summary: "Create a token with which one machine may join",
         body: IssueTokenSchema,
-        response: { 200: JoinTokenSchema, ...failures },
+        response: responses("token"),
       },
     },
     async (request) => facade.joining.issue(request.body.validMs ?? HOUR_MS),
@@ -61,9 +56,9 @@ export function joiningRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["node"],
         summary: "Become a node, with a join token",
         body: JoinRequestSchema,
-        response: { 200: JoinAnswerSchema, ...failures },
+        response: responses("join"),
       },
     },
-    async (request) => mutable(await facade.joining.admit(request.body)),
+    async (request) => await facade.joining.admit(request.body),
   );
 }

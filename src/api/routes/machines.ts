@@ -1,17 +1,17 @@
 import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
-import { failures, mutable } from "../../http/answers.ts";
+import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { choice, closed, ref } from "../../http/schemas.ts";
+import { choice, closed } from "../../http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { changeMachine, deleteMachine } from "../machines/change.ts";
 import { createMachine } from "../machines/create.ts";
 import { changeSnapshot, listSnapshots, resizeDisk } from "../machines/disks.ts";
 import { exportMachine, importMachine } from "../machines/libvirt.ts";
 import { MachineWork } from "../machines/work.ts";
-import { NameSchema } from "../schemas/common.ts";
-import { DiskSizeSchema, MachineChangeSchema, MachineOutcomeSchema } from "../schemas/machines.ts";
-import { MachineImportSchema, MachineSnapshotSchema, NewMachineSchema } from "../schemas/machines.ts";
+import { NameSchema, responses } from "../schemas/common.ts";
+import { DiskSizeSchema, MachineChangeSchema } from "../schemas/machines.ts";
+import { MachineImportSchema, NewMachineSchema } from "../schemas/machines.ts";
 
 /** These name paths of the nodes and start programs there, so all but the export need full access. */
 
@@ -22,7 +22,7 @@ const ofSnapshot = Type.Object({ group: NameSchema, snapshot: Type.String() });
 
 /** The options of a route that changes a machine. */
 function changing<More extends object>(operationId: string, summary: string, more: More) {
-  const response = { 200: ref(MachineOutcomeSchema), ...failures };
+  const response = responses("vmOutcome");
   const schema = { operationId, summary, tags: ["vm"], querystring: Type.Object({ dryRun: flag }), response };
   return { config: { needs: "Full" }, bodyLimit: BODY_BYTES_MAX, schema: { ...schema, ...more } } as const;
 }
@@ -34,12 +34,12 @@ export function machineRoutes(server: ApiServer, facade: ServiceFacade): void {
     changing("vmCreate", "Create a virtual machine with its disks and its role; it stays off", {
       body: NewMachineSchema,
     }),
-    async (request) => mutable(await createMachine(work(request), request.body)),
+    async (request) => await createMachine(work(request), request.body),
   );
   server.patch(
     "/machines/:group",
     changing("vmSet", "Change the hardware of a virtual machine", { params, body: MachineChangeSchema }),
-    async (request) => mutable(await changeMachine(work(request), request.params.group, request.body)),
+    async (request) => await changeMachine(work(request), request.params.group, request.body),
   );
   server.delete(
     "/machines/:group",
@@ -49,7 +49,7 @@ export function machineRoutes(server: ApiServer, facade: ServiceFacade): void {
     }),
     async (request) => {
       const { deleteFiles } = request.query as { readonly deleteFiles?: string };
-      return mutable(await deleteMachine(work(request), request.params.group, deleteFiles === "true"));
+      return await deleteMachine(work(request), request.params.group, deleteFiles === "true");
     },
   );
   server.post(
@@ -58,8 +58,7 @@ export function machineRoutes(server: ApiServer, facade: ServiceFacade): void {
       params,
       body: Type.Object({ disk: Type.Optional(Type.String()), sizeBytes: DiskSizeSchema }, closed),
     }),
-    async (request) =>
-      mutable(await resizeDisk(work(request), request.params.group, request.body.sizeBytes, request.body.disk)),
+    async (request) => await resizeDisk(work(request), request.params.group, request.body.sizeBytes, request.body.disk),
   );
   snapshotRoutes(server, work);
   libvirtRoutes(server, work);
@@ -69,7 +68,7 @@ function libvirtRoutes(server: ApiServer, work: (request: FastifyRequest) => Mac
   server.post(
     "/machine-imports",
     changing("vmImport", "Make a virtual machine of a stopped libvirt domain", { body: MachineImportSchema }),
-    async (request) => mutable(await importMachine(work(request), request.body)),
+    async (request) => await importMachine(work(request), request.body),
   );
   server.get(
     "/machines/:group/libvirt",
@@ -96,10 +95,10 @@ function snapshotRoutes(server: ApiServer, work: (request: FastifyRequest) => Ma
         tags: ["vm"],
         summary: "The snapshots of a virtual machine, oldest first",
         params,
-        response: { 200: Type.Array(MachineSnapshotSchema), ...failures },
+        response: responses("vmSnapshots"),
       },
     },
-    async (request) => mutable(await listSnapshots(work(request), request.params.group)),
+    async (request) => await listSnapshots(work(request), request.params.group),
   );
   for (const [action, method, path, id, summary] of [
     ["create", "put", "", "vmSnapshotCreate", "Take a snapshot of the disks of a virtual machine"],
@@ -109,7 +108,6 @@ function snapshotRoutes(server: ApiServer, work: (request: FastifyRequest) => Ma
     server[method](
       `/machines/:group/snapshots/:snapshot${path}`,
       changing(id, summary, { params: ofSnapshot }),
-      async (request) =>
-        mutable(await changeSnapshot(work(request), request.params.group, action, request.params.snapshot)),
+      async (request) => await changeSnapshot(work(request), request.params.group, action, request.params.snapshot),
     );
 }

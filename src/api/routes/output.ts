@@ -2,15 +2,14 @@ import type { ServerResponse } from "node:http";
 import * as Type from "typebox";
 import type { Static } from "typebox";
 import { describeGroup, describeNode, describeResource, describeRole } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
+import { failures } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { OutputWanted } from "../../service/events/output-of-nodes.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
-import { NameSchema } from "../schemas/common.ts";
-import { OutputLineSchema } from "../schemas/output.ts";
+import { NameSchema, responses } from "../schemas/common.ts";
 
 const Params = Type.Object({ group: NameSchema });
 const Query = Type.Object({
@@ -30,13 +29,13 @@ export function outputRoutes(server: ApiServer, facade: ServiceFacade): void {
           "Output of the role's programs on all nodes, oldest first; the header muster-missing names silent nodes",
         params: Params,
         querystring: Query,
-        response: { 200: Type.Array(OutputLineSchema), ...failures },
+        response: responses("outputLines"),
       },
     },
     async ({ params, query }, reply) => {
       const { lines, missing } = await facade.output.list(wantedOf(facade, params.group, query));
       void reply.headers(missingHeader(missing));
-      return mutable(lines);
+      return lines;
     },
   );
 
@@ -72,7 +71,7 @@ function serviceLogRoute(server: ApiServer, facade: ServiceFacade): void {
         tags: ["node"],
         summary: "The last lines that the Cluster Service of a node has logged, oldest first",
         params: Type.Object({ node: NameSchema }),
-        response: { 200: Type.Array(OutputLineSchema), ...failures },
+        response: responses("outputLines"),
       },
     },
     async ({ params }) => {
@@ -83,7 +82,7 @@ function serviceLogRoute(server: ApiServer, facade: ServiceFacade): void {
           what: `${name} does not answer.`,
           command: `muster why ${name}`,
         });
-      return mutable(lines);
+      return lines;
     },
   );
 }

@@ -1,13 +1,13 @@
 import * as Type from "typebox";
 import { describeNodes } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
+import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { orNull, text } from "../../http/schemas.ts";
+import { text } from "../../http/schemas.ts";
 import { invalid } from "../../model/errors.ts";
 import { IMAGE_BYTES, rbdImageOf } from "../../model/rbd.ts";
 import type { ImageAnswer, ImageName } from "../../model/rbd.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { SeenDiskSchema } from "../schemas/disks.ts";
+import { responses } from "../schemas/common.ts";
 
 const IMAGE = {
   id: text("rbd:POOL/IMAGE"),
@@ -57,23 +57,13 @@ export function rbdRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["disk"],
         summary: "Whether each node can use a Ceph RBD image, and what is on it",
         body: Type.Object(IMAGE),
-        response: {
-          200: Type.Array(
-            Type.Object({
-              node: Type.String(),
-              problem: orNull(text("Why this node cannot read it.")),
-              disk: orNull(SeenDiskSchema),
-              warnings: Type.Array(Type.String()),
-            }),
-          ),
-          ...failures,
-        },
+        response: responses("rbdImages"),
       },
     },
     async ({ body }) => {
       const order = { ...checked(body), action: "inspect" } as const;
       const ask = async (node: string) => ({ node, ...((await facade.rpc.ask(node, "rbdImage", order)) ?? SILENCE) });
-      return mutable(await Promise.all(nodeNames().map(ask)));
+      return await Promise.all(nodeNames().map(ask));
     },
   );
 }

@@ -1,13 +1,10 @@
 import * as Type from "typebox";
 import { describeNode, describeNodes, describeReadiness } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { ref } from "../../http/schemas.ts";
 import { NODES_MAX } from "../../model/identifiers.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { NameSchema } from "../schemas/common.ts";
-import { ReadinessSchema } from "../schemas/nodes.ts";
+import { NameSchema, responses } from "../schemas/common.ts";
 
 const CHECK_LIMIT_MS = 30_000;
 const READ_LIMIT_MS = 5_000;
@@ -35,7 +32,7 @@ export function readinessRoutes(server: ApiServer, facade: ServiceFacade): void 
           { nodes: Type.Optional(Type.Array(NameSchema, { maxItems: NODES_MAX, description: "Default: all." })) },
           { additionalProperties: false },
         ),
-        response: { 200: Type.Array(ref(ReadinessSchema)), ...failures },
+        response: responses("readiness list"),
       },
     },
     async (request) => {
@@ -44,7 +41,7 @@ export function readinessRoutes(server: ApiServer, facade: ServiceFacade): void 
       const names = (named.length > 0 ? named : describeNodes(facade.state())).map(({ name }) => name);
       await facade.checkReadiness(names, CHECK_LIMIT_MS);
       await facade.read(READ_LIMIT_MS);
-      return mutable((await readinessAnswer(facade)).filter(({ node }) => names.includes(node)));
+      return (await readinessAnswer(facade)).filter(({ node }) => names.includes(node));
     },
   );
 }

@@ -1,16 +1,15 @@
 import * as Type from "typebox";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { invalid } from "../../model/errors.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { ShareSessionSchema } from "../schemas/file-servers.ts";
+import { responses } from "../schemas/common.ts";
 
 const word = Type.Optional(Type.String({ minLength: 1, maxLength: 4_096 }));
 const filter = Type.Object({ client: word, user: word, share: word, file: word }, { additionalProperties: false });
 const common = {
   tags: ["share"],
   params: Type.Object({ role: Type.String() }),
-  response: { 200: Type.Array(ShareSessionSchema), ...failures },
+  response: responses("shareSessions"),
 };
 
 /** These start programs on the nodes and show the names of files, so they are not for users who may only read. */
@@ -19,7 +18,7 @@ export function shareSessionRoutes(server: ApiServer, facade: ServiceFacade): vo
   server.get(
     "/file-servers/:role/sessions",
     { config: { needs: "Full" }, schema: { operationId: "shareSessions", summary, querystring: filter, ...common } },
-    async ({ params, query }) => mutable(await facade.shareSessions(params.role, query, false)),
+    async ({ params, query }) => await facade.shareSessions(params.role, query, false),
   );
   server.post(
     "/file-servers/:role/sessions/close",
@@ -29,7 +28,7 @@ export function shareSessionRoutes(server: ApiServer, facade: ServiceFacade): vo
     },
     async ({ params, body }) => {
       if (Object.keys(body).length === 0) throw invalid("client", "give a client, a user, a share or a file");
-      return mutable(await facade.shareSessions(params.role, body, true));
+      return await facade.shareSessions(params.role, body, true);
     },
   );
 }

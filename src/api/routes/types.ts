@@ -1,9 +1,7 @@
-import * as Type from "typebox";
 import { describeNodes } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { NodeTypesSchema } from "../schemas/nodes.ts";
+import { responses } from "../schemas/common.ts";
 
 /** Modules of users' resource types are files of the nodes, not of the cluster: each node reads its own. */
 export function typeRoutes(server: ApiServer, facade: ServiceFacade): void {
@@ -14,7 +12,7 @@ export function typeRoutes(server: ApiServer, facade: ServiceFacade): void {
         operationId: "typeReload",
         tags: ["type"],
         summary: "Load the modules of resource types again on every node that is up",
-        response: { 200: Type.Array(NodeTypesSchema), ...failures },
+        response: responses("nodeTypes"),
       },
     },
     async () => {
@@ -29,7 +27,7 @@ export function typeRoutes(server: ApiServer, facade: ServiceFacade): void {
             },
         ),
       );
-      return mutable(answers);
+      return answers;
     },
   );
 }

@@ -1,9 +1,8 @@
 import * as Type from "typebox";
 import { describeNodes } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { UnitFixSchema } from "../schemas/nodes.ts";
+import { responses } from "../schemas/common.ts";
 
 const UNITS_MAX = 16;
 const NAME_LENGTH_MAX = 255;
@@ -29,7 +28,7 @@ export function unitRoutes(server: ApiServer, facade: ServiceFacade): void {
           },
           { additionalProperties: false },
         ),
-        response: { 200: Type.Array(UnitFixSchema), ...failures },
+        response: responses("unitFixes"),
       },
     },
     async (request) => {
@@ -46,7 +45,7 @@ export function unitRoutes(server: ApiServer, facade: ServiceFacade): void {
             },
         ),
       );
-      return mutable(answers);
+      return answers;
     },
   );
 }

@@ -1,10 +1,9 @@
 import * as Type from "typebox";
-import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { hashOfToken, newUserToken } from "../../security/user-token.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { NameSchema } from "../schemas/common.ts";
-import { UserTokenSchema, UserTokenWishSchema } from "../schemas/users.ts";
+import { NameSchema, responses } from "../schemas/common.ts";
+import { UserTokenWishSchema } from "../schemas/users.ts";
 import { change } from "./answers.ts";
 
 const VALID_MS = 90 * 24 * 3_600_000;
@@ -20,7 +19,7 @@ export function userRoutes(server: ApiServer, facade: ServiceFacade): void {
         summary: "Create a token for a user, and revoke the previous one",
         params: Type.Object({ user: NameSchema }),
         body: UserTokenWishSchema,
-        response: { 200: UserTokenSchema, ...failures },
+        response: responses("token"),
       },
     },
     async (request) => {

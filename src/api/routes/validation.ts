@@ -1,60 +1,8 @@
 import * as Type from "typebox";
-import type { Static } from "typebox";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { choice, closed, orNull, text } from "../../http/schemas.ts";
-import { CHECK_OUTCOMES, FINDING_LEVELS, VALIDATION_CATEGORIES } from "../../model/validation.ts";
-import type { ValidationReport } from "../../model/validation.ts";
+import { closed } from "../../http/schemas.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { NameSchema } from "../schemas/common.ts";
-import type { Same } from "../schemas/common.ts";
-
-const FindingSchema = Type.Object({
-  key: text("The same in every report that has this problem."),
-  level: choice(FINDING_LEVELS),
-  text: Type.String(),
-  command: text("Fixes the problem, or shows its cause."),
-  machine: orNull(text("Where to run the command; null = on any node.")),
-  repair: orNull(text("The repair that `fix` makes.")),
-  isNew: Type.Boolean({ description: "The previous report did not have it." }),
-});
-
-const summary = {
-  id: Type.String(),
-  cluster: orNull(Type.String()),
-  startedAtWallMs: Type.Number(),
-  durationMs: Type.Number(),
-  machines: Type.Array(Type.Object({ name: Type.String(), description: orNull(Type.String()) })),
-  counts: Type.Object({
-    failed: Type.Number(),
-    warning: Type.Number(),
-    notChecked: Type.Number(),
-    passed: Type.Number(),
-    notApplicable: Type.Number(),
-  }),
-};
-
-const ReportSchema = Type.Object({
-  ...summary,
-  checks: Type.Array(
-    Type.Object({
-      id: Type.String(),
-      category: choice(VALIDATION_CATEGORIES),
-      title: Type.String(),
-      why: text("Why its findings matter."),
-      outcome: choice(CHECK_OUTCOMES),
-      findings: Type.Array(FindingSchema),
-      unchecked: Type.Array(text("What could not be checked, and why.")),
-      notes: Type.Array(Type.String()),
-    }),
-  ),
-  previous: orNull(text("The report that this one was compared with.")),
-  resolved: Type.Array(FindingSchema),
-  repairs: Type.Array(Type.Object({ machine: Type.String(), command: Type.String(), problem: orNull(Type.String()) })),
-  notKept: orNull(text("Why the report could not be stored.")),
-});
-
-true satisfies Same<ValidationReport, Static<typeof ReportSchema>>;
+import { NameSchema, responses } from "../schemas/common.ts";
 
 const RequestSchema = Type.Object(
   {
@@ -75,7 +23,7 @@ export function validationRoutes(server: ApiServer, facade: ServiceFacade): void
       schema: {
         ...about("validationRun", "Validate the cluster, and keep the report on the responding node"),
         body: RequestSchema,
-        response: { 200: ReportSchema, ...failures },
+        response: responses("validationReport"),
       },
     },
     async (request) => {
@@ -84,7 +32,7 @@ export function validationRoutes(server: ApiServer, facade: ServiceFacade): void
         Boolean,
       );
       if (changes.length > 0) await server.audit.recordNow(request, `validation with ${changes.join(" and ")}`);
-      return mutable(await (await facade.validation()).run(request.body));
+      return await (await facade.validation()).run(request.body);
     },
   );
   server.get(
@@ -93,10 +41,10 @@ export function validationRoutes(server: ApiServer, facade: ServiceFacade): void
       config,
       schema: {
         ...about("validationList", "The validation reports that the responding node has kept, newest first"),
-        response: { 200: Type.Array(Type.Object(summary)), ...failures },
+        response: responses("validationSummaries"),
       },
     },
-    async () => mutable(await (await facade.validation()).reports.list()),
+    async () => await (await facade.validation()).reports.list(),
   );
   server.get(
     "/validations/:report",
@@ -105,9 +53,9 @@ export function validationRoutes(server: ApiServer, facade: ServiceFacade): void
       schema: {
         ...about("validationShow", "One validation report"),
         params: Type.Object({ report: Type.String({ maxLength: 64 }) }),
-        response: { 200: ReportSchema, ...failures },
+        response: responses("validationReport"),
       },
     },
-    async ({ params }) => mutable(await (await facade.validation()).reports.find(params.report)),
+    async ({ params }) => await (await facade.validation()).reports.find(params.report),
   );
 }

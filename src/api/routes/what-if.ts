@@ -1,14 +1,13 @@
 import { withStoredValues } from "../../core/index.ts";
-import { failures, mutable } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
-import { ref } from "../../http/schemas.ts";
 import { commands } from "../../model/commands/index.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid } from "../../model/errors.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { checkCommandSize } from "../../service/sending.ts";
 import { isAdministrator, runnerOf } from "../callers.ts";
-import { HypothesesSchema, PlanSchema } from "../schemas/explanations.ts";
+import { responses } from "../schemas/common.ts";
+import { HypothesesSchema } from "../schemas/what-if.ts";
 
 /** Commands with many properties. */
 const BODY_BYTES_MAX = 1024 * 1024;
@@ -24,7 +23,7 @@ export function whatIfRoutes(server: ApiServer, facade: ServiceFacade): void {
         tags: ["cluster"],
         summary: "Simulate commands and failures",
         body: HypothesesSchema,
-        response: { 200: ref(PlanSchema), ...failures },
+        response: responses("plan"),
       },
     },
     async (request) => {
@@ -32,7 +31,7 @@ export function whatIfRoutes(server: ApiServer, facade: ServiceFacade): void {
       const steps = request.body.steps.map((step) =>
         step.what === "command" ? { ...step, command: withStoredValues(facade.state(), step.command) } : step,
       );
-      return mutable(await facade.whatIf(steps, runnerOf(request), isAdministrator(request)));
+      return await facade.whatIf(steps, runnerOf(request), isAdministrator(request));
     },
   );
 }

@@ -1,44 +1,11 @@
 import * as Type from "typebox";
-import type { Mutable } from "../../http/answers.ts";
-import { closed, component, number, orNull, text } from "../../http/schemas.ts";
+import { failures } from "../../http/answers.ts";
+import { closed } from "../../http/schemas.ts";
+import type { Answers } from "./answer-types.ts";
 
-/** Schemas shared by many responses. */
+/** Schemas shared by many routes. */
 
 export const NameSchema = Type.String({ minLength: 1, maxLength: 64, description: "Name or id." });
-
-export const PropertyValueSchema = Type.Union([
-  Type.String(),
-  Type.Number(),
-  Type.Boolean(),
-  Type.Array(Type.String(), { maxItems: 256 }),
-]);
-
-export const PropertyBagSchema = Type.Record(Type.String({ maxLength: 64 }), PropertyValueSchema, {
-  description: "Property names and values; see docs/reference/properties.",
-});
-
-export const ReasonSchema = component(
-  "Reason",
-  Type.Object({
-    text: text("The reason for its state, in a sentence."),
-    rule: text("Short name of the rule that decided."),
-    sinceMs: number("Cluster time."),
-    forMs: number("Time in this state."),
-    command: orNull(text("The one command that helps.")),
-  }),
-);
-
-export const KnownSchema = component(
-  "Known",
-  Type.Object(
-    {
-      by: text("The responding node."),
-      forMs: orNull(number("For how long it has not known more; null = since its service started, or longer.")),
-      lastState: orNull(text("The state that it knew last.")),
-    },
-    { description: "Set when the state is only the last one known to a node without quorum." },
-  ),
-);
 
 const Flag = Type.Unsafe<"true" | "false">({ type: "string", enum: ["true", "false"] });
 
@@ -64,15 +31,7 @@ export const ChangeQuerySchema = Type.Object(
   closed,
 );
 
-/** Whether a model type and a schema match, ignoring "readonly". */
-export type Same<A, B> = [Mutable<A>] extends [Mutable<B>] ? true : never;
-
-const settingChange = { name: Type.String(), from: Type.String(), to: Type.String() };
-
-export const SettingChangesSchema = Type.Array(Type.Object(settingChange), {
-  description: "Old and new values, as they are written on the command line. Secrets are hidden.",
-});
-
-export const PendingChangesSchema = Type.Array(Type.Object({ resource: Type.String(), ...settingChange }), {
-  description: "Values that running resources were started with (from), and that their next start will use (to).",
-});
+/** The responses of a route. The compiler checks its handler against the type, and /openapi.json has the schema. */
+export function responses<Name extends keyof Answers>(answer: Name) {
+  return { 200: Type.Unsafe<Answers[Name]>({ answer }), ...failures };
+}

@@ -11,8 +11,7 @@ import { EVENT_LEVELS } from "../../model/events.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { Access, AffinityRuleType, FaultDomainType, WitnessKinds } from "../../model/states.ts";
-import { SubscriptionSchema } from "./alerts.ts";
-import { NameSchema, PendingChangesSchema } from "./common.ts";
+import { NameSchema } from "./common.ts";
 
 /** The configuration of a cluster as a document, as it crosses the API. What is not known in it is refused. */
 
@@ -26,6 +25,15 @@ const byName = <Schema extends TSchema>(schema: Schema) =>
 const namesOf = (description: string) => Type.Optional(Type.Array(NameSchema, { description }));
 const startsAfter = namesOf("Roles and orders that must be ready first.");
 const rolesOf = namesOf("Names of roles.");
+
+const SubscriptionSchema = Type.Object(
+  {
+    filter: text("The name that the tool gave to its filter."),
+    listener: text("The name that it gave to its listener."),
+    query: text("Which events it wants, in WQL."),
+  },
+  closed,
+);
 
 const ResourceDocumentSchema = Type.Object(
   {
@@ -131,26 +139,3 @@ export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
     closed,
   ),
 );
-
-export const DocumentChangesSchema = Type.Object({
-  commands: Type.Array(
-    Type.Object({
-      command: Type.Unsafe<object>({ type: "object", additionalProperties: true }),
-      words: text("As it is typed."),
-    }),
-  ),
-  others: Type.Array(text("An object that exists but is not in the document, such as 'role web'.")),
-  restartPending: Type.Optional(PendingChangesSchema),
-  warnings: Type.Optional(Type.Array(text("About a value that may not mean what its author thinks."))),
-});
-
-export const RestorePlanSchema = Type.Object({
-  ...DocumentChangesSchema.properties,
-  obstacles: Type.Array(
-    Type.Object({
-      what: text("Such as 'resource db'."),
-      problem: Type.String(),
-      outcome: text("What the commands do about it."),
-    }),
-  ),
-});

@@ -16,10 +16,6 @@ export const IssueTokenSchema = Type.Object(
   },
   closed,
 );
-export const JoinTokenSchema = Type.Object({
-  token: Type.String({ description: "For one machine, once." }),
-  expiresAtWallMs: Type.Number(),
-});
 export const JoinRequestSchema = Type.Object(
   {
     id: Type.String({ maxLength: 32 }),
@@ -33,37 +29,3 @@ export const JoinRequestSchema = Type.Object(
   },
   closed,
 );
-const MemberSchema = Type.Object({ id: Type.Number(), name: Type.String(), addresses: Type.Array(Type.String()) });
-const KeySetSchema = Type.Object({
-  generation: Type.Number(),
-  key: Type.String(),
-  formerKeys: Type.Array(Type.String()),
-  token: Type.String(),
-  engineKey: Type.String({ description: "Base64." }),
-  authority: Type.String(),
-  authorityKey: Type.String(),
-  machines: Type.Array(Type.String()),
-});
-export const JoinAnswerSchema = Type.Object({
-  clusterId: Type.String(),
-  clusterName: Type.String(),
-  founders: Type.Array(
-    Type.Object({
-      id: Type.Number(),
-      name: Type.String(),
-      store: Type.String(),
-      addresses: Type.Optional(Type.Array(Type.String())),
-    }),
-  ),
-  foundingLevel: Type.Number(),
-  members: Type.Object({ tokenMs: Type.Number(), nodes: Type.Array(MemberSchema) }),
-  host: Type.Object({
-    node: Type.String(),
-    id: Type.Number(),
-    tokenMs: Type.Number(),
-    apiPort: Type.Number(),
-    transferPort: Type.Number(),
-  }),
-  ...KeySetSchema.properties,
-  certificate: Type.String(),
-});

@@ -1,77 +1,8 @@
 import * as Type from "typebox";
-import type { Static } from "typebox";
-import { choice, closed, component, names, number, orNull, ref, text } from "../../http/schemas.ts";
-import type {
-  MachineChange,
-  MachineImport,
-  MachineOutcome,
-  MachineSnapshot,
-  MachineView,
-  NewMachine,
-} from "../../model/machine-requests.ts";
-import { DISK_FORMATS, DISK_MEDIA } from "../../model/machines.ts";
+import { closed } from "../../http/schemas.ts";
 import { IMAGE_BYTES } from "../../model/rbd.ts";
-import { ResourceState } from "../../model/states.ts";
-import { ReasonSchema } from "./common.ts";
-import type { Same } from "./common.ts";
 
-/** Virtual machines as they cross the API. */
-
-const device = { name: Type.String(), slot: number("On the guest's PCI bus.") };
-
-const HardwareSchema = Type.Object({
-  uuid: Type.String(),
-  memoryMib: Type.Number(),
-  processors: Type.Number(),
-  machineType: Type.String(),
-  cpuModel: Type.String(),
-  firmware: choice(["bios", "uefi"]),
-  kernel: orNull(Type.Object({ path: Type.String(), initrd: Type.String(), arguments: Type.String() })),
-  stateDirectory: orNull(text("Holds the saved memory and the UEFI variables.")),
-  disks: Type.Array(
-    Type.Object({
-      ...device,
-      source: Type.String(),
-      kind: choice(["file", "rbd", "iscsi"]),
-      format: choice(DISK_FORMATS),
-      media: choice(DISK_MEDIA),
-      settings: Type.Record(Type.String(), Type.String()),
-    }),
-  ),
-  networks: Type.Array(Type.Object({ ...device, bridge: Type.String(), mac: Type.String() })),
-});
-
-export const MachineSchema = component(
-  "Machine",
-  Type.Object({
-    name: text("The name of its role."),
-    resource: Type.String(),
-    state: names(ResourceState),
-    ownerNode: orNull(Type.String()),
-    movingTo: orNull(Type.String()),
-    reason: ref(ReasonSchema),
-    restartPending: Type.Array(
-      Type.Object({ resource: Type.String(), name: Type.String(), from: Type.String(), to: Type.String() }),
-    ),
-    hardware: orNull(HardwareSchema),
-    problem: orNull(text("Why its properties are invalid.")),
-  }),
-);
-
-export const MachineOutcomeSchema = component(
-  "MachineOutcome",
-  Type.Object({
-    name: Type.String(),
-    steps: Type.Array(text("What was done, or what a dry run would do.")),
-    warnings: Type.Array(Type.String()),
-  }),
-);
-
-export const MachineSnapshotSchema = Type.Object({
-  name: Type.String(),
-  atMs: number("Wall time of its creation."),
-  disks: Type.Array(text("A disk that has it.")),
-});
+/** Requests about virtual machines. */
 
 const WORD = { minLength: 1, maxLength: 1_024 };
 const word = (description: string) => Type.Optional(Type.String({ ...WORD, description }));
@@ -139,10 +70,3 @@ export const MachineImportSchema = Type.Object(
   },
   closed,
 );
-
-true satisfies Same<MachineView, Static<typeof MachineSchema>>;
-true satisfies Same<MachineOutcome, Static<typeof MachineOutcomeSchema>>;
-true satisfies Same<MachineSnapshot, Static<typeof MachineSnapshotSchema>>;
-true satisfies Same<NewMachine, Static<typeof NewMachineSchema>>;
-true satisfies Same<MachineChange, Static<typeof MachineChangeSchema>>;
-true satisfies Same<MachineImport, Static<typeof MachineImportSchema>>;

@@ -1,0 +1,62 @@
+import type { AnswerOf, QueryName } from "../../client/queries.ts";
+import type { AlertTrial } from "../../model/alerts.ts";
+import type { AuditEntry } from "../../model/audit.ts";
+import type { ClusterBackup, RestorePlan } from "../../model/backup.ts";
+import type { DocumentChanges } from "../../model/cluster-document.ts";
+import type { DisksOfNode, GrownDisk } from "../../model/disks.ts";
+import type { DomainOutcome } from "../../model/domain.ts";
+import type { ClusterEvent } from "../../model/events.ts";
+import type { Done, Plan } from "../../model/explanations.ts";
+import type { Failover } from "../../model/failovers.ts";
+import type { FenceTest } from "../../model/fence-test.ts";
+import type { ShareSession } from "../../model/file-servers.ts";
+import type { UnitFix } from "../../model/findings.ts";
+import type { HistoryEntry, HistoryLine, OutputLine, PastView } from "../../model/history.ts";
+import type { KeysView } from "../../model/keys.ts";
+import type { MachineOutcome, MachineSnapshot } from "../../model/machine-requests.ts";
+import type { OverviewView } from "../../model/overview.ts";
+import type { ImageAnswer } from "../../model/rbd.ts";
+import type { IssuedToken } from "../../model/users.ts";
+import type { ValidationReport, ValidationSummary } from "../../model/validation.ts";
+import type { NodeTypes } from "../../model/views.ts";
+import type { JoinAnswer } from "../../service/peers/joining.ts";
+
+/** The answers of the routes that are not declared as queries. */
+interface OtherAnswers {
+  command: Done;
+  plan: Plan;
+  overview: OverviewView;
+  keys: KeysView;
+  auditEntries: readonly AuditEntry[];
+  events: readonly ClusterEvent[];
+  failovers: readonly Failover[];
+  historyLines: readonly HistoryLine[];
+  historyEntry: HistoryEntry;
+  past: PastView;
+  outputLines: readonly OutputLine[];
+  backup: ClusterBackup;
+  documentChanges: DocumentChanges;
+  restorePlan: RestorePlan;
+  validationReport: ValidationReport;
+  validationSummaries: readonly ValidationSummary[];
+  join: JoinAnswer;
+  token: IssuedToken;
+  alertTrials: readonly AlertTrial[];
+  unitFixes: readonly UnitFix[];
+  nodeTypes: readonly NodeTypes[];
+  devices: readonly DisksOfNode[];
+  rbdImages: readonly ImageOfNode[];
+  grownDisk: GrownDisk;
+  fenceTest: FenceTest;
+  shareSessions: readonly ShareSession[];
+  domainOutcome: DomainOutcome;
+  vmOutcome: MachineOutcome;
+  vmSnapshots: readonly MachineSnapshot[];
+}
+
+interface ImageOfNode extends ImageAnswer {
+  readonly node: string;
+}
+
+/** The type of every answer. `npm run docs` writes their schemas to `answers.json`, for /openapi.json. */
+export type Answers = OtherAnswers & { [Name in QueryName]: AnswerOf<Name> };
