@@ -2,8 +2,7 @@ import { spawnSync } from "node:child_process";
 import { dirname } from "node:path";
 import { objects } from "../src/automation/declaration.ts";
 import type { Collection, Method, ObjectDeclaration, Value } from "../src/automation/declaration.ts";
-import { requestNamed, requests, WORK_LIMIT_MS } from "../src/automation/requests.ts";
-import type { Request } from "../src/automation/requests.ts";
+import { requestNamed, requests } from "../src/automation/requests.ts";
 import { queries } from "../src/client/queries.ts";
 import { PUBLIC_SOCKET } from "../src/host/credentials.ts";
 import { DIRECTORY_DEFAULT } from "../src/host/settings.ts";
@@ -11,6 +10,8 @@ import { pathFields } from "../src/model/commands/declaration.ts";
 import { namedCommands } from "../src/model/commands/words.ts";
 import { ErrorCatalogue } from "../src/model/errors.ts";
 import type { ErrorCode } from "../src/model/errors.ts";
+import { PROCEDURE_LIMIT_MS } from "../src/model/procedures/declaration.ts";
+import { PROCEDURE_NAMES } from "../src/model/procedures/index.ts";
 
 /** Writes the object model for scripts in both languages from its one declaration: `npm run docs`. */
 
@@ -26,6 +27,7 @@ const OWN_ERRORS: readonly ErrorCode[] = [
   "MUSTER_NOT_REACHABLE",
   "MUSTER_OTHER_CLUSTER",
   "MUSTER_RESOURCE_FAILED",
+  "MUSTER_SERVICE_TOO_OLD",
   "MUSTER_TIMEOUT",
 ];
 
@@ -55,7 +57,8 @@ export function typescriptModel(): string {
     `import type { AnswerOf } from "../client/queries.ts";`,
     `import type { DomainOutcome } from "../model/domain.ts";`,
     `import type { ShareSession } from "../model/file-servers.ts";`,
-    `import type { MachineOutcome, MachineSnapshot } from "../model/machine-requests.ts";`,
+    `import type { MachineSnapshot } from "../model/machine-requests.ts";`,
+    `import type { ProcedureOutcome } from "../model/procedures/declaration.ts";`,
     `import type { ValidationReport } from "../model/validation.ts";`,
     `import type { FieldsOf } from "./requests.ts";`,
     `import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";`,
@@ -133,9 +136,9 @@ function collectionType({ object, creates, deletes, changes }: Collection): stri
 }
 
 function parameter(of: { readonly command: Method["command"] }, field: string): string {
-  // The targets and disks of iSCSI and of machines are neither nodes nor cluster disks.
+  // The targets and disks of iSCSI, of virtual machines and of `disk add` are neither nodes nor cluster disks.
   const type =
-    field in KINDS && !/^(iscsi|vm) /.test(of.command)
+    field in KINDS && !/^(iscsi|vm|disk) /.test(of.command)
       ? `string | ${KINDS[field]}`
       : `FieldsOf<"${of.command}">["${field}"]`;
   return `${field}${isOptional(of, field) ? "?" : ""}: ${type}`;
@@ -152,16 +155,19 @@ function parameters(method: Method): string {
 
 /** @returns packaging/python/muster/tables.py */
 export function pythonTables(): string {
-  const commands = [...namedCommands.keys(), ...Object.keys(requests)].flatMap((name) => {
-    const { api } = requestNamed(name);
-    if (api === null) return [];
-    const [method = "", path = ""] = api.split(" ");
-    const sets = namedCommands.get(name)?.named.sets ?? {};
-    return [[name, [method, path.replace(/:(\w+)/g, "{$1}"), pathFields({ api }), sets]] as const];
-  });
-  const direct = Object.entries<Request>(requests).flatMap(([name, { verb, fields, inQuery = [] }]) =>
-    verb === undefined ? [[name, [Object.keys(fields), inQuery]] as const] : [],
+  const commands = [...new Set([...namedCommands.keys(), ...PROCEDURE_NAMES, ...Object.keys(requests)])].flatMap(
+    (name) => {
+      const { api } = requestNamed(name);
+      if (api === null) return [];
+      const [method = "", path = ""] = api.split(" ");
+      const sets = namedCommands.get(name)?.named.sets ?? {};
+      return [[name, [method, path.replace(/:(\w+)/g, "{$1}"), pathFields({ api }), sets]] as const];
+    },
   );
+  const direct = [...PROCEDURE_NAMES, ...Object.keys(requests)].flatMap((name) => {
+    const { verb, fields, inQuery = [] } = requestNamed(name);
+    return verb === undefined ? [[name, [Object.keys(fields), inQuery]] as const] : [];
+  });
   return [
     `"""What the API is asked for. ${FROM}"""`,
     "",
@@ -180,7 +186,7 @@ export function pythonTables(): string {
     "",
     "# Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.",
     ...table("DIRECT", direct),
-    `WORK_LIMIT_S = ${WORK_LIMIT_MS / 1_000}`,
+    `WORK_LIMIT_S = ${PROCEDURE_LIMIT_MS / 1_000}`,
     "",
     "# Code: its message, and what to do next.",
     ...table(

@@ -33,6 +33,15 @@ declare module "fastify" {
   }
 }
 
+/** What the audit log needs to know of a procedure. */
+export interface ProcedureTrail {
+  readonly origin: Pick<Requester, "who" | "from">;
+  /** The commands that it sent or planned. A refusal may quote their values. */
+  readonly commands: Command[];
+  /** The ids of its commands that were refused. */
+  readonly refusedIds: string[];
+}
+
 const REPORT_AFTER_MS = 1_000;
 const REPORT_TIMEOUT_MS = 5_000;
 /** Different reports of one user that wait; further ones are counted together. */
@@ -82,7 +91,8 @@ export function requesterOf(request: FastifyRequest, facade: ServiceFacade, comm
   return requester;
 }
 
-function originOf(request: FastifyRequest, facade: ServiceFacade): Pick<Requester, "who" | "from"> {
+/** Who sends a request, and from where. */
+export function originOf(request: FastifyRequest, facade: ServiceFacade): Pick<Requester, "who" | "from"> {
   return { who: request.caller?.name ?? "root", from: addressOf(request) ?? facade.nodeName };
 }
 
@@ -103,6 +113,10 @@ function wordsToHide(command: Command): string[] {
   return propertyTexts(command)
     .flatMap((text) => [text, ...(text.split(SECRET_MARK)[1]?.split(/\s+/) ?? [])])
     .filter(({ length }) => length >= SECRET_LENGTH_MIN);
+}
+
+function refusalText(refusal: MusterError | null, hidden: readonly string[]): string | null {
+  return refusal && auditText(hidden.reduce((message, text) => message.replaceAll(text, HIDDEN), refusal.message));
 }
 
 /** Load balancing has no secrets, and its commands are only in the body. */
@@ -133,14 +147,24 @@ class AuditReporter {
     const { what, role } =
       asked === null ? { what: routeText(request), role: null } : this.#describe(asked.command, refusal !== null);
     const texts = asked === null ? [] : wordsToHide(asked.command);
-    const why =
-      refusal && auditText(texts.reduce((message, text) => message.replaceAll(text, HIDDEN), refusal.message));
+    const why = refusalText(refusal, texts);
     const change = { ...originOf(request, this.#facade), what, refusal: why };
     if (why === null || this.#mayReportRefusal(change.who))
       this.#facade.history.events.own("Asked", askedText(change), { group: role });
     // After a time-out the command may still take effect, and then its entry is right.
     const refusedIds = asked === null || refusal?.code === "MUSTER_TIMEOUT" ? [] : [asked.requester.id];
     if (asked === null || why !== null) this.#add({ ...change, role, count: 1, refusedIds });
+  }
+
+  /** Records a procedure as one entry, besides those of its commands. @param refusal null = it has succeeded */
+  onProcedure(title: string, input: object, trail: ProcedureTrail, refusal: MusterError | null): void {
+    const { origin, commands, refusedIds } = trail;
+    const why = refusalText(refusal, [input as Command, ...commands].flatMap(wordsToHide));
+    const change = { ...origin, what: auditText(title), refusal: why };
+    const role = commands.map((one) => this.#describe(one, true).role).findLast((one) => one !== null) ?? null;
+    if (why === null || this.#mayReportRefusal(change.who))
+      this.#facade.history.events.own("Asked", askedText(change), { group: role });
+    this.#add({ ...change, role, count: 1, refusedIds });
   }
 
   /** Records an action before it is carried out, because this node may not survive it. @throws MusterError */

@@ -39,6 +39,7 @@ import { machineRoutes } from "./routes/machines.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
 import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
 import { outputRoutes } from "./routes/output.ts";
+import { procedureRoutes } from "./routes/procedures.ts";
 import { queryRoutes } from "./routes/queries.ts";
 import { readinessRoutes } from "./routes/readiness.ts";
 import { shareSessionRoutes } from "./routes/share-sessions.ts";
@@ -103,6 +104,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
   await server.register(
     async (routes) => {
       commandRoutes(routes as ApiServer, facade);
+      procedureRoutes(routes as ApiServer, facade);
       queryRoutes(routes as ApiServer, facade);
       typeRoutes(routes as ApiServer, facade);
       diskRoutes(routes as ApiServer, facade);

@@ -81,7 +81,7 @@ export interface Method {
     | "readonly ShareSession[]"
     | "DomainOutcome"
     | "ValidationReport"
-    | "MachineOutcome"
+    | "ProcedureOutcome"
     | "readonly MachineSnapshot[]"
     | "{ readonly xml: string }";
 }

@@ -59,7 +59,13 @@ const Cluster: ObjectDeclaration = {
       deletes: "Delete",
     },
     ResourceTypes: { words: "The types that resources can have", object: "ResourceType", lists: "type list" },
-    Disks: { words: "All cluster disks", object: "Disk", lists: "disk list", deletes: "Delete" },
+    Disks: {
+      words: "All cluster disks",
+      object: "Disk",
+      lists: "disk list",
+      creates: { command: "disk add", fields: ["name", "disk", "fileSystem", "force", "driver"] },
+      deletes: "Delete",
+    },
     FileServers: { words: "All file servers", object: "FileServer", lists: "share list" },
     SharedVolumes: {
       words: "All shared volumes",
@@ -87,7 +93,7 @@ const Cluster: ObjectDeclaration = {
     LeaveDomain: { command: "cluster leave-domain", fields: ["force"], answers: "DomainOutcome" },
     ChangeDomainPassword: { command: "cluster change-domain-password", fields: [], answers: "DomainOutcome" },
     Validate: { command: "cluster validate", fields: ["fix"], answers: "ValidationReport" },
-    ImportVirtualMachine: { command: "vm import", fields: ["xml", "name", "path"], answers: "MachineOutcome" },
+    ImportVirtualMachine: { command: "vm import", fields: ["xml", "name", "path"], answers: "ProcedureOutcome" },
     SetUpdateOptions: { command: "update set", fields: ["properties"] },
     StartUpdateScan: { command: "update scan", fields: ["properties"] },
     StartUpdateRun: { command: "update run", fields: ["properties"] },
@@ -269,6 +275,8 @@ const Disk: ObjectDeclaration = {
     ReachedBy: { words: "The nodes that reach it", object: "Node", lists: "node list", reads: "reachedBy" },
   },
   methods: {
+    Grow: { command: "disk grow", fields: ["sizeBytes"], answers: "ProcedureOutcome" },
+    ReplaceCopy: { command: "disk replace", fields: ["copy", "force"], answers: "ProcedureOutcome" },
     Format: { command: "disk format", fields: ["force"] },
     TakeOver: { command: "disk take-over", fields: [] },
     Suspend: { command: "disk maintenance", fields: [] },
@@ -370,7 +378,7 @@ const IscsiTarget: ObjectDeclaration = {
 const changesMachine = (command: CommandName, fields: readonly string[], words?: string): Method => ({
   command,
   fields,
-  answers: "MachineOutcome",
+  answers: "ProcedureOutcome",
   ...(words !== undefined && { words: `${words}, effective at the next start` }),
 });
 

@@ -1,7 +1,8 @@
 import type { AnswerOf } from "../client/queries.ts";
 import type { DomainOutcome } from "../model/domain.ts";
 import type { ShareSession } from "../model/file-servers.ts";
-import type { MachineOutcome, MachineSnapshot } from "../model/machine-requests.ts";
+import type { MachineSnapshot } from "../model/machine-requests.ts";
+import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import type { ValidationReport } from "../model/validation.ts";
 import type { FieldsOf } from "./requests.ts";
 import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";
@@ -63,7 +64,19 @@ export interface Cluster extends Everything {
   /** The types that resources can have. */
   readonly ResourceTypes: Collection<ResourceType> & Indexed<ResourceType>;
   /** All cluster disks. */
-  readonly Disks: Collection<Disk> & Deletes & Indexed<Disk>;
+  readonly Disks: Collection<Disk> &
+    Creates<
+      Disk,
+      [
+        name: FieldsOf<"disk add">["name"],
+        disk: FieldsOf<"disk add">["disk"],
+        fileSystem?: FieldsOf<"disk add">["fileSystem"],
+        force?: FieldsOf<"disk add">["force"],
+        driver?: FieldsOf<"disk add">["driver"],
+      ]
+    > &
+    Deletes &
+    Indexed<Disk>;
   /** All file servers. */
   readonly FileServers: Collection<FileServer> & Indexed<FileServer>;
   /** All shared volumes. */
@@ -121,14 +134,15 @@ export interface Cluster extends Everything {
   /** Validate the cluster, and return the report. `fix`: make the repairs that findings name. */
   Validate(fix?: FieldsOf<"cluster validate">["fix"]): Promise<ValidationReport>;
   /**
-   * Take a stopped domain over from libvirt. The warnings name what was not carried over. `xml`: its domain XML.
-   * `name`: default: the domain's. `path`: a directory on shared storage for its own directory.
+   * Take a stopped domain over from libvirt, with its disks where they are. `xml`: libvirt's domain XML; the command
+   * line also takes the name of a domain. `name`: default: the domain's name. `path`: a directory on shared storage for
+   * its saved memory; default: the volume of its disks.
    */
   ImportVirtualMachine(
     xml: FieldsOf<"vm import">["xml"],
     name?: FieldsOf<"vm import">["name"],
     path?: FieldsOf<"vm import">["path"],
-  ): Promise<MachineOutcome>;
+  ): Promise<ProcedureOutcome>;
   /** Set the options of all later update runs, and their schedule. `properties`: properties, as NAME=VALUE. */
   SetUpdateOptions(properties?: FieldsOf<"update set">["properties"]): Promise<void>;
   /**
@@ -346,6 +360,19 @@ export interface Disk {
   readonly OwnerNode: Promise<Node | null>;
   /** The nodes that reach it. */
   readonly ReachedBy: Collection<Node> & Indexed<Node>;
+  /**
+   * Use the space that was added to a disk at the storage. Its role keeps running. `sizeBytes`: only for a Ceph image:
+   * enlarge it to this size first, such as 20G.
+   */
+  Grow(sizeBytes?: FieldsOf<"disk grow">["sizeBytes"]): Promise<ProcedureOutcome>;
+  /**
+   * Replace or rebuild one copy of a replicated disk. Its role keeps running. `copy`: the new copy, as NODE:DEVICE; the
+   * present device of a copy rebuilds that copy. `force`: use the new device even if it holds data, which is lost.
+   */
+  ReplaceCopy(
+    copy: FieldsOf<"disk replace">["copy"],
+    force?: FieldsOf<"disk replace">["force"],
+  ): Promise<ProcedureOutcome>;
   /**
    * Create the file system of a cluster disk that lacks it, at its next start. `force`: format it even if it is not
    * empty.
@@ -611,48 +638,62 @@ export interface VirtualMachine {
    */
   Move(node?: string | Node, migration?: FieldsOf<"role move">["migration"], timeout?: number): Promise<boolean>;
   /**
-   * Change its hardware, effective at the next start. `memoryMib`: its memory in MiB. `processors`: how many it has.
-   * `cpuModel`: a named processor model of QEMU.
+   * Change the hardware of a virtual machine, effective at the next start. `memoryMib`: such as 512M or 4G; a new
+   * machine has 1G. `processors`: a new machine has 1. `cpuModel`: a named model of QEMU; a new machine has the best
+   * that all nodes support.
    */
   SetHardware(
     memoryMib?: FieldsOf<"vm set">["memoryMib"],
     processors?: FieldsOf<"vm set">["processors"],
     cpuModel?: FieldsOf<"vm set">["cpuModel"],
-  ): Promise<MachineOutcome>;
+  ): Promise<ProcedureOutcome>;
   /**
-   * Add a disk, effective at the next start. `addDiskBytes`: the size of a new, empty disk. `attachDisk`: an existing
-   * disk, as SOURCE or SOURCE,format=FORMAT. `addSharedDisk`: a virtual disk of the iSCSI target, or an iscsi:// URL.
+   * Add a disk, effective at the next start. `addDiskBytes`: the size of a new, empty disk, such as 20G. `attachDisk`:
+   * an existing file or rbd:POOL/IMAGE, with ,format=qcow2|raw. `addSharedDisk`: a virtual disk of Muster's iSCSI
+   * target, as DISK or ROLE/DISK, or an iscsi:// URL.
    */
   AddDisk(
     addDiskBytes?: FieldsOf<"vm set">["addDiskBytes"],
     attachDisk?: FieldsOf<"vm set">["attachDisk"],
     addSharedDisk?: FieldsOf<"vm set">["addSharedDisk"],
-  ): Promise<MachineOutcome>;
-  /** Remove a disk, effective at the next start. `removeDisk`: the name of a disk, whose data is kept. */
-  RemoveDisk(removeDisk?: FieldsOf<"vm set">["removeDisk"]): Promise<MachineOutcome>;
+  ): Promise<ProcedureOutcome>;
+  /** Remove a disk, effective at the next start. `removeDisk`: the name of a disk; its data is kept. */
+  RemoveDisk(removeDisk?: FieldsOf<"vm set">["removeDisk"]): Promise<ProcedureOutcome>;
   /** Add a network adapter, effective at the next start. `addNetwork`: the bridge of a new adapter. */
-  AddNetwork(addNetwork?: FieldsOf<"vm set">["addNetwork"]): Promise<MachineOutcome>;
-  /** Remove a network adapter, effective at the next start. `removeNetwork`: the name of an adapter. */
-  RemoveNetwork(removeNetwork?: FieldsOf<"vm set">["removeNetwork"]): Promise<MachineOutcome>;
-  /** Change its medium, effective at the next start. `iso`: a medium to insert; empty removes the drive. */
-  SetIso(iso?: FieldsOf<"vm set">["iso"]): Promise<MachineOutcome>;
-  /** Grow a disk, running or stopped. `sizeBytes`: the new size. `disk`: its name, if there are several. */
+  AddNetwork(addNetwork?: FieldsOf<"vm set">["addNetwork"]): Promise<ProcedureOutcome>;
+  /** Remove a network adapter, effective at the next start. `removeNetwork`: the name of an adapter, such as net1. */
+  RemoveNetwork(removeNetwork?: FieldsOf<"vm set">["removeNetwork"]): Promise<ProcedureOutcome>;
+  /** Change its medium, effective at the next start. `iso`: the path of an installation medium that all nodes have. */
+  SetIso(iso?: FieldsOf<"vm set">["iso"]): Promise<ProcedureOutcome>;
+  /**
+   * Grow a disk of a virtual machine, running or stopped. `sizeBytes`: the new size, such as 40G. `disk`: its name, if
+   * there are several.
+   */
   ResizeDisk(
     sizeBytes: FieldsOf<"vm resize">["sizeBytes"],
     disk?: FieldsOf<"vm resize">["disk"],
-  ): Promise<MachineOutcome>;
+  ): Promise<ProcedureOutcome>;
   /** Its snapshots, oldest first. */
   GetSnapshots(): Promise<readonly MachineSnapshot[]>;
-  /** Take a snapshot of its disks. `snapshot`: the name of the snapshot. */
-  CreateSnapshot(snapshot: FieldsOf<"vm snapshot create">["snapshot"]): Promise<MachineOutcome>;
-  /** Return the disks of the stopped machine to a snapshot. `snapshot`: the name of the snapshot. */
-  RevertToSnapshot(snapshot: FieldsOf<"vm snapshot revert">["snapshot"]): Promise<MachineOutcome>;
-  /** Delete a snapshot. `snapshot`: the name of the snapshot. */
-  DeleteSnapshot(snapshot: FieldsOf<"vm snapshot delete">["snapshot"]): Promise<MachineOutcome>;
+  /**
+   * Take a snapshot of all disks of a virtual machine at one instant, running or stopped. `snapshot`: the name of the
+   * snapshot.
+   */
+  CreateSnapshot(snapshot: FieldsOf<"vm snapshot create">["snapshot"]): Promise<ProcedureOutcome>;
+  /**
+   * Return the disks of a stopped virtual machine to a snapshot. Later data and saved memory are lost. `snapshot`: the
+   * name of the snapshot.
+   */
+  RevertToSnapshot(snapshot: FieldsOf<"vm snapshot revert">["snapshot"]): Promise<ProcedureOutcome>;
+  /** Delete a snapshot. The disks stay as they are. `snapshot`: the name of the snapshot. */
+  DeleteSnapshot(snapshot: FieldsOf<"vm snapshot delete">["snapshot"]): Promise<ProcedureOutcome>;
   /** Its hardware as libvirt's domain XML. */
   Export(): Promise<{ readonly xml: string }>;
-  /** Delete a machine that is off. `deleteFiles`: also the disks that Muster created for it. */
-  Delete(deleteFiles?: FieldsOf<"vm delete">["deleteFiles"]): Promise<MachineOutcome>;
+  /**
+   * Delete a virtual machine that is off. By default its disks are kept. `deleteFiles`: also delete the disks that
+   * Muster created for it, with their snapshots.
+   */
+  Delete(deleteFiles?: FieldsOf<"vm delete">["deleteFiles"]): Promise<ProcedureOutcome>;
 }
 
 /** A network: a subnet that nodes share. */

@@ -5,6 +5,7 @@ import type { Command } from "../model/commands/index.ts";
 import { namedCommands } from "../model/commands/words.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
+import { isProcedure } from "../model/procedures/index.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { quoteWord } from "../model/quote.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
@@ -48,7 +49,8 @@ export function createCluster(client: ClusterClient): object {
       return client.ask(question, about);
     },
     Run: async (command, fields) => {
-      await runRequest(client, command, fields);
+      const answer = await runRequest(client, command, fields);
+      return (isProcedure(command) ? answer : undefined) as never;
     },
     Changes: (filter = {}) => client.changes(filter),
   };

@@ -1,15 +1,20 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
-import { MACHINE_REQUEST_MS } from "../client/machines.ts";
 import { flag, name, optional, text } from "../model/commands/field.ts";
 import type { Fields, ValuesOf } from "../model/commands/field.ts";
 import { commands } from "../model/commands/index.ts";
 import type { Command, FieldsOf as FieldsOfNamed, NameOfCommand, Verb } from "../model/commands/index.ts";
 import { namedCommands } from "../model/commands/words.ts";
 import { invalid } from "../model/errors.ts";
+import { PROCEDURE_LIMIT_MS, routeOf } from "../model/procedures/declaration.ts";
+import type { Procedure } from "../model/procedures/declaration.ts";
+import { isProcedure, procedures } from "../model/procedures/index.ts";
+import type { InputOf, ProcedureName } from "../model/procedures/index.ts";
 import { ntHash } from "../security/nt-hash.ts";
-import { vmRequests } from "./machine-requests.ts";
 
-/** Requests that scripts can send besides the declared commands: the command line has hand-written forms of these. */
+/**
+ * Requests that scripts can send besides the declared commands and procedures: the command line has hand-written forms
+ * of these.
+ */
 
 export interface Request {
   /** Method and path, as in the declaration of a command. */
@@ -21,8 +26,6 @@ export interface Request {
   /** Fields that go into the query string. */
   readonly inQuery?: readonly string[];
 }
-
-export const WORK_LIMIT_MS = MACHINE_REQUEST_MS;
 
 const logged = <Of extends Verb>(verb: Of) => ({ ...commands[verb], verb });
 
@@ -37,6 +40,7 @@ const sessions = {
   file: optional(line("only clients that have this file open; the end of its path is enough")),
 };
 const group = name("the role of a file server");
+const ofVm = { group: name("the virtual machine") };
 const ou = optional(line("the container for a new computer object"));
 const force = optional(flag("do not contact the domain"));
 
@@ -64,7 +68,8 @@ export const requests = {
   "iscsi disk add": logged("iscsi.disk-add"),
   "iscsi disk grow": logged("iscsi.disk-grow"),
   "iscsi disk remove": logged("iscsi.disk-remove"),
-  ...vmRequests,
+  "vm snapshot list": { api: "GET /machines/:group/snapshots", words: "Its snapshots, oldest first", fields: ofVm },
+  "vm export": { api: "GET /machines/:group/libvirt", words: "Its hardware as libvirt's domain XML", fields: ofVm },
   "cluster validate": {
     api: "POST /validations",
     words: "Validate the cluster, and return the report",
@@ -108,14 +113,20 @@ export const requests = {
 type RequestName = keyof typeof requests;
 
 /** Everything that a script can run. */
-export type CommandName = NameOfCommand | RequestName;
+export type CommandName = NameOfCommand | ProcedureName | RequestName;
 
-export type FieldsOf<Name extends CommandName> = Name extends RequestName
-  ? ValuesOf<(typeof requests)[Name]["fields"]>
-  : FieldsOfNamed<Extract<Name, NameOfCommand>>;
+export type FieldsOf<Name extends CommandName> = Name extends ProcedureName
+  ? InputOf<Name>
+  : Name extends RequestName
+    ? ValuesOf<(typeof requests)[Name]["fields"]>
+    : FieldsOfNamed<Extract<Name, NameOfCommand>>;
 
 /** @throws MusterError if there is no such command */
 export function requestNamed(command: string): Request {
+  if (isProcedure(command)) {
+    const declaration: Procedure = procedures[command];
+    return { ...declaration, words: declaration.description, inQuery: routeOf(declaration).inQuery };
+  }
   if (Object.hasOwn(requests, command)) return requests[command as RequestName];
   const found = namedCommands.get(command);
   if (found === undefined) throw invalid(command, "there is no such command");
@@ -126,6 +137,7 @@ type Values = Readonly<Record<string, unknown>>;
 
 /** @returns the answer of the API @throws MusterError the refusal */
 export async function runRequest(client: ClusterClient, command: CommandName, values: Values): Promise<unknown> {
+  if (isProcedure(command)) return client.procedure(command, values as never);
   if (namedCommands.has(command)) return client.run(command as NameOfCommand, values as never);
   const { api, fields, verb, inQuery = [] } = requestNamed(command);
   const given = Object.entries(values).filter(([, value]) => value !== undefined);
@@ -138,7 +150,7 @@ export async function runRequest(client: ClusterClient, command: CommandName, va
   const rest = given.filter(([field]) => !route.includes(`:${field}`));
   const query = Object.fromEntries(rest.flatMap(([key, value]) => (inQuery.includes(key) ? [[key, `${value}`]] : [])));
   const body = Object.fromEntries(rest.filter(([field]) => !inQuery.includes(field)));
-  const options = { query, timeoutMs: WORK_LIMIT_MS };
+  const options = { query, timeoutMs: PROCEDURE_LIMIT_MS };
   if (method === "GET") return client.get(path, options);
   return client.send(method as "POST", path, method === "DELETE" ? options : { ...options, body });
 }

@@ -1,5 +1,6 @@
 import type { AnswerOf, QueryName } from "../client/queries.ts";
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
+import type { OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
 import type { Properties } from "./properties.ts";
 import type { CommandName, FieldsOf } from "./requests.ts";
 
@@ -38,7 +39,11 @@ export type Indexed<One> = Readonly<Record<string, One>>;
 export interface Everything {
   /** @param about the name of what the question is about; none for a list */
   Ask<Name extends QueryName>(question: Name, about?: string): Promise<AnswerOf<Name>>;
-  Run<Name extends CommandName>(command: Name, fields: FieldsOf<Name>): Promise<void>;
+  /** @returns the outcome of a procedure, with its warnings */
+  Run<Name extends CommandName>(
+    command: Name,
+    fields: FieldsOf<Name>,
+  ): Promise<Name extends ProcedureName ? OutcomeOf<Name> : void>;
   /** Changes of objects as they happen, without an end. */
   Changes(filter?: ChangeFilter): AsyncGenerator<ClusterChange>;
 }

@@ -40,6 +40,7 @@ import type { CommonOptions } from "./common.ts";
 import { exitCodesText } from "./exit-codes.ts";
 import { createFrame, inheritSettings } from "./frame.ts";
 import { data } from "./output.ts";
+import { procedureCommands } from "./procedures.ts";
 
 /** The sections of the top-level help. */
 const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] = [
@@ -107,6 +108,7 @@ export function createProgram(): Program {
     .description("list the exit codes")
     .action(() => data(exitCodesText()));
   helpCommand(program);
+  procedureCommands(program);
   for (const [heading, names] of GROUPS)
     for (const name of names) program.commands.find((command) => command.name() === name)?.helpGroup(heading);
   inheritSettings(program);

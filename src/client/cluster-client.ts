@@ -2,11 +2,11 @@ import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import type { Command, FieldsOf, NameOfCommand } from "../model/commands/index.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { Done, Hypothesis, Plan } from "../model/explanations.ts";
+import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
+import type { ProcedureOptions } from "../model/procedures/request.ts";
 import { ApiClient } from "./api-client.ts";
 import { DatabaseWriter } from "./database-writer.ts";
 import { followChanges } from "./follow.ts";
-import { MACHINE_REQUEST_MS } from "./machines.ts";
-import type { MachineRequest } from "./machines.ts";
 import { queries } from "./queries.ts";
 import type { AnswerOf, QueryName } from "./queries.ts";
 import type { EventQuery } from "./settle.ts";
@@ -79,11 +79,18 @@ export class ClusterClient extends ApiClient {
     });
   }
 
-  /** Sends one of `machineRequests`, and resolves when it is done. @throws MusterError */
-  machine<Answer>({ method, path, query, body }: MachineRequest<Answer>, { dryRun }: RunOptions = {}): Promise<Answer> {
-    const all = { ...query, dryRun: dryRun === true ? "true" : undefined };
-    const options = { body, query: all, timeoutMs: MACHINE_REQUEST_MS };
-    return method === "GET" ? this.get(`/v1${path}`, options) : this.send(method, `/v1${path}`, options);
+  /**
+   * Has the node run a procedure, such as "vm create" or "disk add". It continues if this client disconnects.
+   *
+   * @throws MusterError after the node has undone the steps so far; its advice names what remains
+   */
+  async procedure<Name extends ProcedureName>(
+    name: Name,
+    input: InputOf<Name>,
+    options?: ProcedureOptions,
+  ): Promise<OutcomeOf<Name>> {
+    const { sendProcedure } = await import("../model/procedures/request.ts");
+    return sendProcedure((method, path, more) => this.send(method, `/v1${path}`, more), name, input, options);
   }
 
   /** For a program that writes to the Cluster Database all the time. Several writers work side by side. */

@@ -13,3 +13,5 @@ export { MusterError } from "../model/errors.ts";
 export type { ErrorCode } from "../model/errors.ts";
 export type { ClusterEvent } from "../model/events.ts";
 export type { FieldsOf, NameOfCommand } from "../model/commands/index.ts";
+export type { ProcedureOutcome } from "../model/procedures/declaration.ts";
+export type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";

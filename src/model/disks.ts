@@ -166,12 +166,6 @@ export interface DiskView {
   readonly reason: string;
 }
 
-/** The result of `muster disk grow`. */
-export interface GrownDisk {
-  readonly name: string;
-  readonly sizeBytes: number;
-}
-
 /** "ext4 0b5c…", for messages. */
 export function describeContent(content: DiskContent): string {
   if (content.kind === "signature") return `${content.type}${content.uuid === "" ? "" : ` ${content.uuid}`}`;

@@ -1,8 +1,9 @@
 import { writeEntry } from "./entry-lists.ts";
 import { invalid } from "./errors.ts";
-import type { MachineChange, MachineSupport, NewImage, NewMachine } from "./machine-requests.ts";
+import type { MachineSupport, NewImage } from "./machine-requests.ts";
 import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX, machineSpecOf, machineValue, rbdDiskOf } from "./machines.ts";
 import type { MachineDisk, MachineSpec } from "./machines.ts";
+import type { InputOf } from "./procedures/index.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { RBD_PREFIX } from "./rbd.ts";
 
@@ -164,7 +165,10 @@ export function isOwnDisk(machine: string, { stateDirectory }: MachineSpec, { ki
 }
 
 /** The files of cloud-init's NoCloud source. JSON is valid YAML, and needs no rules for quoting. */
-function seedFiles({ name, userData, networkConfig, sshKeys = [] }: NewMachine, uuid: string): Record<string, string> {
+function seedFiles(
+  { name, userData, networkConfig, sshKeys = [] }: InputOf<"vm create">,
+  uuid: string,
+): Record<string, string> {
   if (sshKeys.some((key) => key.includes("PRIVATE KEY"))) throw invalid("sshKeys", "give the public key (.pub)");
   const metaData = { "instance-id": uuid, "local-hostname": name, "public-keys": sshKeys };
   return {
@@ -175,7 +179,7 @@ function seedFiles({ name, userData, networkConfig, sshKeys = [] }: NewMachine, 
 }
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function planMachine(wish: NewMachine, { newMac, ...chosen }: Choices): MachinePlan {
+export function planMachine(wish: InputOf<"vm create">, { newMac, ...chosen }: Choices): MachinePlan {
   const { sizeBytes, image, kernel, initrd = "", kernelArguments = "", cephUser: user, cephConf: conf } = wish;
   if (kernel === undefined && initrd + kernelArguments !== "") throw invalid("kernel", "give the kernel as well");
   if (wish.uefi === true && chosen.stateDirectory === null)
@@ -222,7 +226,7 @@ function without<Device extends { readonly name: string }>(all: readonly Device[
 export function planChange(
   machine: string,
   now: MachineSpec,
-  change: MachineChange,
+  change: Omit<InputOf<"vm set">, "group" | "eject">,
   newMac: () => string,
 ): MachinePlan {
   const { addDiskBytes, attachDisk, addSharedDisk, addNetwork, iso } = change;

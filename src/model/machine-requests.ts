@@ -4,7 +4,7 @@ import type { PendingChange } from "./restart-pending.ts";
 import type { ResourceState } from "./states.ts";
 import type { ReasonView } from "./views.ts";
 
-/** Requests from `muster vm` to the API, and from the API to the nodes. */
+/** Virtual machines as the API shows them, and its requests to the nodes about them. */
 
 export interface MachineView {
   /** The name of its role. */
@@ -27,82 +27,6 @@ export interface UnfilteredMachine {
   readonly role: string;
   readonly resource: string;
   readonly adapters: readonly string[];
-}
-
-/** Options of every request that changes a machine. */
-export interface MachineOptions {
-  /** Continue although some nodes could not run the machine. */
-  readonly force?: boolean;
-}
-
-/** Paths are those of the nodes. */
-export interface NewMachine extends MachineOptions {
-  readonly name: string;
-  readonly memoryMib?: number;
-  readonly processors?: number;
-  readonly machineType?: string;
-  readonly cpuModel?: string;
-  readonly uefi?: boolean;
-  /** The machine's directory is created on this shared volume, on this cluster disk, or in this directory. */
-  readonly volume?: string;
-  readonly clusterDisk?: string;
-  readonly path?: string;
-  /** New disks are images in this Ceph pool instead of files. */
-  readonly rbdPool?: string;
-  readonly cephUser?: string;
-  readonly cephConf?: string;
-  /** The size of the new disk. */
-  readonly sizeBytes?: number;
-  /** A cloud image on the node that answers. The new disk is a copy of it. */
-  readonly image?: string;
-  /** Existing disks, each as SOURCE or SOURCE,format=FORMAT. */
-  readonly disks?: readonly string[];
-  readonly iso?: string;
-  readonly bridges?: readonly string[];
-  /** For cloud-init. */
-  readonly userData?: string;
-  readonly networkConfig?: string;
-  readonly sshKeys?: readonly string[];
-  readonly kernel?: string;
-  readonly initrd?: string;
-  readonly kernelArguments?: string;
-  readonly preferredOwners?: readonly string[];
-}
-
-export interface MachineChange extends MachineOptions {
-  readonly memoryMib?: number;
-  readonly processors?: number;
-  readonly cpuModel?: string;
-  /** The size of a new, empty disk. */
-  readonly addDiskBytes?: number;
-  /** An existing disk, as SOURCE or SOURCE,format=FORMAT. */
-  readonly attachDisk?: string;
-  /** A virtual disk of Muster's iSCSI target, as DISK or ROLE/DISK, or the iscsi:// URL of another target. */
-  readonly addSharedDisk?: string;
-  readonly removeDisk?: string;
-  /** The bridge of a new adapter. */
-  readonly addNetwork?: string;
-  readonly removeNetwork?: string;
-  /** "" removes the drive. */
-  readonly iso?: string;
-}
-
-export interface MachineImport extends MachineOptions {
-  /** libvirt's domain XML. */
-  readonly xml: string;
-  /** Default: the domain's name. */
-  readonly name?: string;
-  /** An existing directory on shared storage, in which the machine's own directory is created. */
-  readonly path?: string;
-  readonly cpuModel?: string;
-}
-
-/** The result, or the plan of a dry run. */
-export interface MachineOutcome {
-  readonly name: string;
-  /** Each in the imperative: "Create the disk …". */
-  readonly steps: readonly string[];
-  readonly warnings: readonly string[];
 }
 
 export interface MachineSnapshot {

@@ -1,6 +1,5 @@
 import type { ClusterState } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
-import type { GrownDisk } from "../model/disks.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
 import type { FenceTest } from "../model/fence-test.ts";
 import type { SessionFilter, ShareSession } from "../model/file-servers.ts";
@@ -104,8 +103,6 @@ export interface ServiceFacade {
   readinessAgeMs(): number | null;
   /** Has these nodes check their readiness now. Resolves when they have reported, or after `limitMs`. */
   checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
-  /** Grows the file system of a cluster disk to the size that all nodes see. @throws MusterError */
-  growDisk(name: string, dryRun: boolean, sizeBytes?: number): Promise<GrownDisk>;
   /** The SMB sessions of a file server that match, closed if asked. @throws MusterError */
   shareSessions(role: string, filter: SessionFilter, closes: boolean): Promise<readonly ShareSession[]>;
   /** Tests the fence of an offline cluster disk between the nodes. @throws MusterError */

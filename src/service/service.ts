@@ -56,7 +56,6 @@ import { ServiceHistory } from "./events/history.ts";
 import { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { LinkView, ServiceFacade, ServiceStatus } from "./facade.ts";
 import { testFence } from "./fence-test.ts";
-import { growDisk } from "./grow-disk.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { Incarnations } from "./incarnations.ts";
 import { linksOf, whyWaiting } from "./information.ts";
@@ -381,8 +380,6 @@ export class ClusterService implements ServiceFacade {
     if (incarnation === null || nodesStillChecking(incarnation.node.machine.state).length > 0) return null;
     return incarnation.subsystems.losses.risks;
   }
-
-  readonly growDisk: ServiceFacade["growDisk"] = (...request) => growDisk(this.state(), this.rpc, ...request);
 
   readonly shareSessions: ServiceFacade["shareSessions"] = async (...words) =>
     (await import("./share-sessions.ts")).shareSessions(this.state(), this.rpc, ...words);

@@ -3,7 +3,8 @@ import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { CEPH_POOL } from "../../src/lab/kernel/ceph.ts";
-import type { MachineOutcome, MachineSnapshot, MachineView } from "../../src/model/machine-requests.ts";
+import type { MachineSnapshot, MachineView } from "../../src/model/machine-requests.ts";
+import type { ProcedureOutcome } from "../../src/model/procedures/declaration.ts";
 import { SharedDisk } from "../lab/support/shared-disk.ts";
 import { sh, until } from "../storage/rounds/commands.ts";
 import { HOSTS, PATH, VOLUME } from "../volumes/rig.ts";
@@ -208,7 +209,7 @@ async function libvirt(site: MachineSite, name: string): Promise<void> {
   );
   assert.match(await refusal("import", file), /On n2, libvirt runs the domain/);
   await sh(second, `rm ${pid}`);
-  const { steps } = JSON.parse(await vm("import", file, "--json")) as MachineOutcome;
+  const { steps } = JSON.parse(await vm("import", file, "--json")) as ProcedureOutcome;
   assert.ok(steps.includes("Disable libvirt's autostart on n2"), steps.join("\n"));
   await sh(second, `test ! -L ${link}; test ! -e ${saved}; test -e ${saved}.before-muster`);
   const imported = (await show(name)).hardware!;

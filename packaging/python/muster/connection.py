@@ -5,6 +5,7 @@ import hashlib
 import http.client
 import json
 import os
+import re
 import socket
 import ssl
 import tempfile
@@ -23,6 +24,8 @@ SILENCE_S = 45
 RETRY_FIRST_S = 0.1
 RETRY_LAST_S = 5
 ANSWER_BYTES_MAX = 64 * 1024 * 1024
+# How every release refuses an unknown route or field.
+UNKNOWN_TO_SERVICE = r"path: there is no .*; see /openapi\.json$|\w+: must NOT have additional properties$"
 
 
 class _OverSocket(http.client.HTTPConnection):
@@ -88,7 +91,12 @@ class Connection:
         given = {name: body.pop(name) for name in in_query if name in body}
         query = {name: json.dumps(value) if isinstance(value, bool) else value for name, value in given.items()}
         path += f"?{urllib.parse.urlencode(query)}" if query else ""
-        return self.call(method, path, None if method == "GET" else body, WORK_LIMIT_S)
+        try:
+            return self.call(method, path, None if method == "GET" else body, WORK_LIMIT_S)
+        except MusterError as problem:
+            if re.match(UNKNOWN_TO_SERVICE, problem.message):
+                raise error("MUSTER_SERVICE_TOO_OLD", request=command) from problem
+            raise
 
     def call(self, method, path, body=None, timeout=TIMEOUT_S):
         """Any route of the API below /v1: what it answers, as Python has it."""

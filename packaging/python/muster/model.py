@@ -97,8 +97,14 @@ class Cluster(Root):
 
     @property
     def Disks(self):
-        """All cluster disks."""
-        return Collection(self, Disk, "disk list", deletes="Delete")
+        """All cluster disks. CreateItem(name, disk, fileSystem, force, driver) makes one."""
+        return Collection(
+            self,
+            Disk,
+            "disk list",
+            creates=["disk add", ["name", "disk", "fileSystem", "force", "driver"]],
+            deletes="Delete",
+        )
 
     @property
     def FileServers(self):
@@ -164,9 +170,10 @@ class Cluster(Root):
         return self._run("cluster validate", {"fix": fix})
 
     def ImportVirtualMachine(self, xml, name=None, path=None):
-        """Take a stopped domain over from libvirt. The warnings name what was not carried over.
-        `xml`: its domain XML. `name`: default: the domain's. `path`: a directory on shared
-        storage for its own directory."""
+        """Take a stopped domain over from libvirt, with its disks where they are. `xml`:
+        libvirt's domain XML; the command line also takes the name of a domain. `name`: default:
+        the domain's name. `path`: a directory on shared storage for its saved memory; default:
+        the volume of its disks."""
         return self._run("vm import", {"xml": xml, "name": name, "path": path})
 
     def SetUpdateOptions(self, properties=None):
@@ -554,6 +561,17 @@ class Disk(Thing):
     def ReachedBy(self):
         """The nodes that reach it."""
         return Collection(self, Node, "node list", reads="reachedBy")
+
+    def Grow(self, sizeBytes=None):
+        """Use the space that was added to a disk at the storage. Its role keeps running.
+        `sizeBytes`: only for a Ceph image: enlarge it to this size first, such as 20G."""
+        return self._run("disk grow", {"sizeBytes": sizeBytes})
+
+    def ReplaceCopy(self, copy, force=None):
+        """Replace or rebuild one copy of a replicated disk. Its role keeps running. `copy`: the
+        new copy, as NODE:DEVICE; the present device of a copy rebuilds that copy. `force`: use
+        the new device even if it holds data, which is lost."""
+        return self._run("disk replace", {"copy": copy, "force": force})
 
     def Format(self, force=None):
         """Create the file system of a cluster disk that lacks it, at its next start. `force`:
@@ -951,8 +969,9 @@ class VirtualMachine(Thing):
         return self._call("role move", {"node": node, "migration": migration}, timeout)
 
     def SetHardware(self, memoryMib=None, processors=None, cpuModel=None):
-        """Change its hardware, effective at the next start. `memoryMib`: its memory in MiB.
-        `processors`: how many it has. `cpuModel`: a named processor model of QEMU."""
+        """Change the hardware of a virtual machine, effective at the next start. `memoryMib`:
+        such as 512M or 4G; a new machine has 1G. `processors`: a new machine has 1. `cpuModel`:
+        a named model of QEMU; a new machine has the best that all nodes support."""
         return self._run(
             "vm set",
             {"memoryMib": memoryMib, "processors": processors, "cpuModel": cpuModel},
@@ -960,16 +979,17 @@ class VirtualMachine(Thing):
 
     def AddDisk(self, addDiskBytes=None, attachDisk=None, addSharedDisk=None):
         """Add a disk, effective at the next start. `addDiskBytes`: the size of a new, empty
-        disk. `attachDisk`: an existing disk, as SOURCE or SOURCE,format=FORMAT. `addSharedDisk`:
-        a virtual disk of the iSCSI target, or an iscsi:// URL."""
+        disk, such as 20G. `attachDisk`: an existing file or rbd:POOL/IMAGE, with
+        ,format=qcow2|raw. `addSharedDisk`: a virtual disk of Muster's iSCSI target, as DISK or
+        ROLE/DISK, or an iscsi:// URL."""
         return self._run(
             "vm set",
             {"addDiskBytes": addDiskBytes, "attachDisk": attachDisk, "addSharedDisk": addSharedDisk},
         )
 
     def RemoveDisk(self, removeDisk=None):
-        """Remove a disk, effective at the next start. `removeDisk`: the name of a disk, whose
-        data is kept."""
+        """Remove a disk, effective at the next start. `removeDisk`: the name of a disk; its data
+        is kept."""
         return self._run("vm set", {"removeDisk": removeDisk})
 
     def AddNetwork(self, addNetwork=None):
@@ -979,17 +999,17 @@ class VirtualMachine(Thing):
 
     def RemoveNetwork(self, removeNetwork=None):
         """Remove a network adapter, effective at the next start. `removeNetwork`: the name of an
-        adapter."""
+        adapter, such as net1."""
         return self._run("vm set", {"removeNetwork": removeNetwork})
 
     def SetIso(self, iso=None):
-        """Change its medium, effective at the next start. `iso`: a medium to insert; empty
-        removes the drive."""
+        """Change its medium, effective at the next start. `iso`: the path of an installation
+        medium that all nodes have."""
         return self._run("vm set", {"iso": iso})
 
     def ResizeDisk(self, sizeBytes, disk=None):
-        """Grow a disk, running or stopped. `sizeBytes`: the new size. `disk`: its name, if there
-        are several."""
+        """Grow a disk of a virtual machine, running or stopped. `sizeBytes`: the new size, such
+        as 40G. `disk`: its name, if there are several."""
         return self._run("vm resize", {"sizeBytes": sizeBytes, "disk": disk})
 
     def GetSnapshots(self):
@@ -997,16 +1017,17 @@ class VirtualMachine(Thing):
         return self._run("vm snapshot list", {})
 
     def CreateSnapshot(self, snapshot):
-        """Take a snapshot of its disks. `snapshot`: the name of the snapshot."""
+        """Take a snapshot of all disks of a virtual machine at one instant, running or stopped.
+        `snapshot`: the name of the snapshot."""
         return self._run("vm snapshot create", {"snapshot": snapshot})
 
     def RevertToSnapshot(self, snapshot):
-        """Return the disks of the stopped machine to a snapshot. `snapshot`: the name of the
-        snapshot."""
+        """Return the disks of a stopped virtual machine to a snapshot. Later data and saved
+        memory are lost. `snapshot`: the name of the snapshot."""
         return self._run("vm snapshot revert", {"snapshot": snapshot})
 
     def DeleteSnapshot(self, snapshot):
-        """Delete a snapshot. `snapshot`: the name of the snapshot."""
+        """Delete a snapshot. The disks stay as they are. `snapshot`: the name of the snapshot."""
         return self._run("vm snapshot delete", {"snapshot": snapshot})
 
     def Export(self):
@@ -1014,8 +1035,8 @@ class VirtualMachine(Thing):
         return self._run("vm export", {})
 
     def Delete(self, deleteFiles=None):
-        """Delete a machine that is off. `deleteFiles`: also the disks that Muster created for
-        it."""
+        """Delete a virtual machine that is off. By default its disks are kept. `deleteFiles`:
+        also delete the disks that Muster created for it, with their snapshots."""
         return self._run("vm delete", {"deleteFiles": deleteFiles})
 
 

@@ -7,6 +7,7 @@ import time
 
 from . import connection as _connection
 from .errors import error, refusal
+from .tables import DIRECT
 
 ASK_EVERY_S = 0.1
 
@@ -129,8 +130,9 @@ class Root(Thing):
         return self._connection.ask(question, about)
 
     def Run(self, command, **fields):
-        """Any command of the command line: Run("role hold", group="web")."""
-        self._connection.run(command, {name: _plain(value) for name, value in fields.items()})
+        """Any command of the command line: Run("role hold", group="web"). A procedure returns its outcome."""
+        answer = self._connection.run(command, {name: _plain(value) for name, value in fields.items()})
+        return answer if command in DIRECT else None
 
     def Changes(self, objects=None, what=None, name=None):
         """Changes of objects as they happen, without an end: for change in cluster.Changes(["role"], ["state"]).

@@ -25,7 +25,7 @@ import { fingerprint } from "../../security/certificates.ts";
 import { clusterPaths } from "../../service/directory/cluster-files.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { apiUrl } from "../console-addresses.ts";
-import { refused } from "../machines/work.ts";
+import { refused } from "../procedures/vms/nodes.ts";
 import { NameSchema } from "../schemas/common.ts";
 
 /** The consoles of virtual machines. QEMU has them on Unix sockets that only root can open, and on no port. */

@@ -1,23 +1,19 @@
 import * as Type from "typebox";
-import { describeNodes } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { text } from "../../http/schemas.ts";
-import { invalid } from "../../model/errors.ts";
-import { IMAGE_BYTES, rbdImageOf } from "../../model/rbd.ts";
-import type { ImageAnswer, ImageName } from "../../model/rbd.ts";
+import { IMAGE_BYTES } from "../../model/rbd.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { createImage, inspectImage } from "../devices.ts";
 import { responses } from "../schemas/common.ts";
 
 const IMAGE = {
   id: text("rbd:POOL/IMAGE"),
   settings: Type.Record(Type.String(), Type.String(), { description: "user, conf and timeout." }),
 };
-const SILENCE: ImageAnswer = { problem: "the Cluster Service does not answer", disk: null, warnings: [] };
 
 /** Ceph images that are not cluster disks yet. */
 export function rbdRoutes(server: ApiServer, facade: ServiceFacade): void {
-  const nodeNames = (): string[] => describeNodes(facade.state()).map(({ name }) => name);
   server.post(
     "/rbd-images",
     {
@@ -34,19 +30,7 @@ export function rbdRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: { 200: Type.Object({ node: Type.String() }), ...failures },
       },
     },
-    async ({ body }) => {
-      const { sizeBytes, dryRun = false } = body;
-      const order = { ...checked(body), action: "create", sizeBytes, dryRun } as const;
-      const ask = async (node: string, isDry: boolean) => ({
-        node,
-        ...((await facade.rpc.ask(node, "rbdImage", { ...order, dryRun: isDry })) ?? SILENCE),
-      });
-      const trials = await Promise.all(nodeNames().map((node) => ask(node, true)));
-      const able = trials.find(({ problem }) => problem === null);
-      const { node, problem } = able === undefined || dryRun ? (able ?? trials[0]!) : await ask(able.node, false);
-      if (problem !== null) throw invalid("id", `on ${node}, ${problem}`);
-      return { node };
-    },
+    async ({ body }) => ({ node: await createImage(facade, body, body.sizeBytes, body.dryRun === true) }),
   );
   server.post(
     "/rbd-images/scan",
@@ -60,19 +44,6 @@ export function rbdRoutes(server: ApiServer, facade: ServiceFacade): void {
         response: responses("rbdImages"),
       },
     },
-    async ({ body }) => {
-      const order = { ...checked(body), action: "inspect" } as const;
-      const ask = async (node: string) => ({ node, ...((await facade.rpc.ask(node, "rbdImage", order)) ?? SILENCE) });
-      return await Promise.all(nodeNames().map(ask));
-    },
+    ({ body }) => inspectImage(facade, body),
   );
-}
-
-function checked({ id, settings }: ImageName): ImageName {
-  try {
-    rbdImageOf({ id, settings });
-    return { id, settings };
-  } catch (error) {
-    throw invalid("id", (error as Error).message);
-  }
 }

@@ -3,7 +3,7 @@ import type { AlertTrial } from "../../model/alerts.ts";
 import type { AuditEntry } from "../../model/audit.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/backup.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
-import type { DisksOfNode, GrownDisk } from "../../model/disks.ts";
+import type { DisksOfNode } from "../../model/disks.ts";
 import type { DomainOutcome } from "../../model/domain.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
@@ -13,15 +13,16 @@ import type { ShareSession } from "../../model/file-servers.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, OutputLine, PastView } from "../../model/history.ts";
 import type { KeysView } from "../../model/keys.ts";
-import type { MachineOutcome, MachineSnapshot } from "../../model/machine-requests.ts";
+import type { MachineSnapshot } from "../../model/machine-requests.ts";
 import type { OverviewView } from "../../model/overview.ts";
+import type { OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
 import type { ImageAnswer } from "../../model/rbd.ts";
 import type { IssuedToken } from "../../model/users.ts";
 import type { ValidationReport, ValidationSummary } from "../../model/validation.ts";
 import type { NodeTypes } from "../../model/views.ts";
 import type { JoinAnswer } from "../../service/peers/joining.ts";
 
-/** The answers of the routes that are not declared as queries. */
+/** The answers of the routes that are not declared as queries or procedures. */
 interface OtherAnswers {
   command: Done;
   plan: Plan;
@@ -46,11 +47,9 @@ interface OtherAnswers {
   nodeTypes: readonly NodeTypes[];
   devices: readonly DisksOfNode[];
   rbdImages: readonly ImageOfNode[];
-  grownDisk: GrownDisk;
   fenceTest: FenceTest;
   shareSessions: readonly ShareSession[];
   domainOutcome: DomainOutcome;
-  vmOutcome: MachineOutcome;
   vmSnapshots: readonly MachineSnapshot[];
 }
 
@@ -59,4 +58,6 @@ interface ImageOfNode extends ImageAnswer {
 }
 
 /** The type of every answer. `npm run docs` writes their schemas to `answers.json`, for /openapi.json. */
-export type Answers = OtherAnswers & { [Name in QueryName]: AnswerOf<Name> };
+export type Answers = OtherAnswers & { [Name in QueryName]: AnswerOf<Name> } & {
+  [Name in ProcedureName]: OutcomeOf<Name>;
+};

@@ -5,6 +5,9 @@ import { expectedOf } from "../../client/settle.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { readTexts } from "../../model/procedures/field.ts";
+import { procedures } from "../../model/procedures/index.ts";
+import type { InputOf } from "../../model/procedures/index.ts";
 import { writeSize } from "../../model/sizes.ts";
 import type { VolumeView } from "../../model/volumes.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
@@ -12,11 +15,9 @@ import { asking, changing, print, printPlan, timeoutMs, waiting } from "../commo
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { list, table, talk } from "../output.ts";
+import { runProcedure } from "../procedures.ts";
 import { settle } from "../settle.ts";
 import type { Sent } from "../settle.ts";
-import { withCephOptions } from "./disk-create-rbd.ts";
-import type { CephOptions } from "./disk-create-rbd.ts";
-import { growDisk } from "./disks.ts";
 
 const ASK_EVERY_MS = 200;
 
@@ -25,7 +26,9 @@ export function volumeCommands(program: Program): void {
   const about = (verb: string, words: string): Program => volume.command(verb).argument("<name>").description(words);
   asking(volume.command("list").description("list the shared volumes")).action(listVolumes);
   asking(about("show", "show a volume, with its state on each node")).action(show);
-  withCephOptions(waiting(volume.command("add").argument("[disk]", "a cluster disk in Available Storage")))
+  waiting(volume.command("add").argument("[disk]", "a cluster disk in Available Storage"))
+    .option("--ceph-user <name>", "Ceph's user, without 'client.'; default: muster")
+    .option("--ceph-conf <path>", "on the nodes; default: /etc/ceph/ceph.conf")
     .description("Mount a cluster disk or a CephFS on all nodes, at /ClusterStorage/NAME. Its files are kept")
     .option("--disk <name>", "the same as the argument")
     .option("--cephfs <name>", "a file system of Ceph, instead of a disk")
@@ -140,7 +143,9 @@ async function reportMounts(client: ClusterClient, name: string, options: Change
 
 async function add(
   argument: string | undefined,
-  options: ChangeOptions & CephOptions & Readonly<Partial<Record<"name" | "disk" | "cephfs" | "network", string>>>,
+  options: ChangeOptions &
+    Pick<InputOf<"disk add">, "cephUser" | "cephConf"> &
+    Readonly<Partial<Record<"name" | "disk" | "cephfs" | "network", string>>>,
 ): Promise<void> {
   if (argument !== undefined && options.disk !== undefined) throw invalid("--disk", "the disk is given twice");
   const given = argument ?? options.disk;
@@ -188,10 +193,12 @@ async function resume(name: string, options: ChangeOptions): Promise<void> {
     await reportMounts(client, name, options);
 }
 
-async function grow(name: string, options: ChangeOptions): Promise<void> {
-  const { disk } = await findVolume(await connect(options), name);
+async function grow(name: string, options: ChangeOptions & { readonly size?: string }): Promise<void> {
+  const client = await connect(options);
+  const { disk } = await findVolume(client, name);
   if (disk === null) throw invalid("name", `volume '${name}' is not on a cluster disk. It grows with Ceph`);
-  return growDisk(disk, options);
+  const sizeBytes = options.size && readTexts([options.size], procedures["disk grow"].fields.sizeBytes, "--size");
+  await runProcedure(client, "disk grow", { resource: disk, sizeBytes: sizeBytes as number | undefined }, options);
 }
 
 async function remove(name: string, options: ChangeOptions): Promise<void> {

@@ -1,21 +1,24 @@
 import { namedCommands } from "../../model/commands/words.ts";
+import { PROCEDURE_NAMES } from "../../model/procedures/index.ts";
 import type { Action, Input, Request } from "./action.ts";
 import { balancingActions } from "./balancing.ts";
 import { clusterActions } from "./cluster.ts";
 import { declaredAction } from "./declared.ts";
 import type { Adaptation } from "./declared.ts";
 import { domainActions } from "./domain.ts";
-import { machineActions } from "./machines.ts";
+import { exportVmAction, vmForms } from "./machines.ts";
 import { createRoleAction } from "./new-role.ts";
+import { procedureAction } from "./procedures.ts";
+import type { ProcedureForms } from "./procedures.ts";
 import { serverActions } from "./servers.ts";
-import { storageActions } from "./storage.ts";
+import { diskForms, storageActions } from "./storage.ts";
 
 /** The command line has code of its own for these, too. Each replaces a declared command of the same name. */
 const composed: readonly Action[] = [
   createRoleAction,
   ...storageActions,
   ...serverActions,
-  ...machineActions,
+  exportVmAction,
   ...clusterActions,
   ...domainActions,
   ...balancingActions,
@@ -52,5 +55,12 @@ const declared = [...namedCommands.values()]
   .filter(({ named }) => named.isHidden !== true)
   .map((found) => declaredAction(found, ADAPTATIONS[found.named.name]));
 
+/** Only procedures whose forms offer choices, or need other labels, are listed here. */
+const FORMS: ProcedureForms = { ...vmForms, ...diskForms };
+
+const ofProcedures = PROCEDURE_NAMES.map((name) => procedureAction(name, FORMS[name]));
+
 /** Every action, by its name on the command line. */
-export const actions: ReadonlyMap<string, Action> = new Map([...declared, ...composed].map((one) => [one.name, one]));
+export const actions: ReadonlyMap<string, Action> = new Map(
+  [...declared, ...ofProcedures, ...composed].map((one) => [one.name, one]),
+);

@@ -2,12 +2,10 @@ import type { Field } from "../../model/commands/field.ts";
 import { optionOf } from "../../model/commands/option-words.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { writeDuration } from "../../model/durations.ts";
-import { invalid } from "../../model/errors.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
 import { writeList } from "../../model/property-lists.ts";
 import { isFlag, writeValue } from "../../model/property-text.ts";
 import type { PendingChange } from "../../model/restart-pending.ts";
-import { readSize } from "../../model/sizes.ts";
 import type { Api, Input, Option } from "./action.ts";
 
 /** The fields of forms, made from the declarations of commands and properties. */
@@ -48,6 +46,10 @@ const LABELS: Readonly<Record<string, string>> = {
   lun: "LUN",
   chapUser: "CHAP user",
   chapSecret: "CHAP secret",
+  cpuModel: "Processor model",
+  iso: "ISO image",
+  uefi: "UEFI",
+  copies: "Copies",
 };
 
 export async function availableDisks(api: Api): Promise<Option[]> {
@@ -187,14 +189,12 @@ export function select(name: string, hint: string, options: readonly Option[], m
   return input(name, hint, { control: "select", options, preset: options[0]?.value, isRequired: true, ...more });
 }
 
+/** Changes the inputs with these names; null removes one. */
+export function changed(inputs: readonly Input[], changes: Readonly<Record<string, Partial<Input> | null>>): Input[] {
+  return inputs.flatMap((one) => (changes[one.name] === null ? [] : [{ ...one, ...changes[one.name] }]));
+}
+
 /** The name of what is created. */
 export function nameInput(hint = ""): Input {
   return input("name", hint, { written: "argument", isRequired: true });
-}
-
-/** @throws MusterError naming the option */
-export function bytesOf(option: string, text: string | undefined): number | undefined {
-  const bytes = text === undefined ? undefined : readSize(text);
-  if (bytes === null) throw invalid(option, `'${text}' is not a size such as 512M or 20G`);
-  return bytes;
 }

@@ -8,17 +8,12 @@ import type { Action, Filled, Input, Option, Request } from "./action.ts";
 import type { Current } from "./current.ts";
 import { unnamed } from "./declared.ts";
 import type { Adaptation } from "./declared.ts";
-import { input, MORE, namesIn, optionsOf, select } from "./inputs.ts";
+import { changed, input, MORE, namesIn, optionsOf, select } from "./inputs.ts";
 import { encoded } from "./steps.ts";
 
 /** Actions on the objects of file servers and iSCSI target servers, identified by role and name. */
 
 const NO_SERVER = "There is none yet. Create a role of that type first.";
-
-/** Replaces the inputs with these names; null removes one. */
-function changed(inputs: readonly Input[], changes: Readonly<Record<string, Partial<Input> | null>>): Input[] {
-  return inputs.flatMap((one) => (changes[one.name] === null ? [] : [{ ...one, ...changes[one.name] }]));
-}
 
 /** An existing object already belongs to a server. */
 function roleChoice(options: readonly Option[], { subject, values }: Request): Partial<Input> {

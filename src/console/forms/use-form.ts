@@ -93,6 +93,12 @@ function useInputs(action: Action, subjects: readonly string[], values: Values) 
 
 type Sent = Pick<Filled, "given" | "pairs">;
 
+/** The warnings of the preview have been read, so they do not keep the dialog open. */
+function withoutPreviewed(outcome: Outcome, before: Step): Outcome {
+  const read = (before.kind === "previewed" && before.outcome.warnings) || [];
+  return { ...outcome, warnings: outcome.warnings?.filter((one) => !read.includes(one)) };
+}
+
 /** Previews and runs the action. A step counts only for the values that it was begun with. */
 function useSteps(choice: Choice, values: Values, sent: Sent, onDone: (outcome: Outcome) => void) {
   const { name, subjects = [], label } = choice;
@@ -109,7 +115,8 @@ function useSteps(choice: Choice, values: Values, sent: Sent, onDone: (outcome: 
     setState({ ...begun, step: isDryRun ? { kind: "previewing" } : { kind: "running", progress: "" } });
     const report = (progress: string): void => void (isDryRun || enter({ kind: "running", progress }));
     try {
-      const outcome = await action.perform({ ...request, isDryRun, report });
+      const result = await action.perform({ ...request, isDryRun, report });
+      const outcome = isDryRun ? result : withoutPreviewed(result, state.step);
       enter({ kind: isDryRun ? "previewed" : "done", outcome });
       if (isDryRun) return;
       // A user who has hidden the form is not taken to another page.

@@ -81,7 +81,7 @@ export function bodyFields(declaration: Declaration): string[] {
 }
 
 /** JSON Schema of some of its fields; what is not among them is refused. */
-export function schemaOf({ fields }: Declaration, names: readonly string[]): JsonSchema {
+export function schemaOf({ fields }: Pick<Declaration, "fields">, names: readonly string[]): JsonSchema {
   return {
     type: "object",
     properties: Object.fromEntries(names.map((name) => [name, fields[name]!.schema])),

@@ -24,6 +24,12 @@ export type Written =
   | "dependency"
   /** A whole number, or "all". */
   | "count"
+  /** Only in procedures: see ../procedures/field.ts. */
+  | "number"
+  | "size"
+  | "mebibytes"
+  | "path"
+  | "file"
   | { readonly propertiesOf: BagOwner }
   /** By a program only: it has no option. */
   | "data";
@@ -39,6 +45,12 @@ export interface Field<Value = unknown, IsOptional extends boolean = boolean> {
   readonly option?: string;
   /** The option that negates a flag. */
   readonly opposite?: string;
+  /** Its option is given once for each item. */
+  readonly isRepeated?: true;
+  /** A flag whose option is --no-NAME. */
+  readonly isNegated?: true;
+  /** The name of its value in the help. */
+  readonly placeholder?: string;
   /** The value is never shown, not even in the history. */
   readonly isSecret?: true;
   /** For the compiler alone: there is no such value. */
@@ -61,7 +73,7 @@ export const BAG_SCHEMA: JsonSchema = {
   },
 };
 
-function field<Value>(schema: JsonSchema, words: string, written: Written): Field<Value, false> {
+export function field<Value>(schema: JsonSchema, words: string, written: Written): Field<Value, false> {
   return { schema: { ...schema, description: `${words}.` }, isOptional: false, words, written };
 }
 

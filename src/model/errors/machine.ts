@@ -62,6 +62,13 @@ export const machineErrors = {
     message: "Node {node} uses protocol version {theirs}, this node uses {ours}.",
     next: "Install the same version of Muster on both.",
   },
+  MUSTER_SERVICE_TOO_OLD: {
+    httpStatus: 501,
+    exitCode: 69,
+    message:
+      "The node runs an earlier release of Muster, which cannot carry out this '{request}'. Nothing was changed.",
+    next: "Upgrade and restart its service, or use a node that was upgraded. To see the releases: muster node list",
+  },
   MUSTER_LEVEL_UNSUPPORTED: {
     httpStatus: 500,
     exitCode: 78,

@@ -52,7 +52,7 @@ async function addDisk({ site, root }: Desk, name: string): Promise<void> {
   await root.enter({ Name: name });
   await root.page.getByRole("button", { name: id }).click();
   await root.confirm("Add disk", `${id} would be formatted.`);
-  await root.reads(`Added disk '${name}'.`);
+  await root.reads(`Added disk '${name}', formatted with ext4.`);
 }
 
 async function createDatabase(desk: Desk): Promise<void> {

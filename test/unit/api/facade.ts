@@ -65,7 +65,6 @@ export class FacadeOfCore implements ServiceFacade {
       run: () => validate({ contacts: [], reports, links: () => [], cluster: async () => null }, false),
     };
   };
-  growDisk: ServiceFacade["growDisk"] = async (name) => ({ name, sizeBytes: 0 });
 
   shareSessions: ServiceFacade["shareSessions"] = async () => [];
   /** What the simulated nodes answer. To any other RPC they do not answer. */

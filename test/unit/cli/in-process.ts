@@ -22,7 +22,8 @@ export async function openInProcess(): Promise<InProcess> {
   return { facade, muster, close: () => api.close() };
 }
 
-async function muster(line: string): Promise<string> {
+/** What `work` writes to the standard output and error. */
+export async function capturePrinted(work: () => Promise<void>): Promise<string> {
   let printed = "";
   const restore = [process.stdout, process.stderr].map((stream) => {
     const { write } = stream;
@@ -32,14 +33,23 @@ async function muster(line: string): Promise<string> {
     return () => (stream.write = write);
   });
   try {
-    await run(parseCommandLine(line), createProgram);
-  } catch (error) {
-    const { message, next } = MusterError.from(error);
-    printed += `muster: ${message}\n${next}\n`;
+    await work();
   } finally {
     for (const undo of restore) undo();
     process.exitCode = undefined;
   }
+  return printed;
+}
+
+async function muster(line: string): Promise<string> {
+  const printed = await capturePrinted(async () => {
+    try {
+      await run(parseCommandLine(line), createProgram);
+    } catch (error) {
+      const { message, next } = MusterError.from(error);
+      process.stderr.write(`muster: ${message}\n${next}\n`);
+    }
+  });
   noteAdvice({ stdout: printed, stderr: "" });
   return printed;
 }

@@ -31,10 +31,10 @@ const PLAYED: Readonly<Record<string, unknown>> = {
 };
 
 export class Forms {
-  readonly facade = new FacadeOfCore();
+  readonly facade: FacadeOfCore;
   /** The commands that were carried out. */
   readonly sent: Command[] = [];
-  readonly #server = createApi(this.facade, { token: "root" });
+  readonly #server: ReturnType<typeof createApi>;
 
   readonly api: Api = {
     call: (method, path, options) => this.#call(method, path, options),
@@ -47,8 +47,11 @@ export class Forms {
     },
   };
 
-  constructor() {
-    after(async () => (await this.#server).close());
+  /** @param server its token is "root", and the caller closes it */
+  constructor(facade = new FacadeOfCore(), server?: ReturnType<typeof createApi>) {
+    this.facade = facade;
+    this.#server = server ?? createApi(facade, { token: "root" });
+    if (server === undefined) after(async () => (await this.#server).close());
   }
 
   async #call<Answer>(method: Method, path: string, { query = {}, body }: CallOptions = {}): Promise<Answer> {

@@ -2,16 +2,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { commonCpuModel, commonMachineType, hardwareValues, isOwnDisk } from "../../../src/model/machine-plans.ts";
 import { planChange, planMachine } from "../../../src/model/machine-plans.ts";
-import type { MachineChange, NewMachine } from "../../../src/model/machine-requests.ts";
 import { machineSpecOf } from "../../../src/model/machines.ts";
 import type { MachineSpec } from "../../../src/model/machines.ts";
+import type { InputOf } from "../../../src/model/procedures/index.ts";
 
 let macs = 16;
 const newMac = (): string => `52:54:00:00:00:${(macs++).toString(16)}`;
 const CHOSEN = { uuid: "0b635e92-83a5-4a82-9262-f43755de6485", machineType: "pc-q35-7.2", cpuModel: "Nehalem", newMac };
-const plan = (wish: Omit<NewMachine, "name">, stateDirectory: string | null = "/ClusterStorage/v/my web") =>
+const plan = (wish: Omit<InputOf<"vm create">, "name">, stateDirectory: string | null = "/ClusterStorage/v/my web") =>
   planMachine({ name: "web", ...wish }, { ...CHOSEN, stateDirectory });
-const change = (spec: MachineSpec, wish: MachineChange): MachineSpec => planChange("web", spec, wish, newMac).spec;
+const change = (spec: MachineSpec, wish: Omit<InputOf<"vm set">, "group">): MachineSpec =>
+  planChange("web", spec, wish, newMac).spec;
 const slots = ({ disks, networks }: MachineSpec): string =>
   [...disks, ...networks].map(({ name, slot }) => `${name}:${slot}`).join(" ");
 

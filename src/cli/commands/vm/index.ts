@@ -1,23 +1,21 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
-import { machineRequests } from "../../../client/machines.ts";
 import { stateWord } from "../../../client/where.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { namedCommands } from "../../../model/commands/words.ts";
 import type { MachineView } from "../../../model/machine-requests.ts";
 import { pendingLines } from "../../../model/restart-pending.ts";
 import { writeSize } from "../../../model/sizes.ts";
-import { changing, waiting } from "../../common.ts";
+import { waiting } from "../../common.ts";
 import type { ChangeOptions } from "../../common.ts";
 import { connect } from "../../connect.ts";
 import { runCommands } from "../../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../../looking.ts";
 import { table } from "../../output.ts";
+import { procedureCommands } from "../../procedures.ts";
 import { consoleCommand } from "./console.ts";
-import { createCommand, setCommand } from "./create.ts";
-import { diskCommands } from "./disks.ts";
-import { libvirtCommands } from "./libvirt.ts";
-import { carryOut } from "./request.ts";
+import { exportCommand, importAdaptation } from "./libvirt.ts";
+import { snapshotCommands } from "./snapshots.ts";
 
 type StopOptions = ChangeOptions & { readonly [Key in "save" | "turnOff" | "shutDown"]?: boolean };
 
@@ -35,8 +33,8 @@ export function vmCommands(program: Program): void {
       problem ?? `${reason.text}${restartPending.length > 0 ? " A restart is pending." : ""}`,
   });
   showCommand(vm, "vm", "a virtual machine, with its hardware", machineText);
-  createCommand(vm);
-  setCommand(vm);
+  snapshotCommands(vm);
+  procedureCommands(vm, { "vm import": importAdaptation });
   const several = (verb: string, words: string): Program =>
     waiting(vm.command(verb).argument("<name...>", "one or more names").description(words));
   several("start", "Start a machine, or restore one that was saved").action((names: string[], options: ChangeOptions) =>
@@ -50,14 +48,8 @@ export function vmCommands(program: Program): void {
       const mode = (["save", "turnOff", "shutDown"] as const).find((one) => options[one] === true);
       return runOnRoles("role stop", names, options, (group) => ({ verb: "group.offline", group, mode }));
     });
-  changing(vm.command("delete").argument("<name>").description("Delete a machine that is off. Its disks are kept"))
-    .option("--delete-files", "also delete the disks that Muster created for it, with their snapshots")
-    .action(async (name: string, options: ChangeOptions & { readonly deleteFiles?: boolean }) => {
-      await carryOut(await connect(options), machineRequests.delete(name, options.deleteFiles === true), options);
-    });
   consoleCommand(vm);
-  diskCommands(vm);
-  libvirtCommands(vm);
+  exportCommand(vm);
 }
 
 /** @throws MusterError if one of the names is not that of a machine, before anything is sent */

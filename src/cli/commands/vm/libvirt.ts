@@ -1,40 +1,28 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Command as Program } from "commander";
-import { machineRequests } from "../../../client/machines.ts";
+import { vmPath } from "../../../client/machines.ts";
 import { invalid } from "../../../model/errors.ts";
-import { asking, changing, print } from "../../common.ts";
+import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
 import { connect } from "../../connect.ts";
-import { talk } from "../../output.ts";
-import { carryOut, sourceOf, textOf } from "./request.ts";
-import type { Given } from "./request.ts";
+import { readLocalFile } from "../../procedures.ts";
+import type { Adaptation } from "../../procedures.ts";
 
 const VIRSH_MS = 30_000;
 
-/** `vm import` and `vm export`. */
-export function libvirtCommands(vm: Program): void {
-  const command = vm.command("import").argument("<file|domain>", "domain XML, or the name of a domain on this machine");
-  changing(command.description("Take a stopped domain over from libvirt, with its disks where they are"))
-    .option("--name <name>", "default: the domain's")
-    .option("--path <directory>", "shared storage for its saved memory; default: the volume of its disks")
-    .option("--cpu <model>", "instead of the domain's")
-    .option("--force", "even if some nodes could not run it")
-    .action(async (from: string, options: Given<"name" | "path" | "cpu">) => {
-      const xml = /^-$|\/|\.xml$/.test(from) || existsSync(from) ? textOf("file", from) : dumpDomain(from);
-      const wish = {
-        xml,
-        name: options.name,
-        path: sourceOf(options.path),
-        cpuModel: options.cpu,
-        force: options.force,
-      };
-      const { name } = await carryOut(await connect(options), machineRequests.import(wish), options);
-      if (options.dryRun !== true) talk(`To start it: muster vm start ${name}`);
-    });
+/** The argument of `vm import` is a file, or the name of a domain. */
+export const importAdaptation: Adaptation = {
+  replaces: ["xml"],
+  fields: (_options, [from = ""]) => ({
+    xml: /^-$|\/|\.xml$/.test(from) || existsSync(from) ? readLocalFile("file", from) : dumpDomain(from),
+  }),
+};
+
+export function exportCommand(vm: Program): void {
   asking(vm.command("export").argument("<name>").description("Print its hardware as libvirt's domain XML")).action(
     async (name: string, options: CommonOptions) => {
-      const answer = await (await connect(options)).machine(machineRequests.export(name));
+      const answer = await (await connect(options)).get<{ readonly xml: string }>(`/v1${vmPath(name)}/libvirt`);
       print(options, answer, () => answer.xml.trimEnd());
     },
   );

@@ -1,4 +1,4 @@
-import { machineRequests } from "../../../client/machines.ts";
+import { vmPath } from "../../../client/machines.ts";
 import type { MachineSnapshot, MachineView } from "../../../model/machine-requests.ts";
 import { pathOf } from "../../actions/kinds.ts";
 import { lazily } from "../../app/lazily.tsx";
@@ -102,7 +102,7 @@ function Overview({ machine }: { readonly machine: MachineView }) {
 }
 
 function Snapshots({ machine }: { readonly machine: string }) {
-  const read = () => call<readonly MachineSnapshot[]>("GET", machineRequests.snapshots(machine).path);
+  const read = () => call<readonly MachineSnapshot[]>("GET", `${vmPath(machine)}/snapshots`);
   const answer = useFresh(read, machine, {});
   const choiceOf = (verb: string, snapshot = "") => ({
     name: `vm snapshot ${verb}`,

@@ -1,27 +1,23 @@
-import { describeDisks, describeNodes } from "../core/index.ts";
-import type { ClusterState } from "../core/index.ts";
-import { diskOf } from "../model/disks.ts";
-import type { DiskView, FileSystem, GrownDisk } from "../model/disks.ts";
-import { invalid, MusterError } from "../model/errors.ts";
-import type { ImageOrder } from "../model/rbd.ts";
-import { writeSize } from "../model/sizes.ts";
-import type { GrowOrder } from "../storage/grow.ts";
-import type { Rpc } from "./peers/rpc.ts";
+import { describeDisks, describeNodes } from "../../../core/index.ts";
+import type { ClusterState } from "../../../core/index.ts";
+import { diskOf } from "../../../model/disks.ts";
+import type { DiskView, FileSystem } from "../../../model/disks.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
+import type { InputOf, OutcomeOf } from "../../../model/procedures/index.ts";
+import type { ImageOrder } from "../../../model/rbd.ts";
+import { writeSize } from "../../../model/sizes.ts";
+import type { Rpc } from "../../../service/peers/rpc.ts";
+import type { Work } from "../work.ts";
 
 /**
  * Has every node read the size of a disk again, and its owner grow the file system. May be repeated.
  *
- * @param dryRun only read the size
- * @param newBytes enlarge the disk to this size first; only for a Ceph image
  * @throws MusterError MUSTER_RESOURCE_NOT_ONLINE, MUSTER_DISK_NOT_GROWN
  */
-export async function growDisk(
-  state: ClusterState,
-  rpc: Rpc,
-  wanted: string,
-  dryRun: boolean,
-  newBytes?: number,
-): Promise<GrownDisk> {
+export async function growDisk(work: Work, input: InputOf<"disk grow">): Promise<OutcomeOf<"disk grow">> {
+  const { resource: wanted, sizeBytes: newBytes } = input;
+  const { state, dryRun } = work;
+  const { rpc } = work.facade;
   const disk = describeDisks(state).find((one) => one.name.toLowerCase() === wanted.toLowerCase());
   if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name: wanted });
   const { name, id, ownerNode, mountPoint } = disk;
@@ -33,6 +29,10 @@ export async function growDisk(
     .keys()
     .map((key) => diskOf(resources.get(key)!))
     .find((one) => one?.id === id)!;
+  const grown = (sizeBytes: number): OutcomeOf<"disk grow"> => {
+    work.step(`Grow the file system of disk '${name}' until it fills ${writeSize(sizeBytes)}`);
+    return { ...work.outcome(name), sizeBytes };
+  };
   if (newBytes !== undefined) {
     if (spec.driver !== "rbd")
       throw invalid("size", "only a Ceph image can be enlarged here. Enlarge this disk at its storage");
@@ -40,14 +40,14 @@ export async function growDisk(
     const answer = await rpc.ask(ownerNode, "rbdImage", enlarge);
     if (answer === null) throw refuse(`${ownerNode} does not answer`);
     if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
-    if (dryRun) return { name, sizeBytes: newBytes };
+    if (dryRun) return grown(newBytes);
   }
   const sizeBytes = await (spec.driver === "drbd" ? sizeOfCopies : sizeOfShared)({ state, rpc, disk, refuse });
-  const order: GrowOrder = { disk: spec, mountPoint, fileSystem: disk.fileSystem as FileSystem };
+  const order = { disk: spec, mountPoint, fileSystem: disk.fileSystem as FileSystem };
   const answer = dryRun ? { problem: null } : await rpc.ask(ownerNode, "growDisk", order);
   if (answer === null) throw refuse(`${ownerNode} does not answer`);
   if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
-  return { name, sizeBytes };
+  return grown(sizeBytes);
 }
 
 interface Rescan {

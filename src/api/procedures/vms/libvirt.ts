@@ -1,14 +1,16 @@
 import { randomUUID } from "node:crypto";
-import { invalid } from "../../model/errors.ts";
-import { checkMachineName, commonCpuModel, commonMachineType } from "../../model/machine-plans.ts";
-import type { MachineImport, MachineOutcome } from "../../model/machine-requests.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { volumePath, volumesNamedIn } from "../../model/volumes.ts";
-import { writeDomain } from "../../qemu/libvirt-export.ts";
-import { readDomain } from "../../qemu/libvirt-import.ts";
+import { invalid } from "../../../model/errors.ts";
+import { checkMachineName, commonCpuModel, commonMachineType } from "../../../model/machine-plans.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import { volumePath, volumesNamedIn } from "../../../model/volumes.ts";
+import { writeDomain } from "../../../qemu/libvirt-export.ts";
+import { readDomain } from "../../../qemu/libvirt-import.ts";
+import type { Work } from "../work.ts";
 import { supportOfNodes } from "./checks.ts";
 import { build, directoryIn } from "./create.ts";
-import type { MachineWork } from "./work.ts";
+import { findVm, newMac, orderOn } from "./nodes.ts";
 
 /**
  * Makes a machine of a libvirt domain. Its disks stay where they are, and it stays off. Every node must answer: one
@@ -16,11 +18,15 @@ import type { MachineWork } from "./work.ts";
  *
  * @throws MusterError
  */
-export async function importMachine(work: MachineWork, wish: MachineImport): Promise<MachineOutcome> {
+export async function importMachine(work: Work, wish: InputOf<"vm import">): Promise<ProcedureOutcome> {
   await work.refresh();
-  const { name: domain, spec: read, notCarried } = readDomain(wish.xml, { uuid: randomUUID(), newMac: work.newMac });
+  const {
+    name: domain,
+    spec: read,
+    notCarried,
+  } = readDomain(wish.xml, { uuid: randomUUID(), newMac: () => newMac(work) });
   const name = checkMachineName(wish.name ?? domain);
-  const leave = (node: string, dryRun: boolean) => work.on(node, "leaveLibvirt", { domain, dryRun });
+  const leave = (node: string, dryRun: boolean) => orderOn(work, node, "leaveLibvirt", { domain, dryRun });
   await Promise.all(work.nodes.map((node) => leave(node, true)));
   const support = await supportOfNodes(work);
   const [volume] = volumesNamedIn({ sources: read.disks.map(({ source }) => source) });
@@ -39,11 +45,11 @@ export async function importMachine(work: MachineWork, wish: MachineImport): Pro
   work.warn(
     `Do not start it with libvirt again. On each node that has it: virsh undefine --keep-nvram ${quoteWord(domain)}`,
   );
-  return work.outcome(name);
+  return work.outcome(name, { next: work.dryRun ? [] : [`To start it: muster vm start ${name}`] });
 }
 
 /** The machine's hardware as libvirt's domain XML. @throws MusterError */
-export async function exportMachine(work: MachineWork, name: string): Promise<string> {
-  const machine = await work.machine(name);
+export async function exportMachine(work: Work, name: string): Promise<string> {
+  const machine = await findVm(work, name);
   return writeDomain(machine.name, machine.hardware);
 }

@@ -1,32 +1,44 @@
-import { describeMachine, describeMachines, describeResource, describeResources, levelOf } from "../../core/index.ts";
-import type { Command } from "../../model/inputs.ts";
-import { hardwareValues, isOwnDisk, planChange } from "../../model/machine-plans.ts";
-import type { MachineChange, MachineOutcome } from "../../model/machine-requests.ts";
-import { FILTER_LEVEL, machineValue } from "../../model/machines.ts";
-import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
-import type { PropertyBag } from "../../model/property-definition.ts";
-import { pendingLines } from "../../model/restart-pending.ts";
-import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../model/volumes.ts";
+import {
+  describeMachine,
+  describeMachines,
+  describeResource,
+  describeResources,
+  levelOf,
+} from "../../../core/index.ts";
+import { invalid } from "../../../model/errors.ts";
+import type { Command } from "../../../model/inputs.ts";
+import { hardwareValues, isOwnDisk, planChange } from "../../../model/machine-plans.ts";
+import { FILTER_LEVEL, machineValue } from "../../../model/machines.ts";
+import type { MachineDisk, MachineSpec } from "../../../model/machines.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import type { PropertyBag } from "../../../model/property-definition.ts";
+import { pendingLines } from "../../../model/restart-pending.ts";
+import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/volumes.ts";
+import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, clusterDisksOf, nodeWithFiles } from "./checks.ts";
-import { imageStep } from "./create.ts";
+import { filesRemain, imageStep } from "./create.ts";
 import { whileStopped } from "./disk-lock.ts";
+import { findVm, newMac, orderOn, refused } from "./nodes.ts";
+import type { ValidMachine } from "./nodes.ts";
 import { permit, sharedDiskUrl, withdraw } from "./shared-disks.ts";
-import { refused } from "./work.ts";
-import type { MachineWork, ValidMachine } from "./work.ts";
 
 /** Changes the hardware of a machine. A running one gets it at its next start. @throws MusterError */
-export async function changeMachine(work: MachineWork, name: string, wish: MachineChange): Promise<MachineOutcome> {
-  const machine = await work.machine(name);
+export async function changeMachine(work: Work, input: InputOf<"vm set">): Promise<ProcedureOutcome> {
+  const { group: name, eject, ...wish } = input;
+  if (eject === true && wish.iso !== undefined) throw invalid("--eject", "leave out --iso");
+  const iso = eject === true ? "" : wish.iso;
+  const machine = await findVm(work, name);
   const { hardware: before, resource } = machine;
   const addSharedDisk = wish.addSharedDisk && sharedDiskUrl(work, wish.addSharedDisk);
-  const plan = planChange(machine.name, before, { ...wish, addSharedDisk }, work.newMac);
+  const plan = planChange(machine.name, before, { ...wish, addSharedDisk, iso }, () => newMac(work));
   const { spec, images } = plan;
   const [old, values] = [hardwareValues(before), hardwareValues(spec)];
   const changed = Object.entries(values).filter(([key, value]) => String(value) !== String(old[key]));
-  if (changed.length === 0) return work.outcome(machine.name);
+  if (changed.length === 0) return work.outcome(machine.name, { message: `'${name}' already has these settings.` });
   const privateProperties = { ...Object.fromEntries(changed), ...filterOfNewAdapters(work, machine, spec) };
   const set: Command = { verb: "resource.set", resource, privateProperties };
-  await work.rehearse([set]);
+  await work.rehearse([set], { examine: false });
   checkNotShared(work, spec);
   const mounted = clusterDisksOf(work, machine.name).map((disk) => String(disk.privateProperties["MountPoint"]));
   await checkNodes(work, plan, mounted, wish.force);
@@ -34,23 +46,22 @@ export async function changeMachine(work: MachineWork, name: string, wish: Machi
   const attached = onlyIn(spec, before).filter((disk) => !created.includes(disk));
   const files = attached.filter(({ kind }) => kind === "file");
   const node = images.length + files.length > 0 ? nodeWithFiles(work, machine) : work.here;
-  await work.on(node, "checkDisks", { disks: files });
-  await work.on(node, "create", { directory: null, images, dryRun: work.dryRun });
+  await orderOn(work, node, "checkDisks", { disks: files });
+  await orderOn(work, node, "create", { directory: null, images, dryRun: work.dryRun });
   for (const image of images) work.step(imageStep(image));
-  try {
-    await addVolumes(work, machine, values);
-    await permit(work, spec, attached);
-    // Disks and Networks are replaced whole, so a change that another request made meanwhile would be lost.
-    if (JSON.stringify((await work.machine(name)).hardware) !== JSON.stringify(before))
-      throw refused(`Another request has changed '${machine.name}' meanwhile`);
-    if (!work.dryRun) await work.command(set);
-  } catch (error) {
+  work.undo(async () => {
     // After a timeout the change may have been made.
-    const { hardware } = await work.machine(name).catch(() => Promise.reject(error));
+    const { hardware } = await findVm(work, name);
     const unused = created.filter(({ source }) => !hardware.disks.some((disk) => disk.source === source));
-    if (!work.dryRun) await work.tryOn(node, "remove", { directory: null, disks: unused });
-    throw error;
-  }
+    await orderOn(work, node, "remove", { directory: null, disks: unused });
+  }, filesRemain(created));
+  await addVolumes(work, machine, values);
+  await permit(work, spec, attached);
+  // Disks and Networks are replaced whole, so a change that another request made meanwhile would be lost.
+  if (JSON.stringify((await findVm(work, name)).hardware) !== JSON.stringify(before))
+    throw refused(`Another request has changed '${machine.name}' meanwhile`);
+  if (!work.dryRun) await work.command(set);
+  work.keep();
   for (const text of changeSteps(before, spec, changed)) work.step(text);
   await withdraw(work, machine, spec.disks);
   for (const line of pendingLines(describeMachine(work.state, name).restartPending)) work.warn(line);
@@ -58,7 +69,7 @@ export async function changeMachine(work: MachineWork, name: string, wish: Machi
 }
 
 /** A new adapter can get the name of a removed one, but not its exemption from the filter. */
-function filterOfNewAdapters(work: MachineWork, { hardware, resource }: ValidMachine, after: MachineSpec): PropertyBag {
+function filterOfNewAdapters(work: Work, { hardware, resource }: ValidMachine, after: MachineSpec): PropertyBag {
   if (levelOf(work.state) < FILTER_LEVEL) return {};
   const added = after.networks.filter(({ mac }) => !hardware.networks.some((old) => old.mac === mac));
   const names = machineValue(describeResource(work.state, resource).privateProperties, "UnfilteredNetworks");
@@ -83,7 +94,7 @@ function changeSteps(before: MachineSpec, after: MachineSpec, changed: readonly 
 }
 
 /** A machine must not start on a node where one of its volumes is not mounted. */
-async function addVolumes(work: MachineWork, { name, resource, state }: ValidMachine, values: PropertyBag) {
+async function addVolumes(work: Work, { name, resource, state }: ValidMachine, values: PropertyBag) {
   const accesses = describeResources(work.state).filter(({ group, type }) => group === name && type === VOLUME_ACCESS);
   for (const Volume of volumesNamedIn(values).filter((one) => !accesses.map(volumeNameOf).includes(one))) {
     const own = `${name} volume ${Volume}`;
@@ -91,10 +102,7 @@ async function addVolumes(work: MachineWork, { name, resource, state }: ValidMac
     if (work.dryRun) continue;
     const privateProperties = { Volume };
     await work.command({ verb: "resource.create", name: own, group: name, type: VOLUME_ACCESS, privateProperties });
-    if (state === "Online") {
-      await work.command({ verb: "resource.online", resource: own });
-      await work.untilOnline(own);
-    }
+    if (state === "Online") await work.complete({ verb: "resource.online", resource: own });
     const { dependency } = describeResource(work.state, resource);
     const needs = `${dependency === "" ? "" : `${dependency} and `}[${own}]`;
     await work.command({ verb: "resource.depend", resource, dependency: needs });
@@ -107,8 +115,8 @@ async function addVolumes(work: MachineWork, { name, resource, state }: ValidMac
  * @param deleteFiles also the disks that Muster created for it, and its directory
  * @throws MusterError
  */
-export async function deleteMachine(work: MachineWork, name: string, deleteFiles: boolean): Promise<MachineOutcome> {
-  const machine = await work.machine(name);
+export async function deleteMachine(work: Work, name: string, deleteFiles: boolean): Promise<ProcedureOutcome> {
+  const machine = await findVm(work, name);
   const { hardware, name: group } = machine;
   const command: Command = { verb: "group.delete", group, force: true };
   const others = describeMachines(work.state).flatMap((one) => (one.name === group ? [] : (one.hardware?.disks ?? [])));
@@ -116,10 +124,10 @@ export async function deleteMachine(work: MachineWork, name: string, deleteFiles
     (disk) => deleteFiles && isOwnDisk(group, hardware, disk) && !others.some(({ source }) => source === disk.source),
   );
   await whileStopped(work, machine, async () => {
-    await work.rehearse([command]);
+    await work.rehearse([command], { examine: false });
     const node = deleteFiles ? nodeWithFiles(work, machine) : null;
     if (node !== null && !work.dryRun)
-      await work.on(node, "remove", { directory: hardware.stateDirectory, disks: own });
+      await orderOn(work, node, "remove", { directory: hardware.stateDirectory, disks: own });
     await withdraw(work, machine, []);
     await work.command(command);
   });

@@ -1,13 +1,14 @@
 import { randomBytes } from "node:crypto";
-import { describeResource, describeRole } from "../../core/index.ts";
-import { whyLocked } from "../../model/machines.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { refused } from "./work.ts";
-import type { MachineWork, ValidMachine } from "./work.ts";
+import { describeResource, describeRole } from "../../../core/index.ts";
+import { whyLocked } from "../../../model/machines.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import type { Work } from "../work.ts";
+import { refused } from "./nodes.ts";
+import type { ValidMachine } from "./nodes.ts";
 
 /** Keeps a machine from starting or moving while its disks are changed. All of them throw MusterError. */
 
-export function refuseMoving(work: MachineWork, name: string): void {
+export function refuseMoving(work: Work, name: string): void {
   const { movingTo, queuedMoveTo } = describeRole(work.state, name);
   const target = movingTo ?? queuedMoveTo;
   if (target !== null)
@@ -19,7 +20,7 @@ export function refuseMoving(work: MachineWork, name: string): void {
  * start is either seen here or sees the lock. If this node dies meanwhile the lock stays: the disks may be half
  * changed, and the machine stays off until an administrator removes it.
  */
-export async function whileStopped(work: MachineWork, machine: ValidMachine, action: () => Promise<void>) {
+export async function whileStopped(work: Work, machine: ValidMachine, action: () => Promise<void>) {
   const { name, resource } = machine;
   const lock = `${work.here}-${randomBytes(4).toString("hex")}`;
   const check = (): void => {
@@ -48,7 +49,7 @@ export async function whileStopped(work: MachineWork, machine: ValidMachine, act
 }
 
 /** Runs `action` while the running machine stays on its node. A failover is not held back. */
-export async function whileInPlace(work: MachineWork, machine: ValidMachine, action: () => Promise<void>) {
+export async function whileInPlace(work: Work, machine: ValidMachine, action: () => Promise<void>) {
   const { name: group, ownerNode } = machine;
   refuseMoving(work, group);
   if (work.dryRun) return action();

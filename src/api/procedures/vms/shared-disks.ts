@@ -1,15 +1,16 @@
-import { describeIscsiTargets } from "../../core/index.ts";
-import { invalid } from "../../model/errors.ts";
-import type { IscsiTargetView } from "../../model/iscsi.ts";
-import { initiatorOf, ISCSI_PREFIX } from "../../model/machines.ts";
-import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
-import { quoteWord } from "../../model/quote.ts";
-import type { MachineWork, ValidMachine } from "./work.ts";
+import { describeIscsiTargets } from "../../../core/index.ts";
+import { invalid } from "../../../model/errors.ts";
+import type { IscsiTargetView } from "../../../model/iscsi.ts";
+import { initiatorOf, ISCSI_PREFIX } from "../../../model/machines.ts";
+import type { MachineDisk, MachineSpec } from "../../../model/machines.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import type { Work } from "../work.ts";
+import type { ValidMachine } from "./nodes.ts";
 
 /** Disks that the guests of a guest cluster share through an iSCSI target. All of them throw MusterError. */
 
 /** @param wanted a virtual disk as DISK or ROLE/DISK; a URL is returned as it is */
-export function sharedDiskUrl(work: MachineWork, wanted: string): string {
+export function sharedDiskUrl(work: Work, wanted: string): string {
   if (wanted.startsWith(ISCSI_PREFIX)) return wanted;
   const [found, another] = describeIscsiTargets(work.state).flatMap((target) =>
     target.disks
@@ -25,14 +26,14 @@ export function sharedDiskUrl(work: MachineWork, wanted: string): string {
 }
 
 /** Muster's own targets that serve one of the disks. */
-function targetsOf(work: MachineWork, disks: readonly MachineDisk[]): IscsiTargetView[] {
+function targetsOf(work: Work, disks: readonly MachineDisk[]): IscsiTargetView[] {
   return describeIscsiTargets(work.state).filter(({ iqn }) =>
     disks.some(({ kind, source }) => kind === "iscsi" && source.includes(`/${iqn}/`)),
   );
 }
 
 /** Lets the machine log in to the targets of these disks. */
-export async function permit(work: MachineWork, { uuid }: MachineSpec, disks: readonly MachineDisk[]): Promise<void> {
+export async function permit(work: Work, { uuid }: MachineSpec, disks: readonly MachineDisk[]): Promise<void> {
   const initiator = initiatorOf(uuid);
   const targets = targetsOf(work, disks);
   for (const { role, name } of targets.filter(({ initiators }) => !initiators.includes(initiator))) {
@@ -45,7 +46,7 @@ export async function permit(work: MachineWork, { uuid }: MachineSpec, disks: re
 }
 
 /** Takes the machine's access from the targets of which it keeps no disk, unless it still runs with them. */
-export async function withdraw(work: MachineWork, { hardware, state }: ValidMachine, kept: readonly MachineDisk[]) {
+export async function withdraw(work: Work, { hardware, state }: ValidMachine, kept: readonly MachineDisk[]) {
   const initiator = initiatorOf(hardware.uuid);
   const needed = targetsOf(work, kept).map(({ iqn }) => iqn);
   for (const { role, name, iqn, initiators } of targetsOf(work, hardware.disks)) {

@@ -1,30 +1,34 @@
 import { randomUUID } from "node:crypto";
-import { describeDisks } from "../../core/index.ts";
-import { AVAILABLE_STORAGE } from "../../model/disks.ts";
-import { invalid, MusterError } from "../../model/errors.ts";
+import { describeDisks } from "../../../core/index.ts";
+import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
 import {
   checkMachineName,
   commonCpuModel,
   commonMachineType,
   hardwareValues,
   planMachine,
-} from "../../model/machine-plans.ts";
-import type { MachinePlan } from "../../model/machine-plans.ts";
-import type { MachineOutcome, NewImage, NewMachine } from "../../model/machine-requests.ts";
-import { VIRTUAL_MACHINE } from "../../model/machines.ts";
-import { newRole } from "../../model/new-role.ts";
-import type { NewRole } from "../../model/new-role.ts";
-import { writeSize } from "../../model/sizes.ts";
-import { GroupType } from "../../model/states.ts";
-import { checkVolumeName, volumePath } from "../../model/volumes.ts";
+} from "../../../model/machine-plans.ts";
+import type { MachinePlan } from "../../../model/machine-plans.ts";
+import type { NewImage } from "../../../model/machine-requests.ts";
+import { VIRTUAL_MACHINE } from "../../../model/machines.ts";
+import type { MachineDisk } from "../../../model/machines.ts";
+import { newRole } from "../../../model/new-role.ts";
+import type { NewRole } from "../../../model/new-role.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { writeSize } from "../../../model/sizes.ts";
+import { GroupType } from "../../../model/states.ts";
+import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
+import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, supportOfNodes } from "./checks.ts";
-import type { MachineWork } from "./work.ts";
+import { newMac, orderOn, tryOrderOn } from "./nodes.ts";
 
 /** A machine to be, with its role. */
 export type Blueprint = MachinePlan & Pick<NewRole, "name" | "preferredOwners" | "disks" | "force">;
 
-/** Creates a machine, which stays off. @throws MusterError, after removing whatever it had created */
-export async function createMachine(work: MachineWork, wish: NewMachine): Promise<MachineOutcome> {
+/** Creates a virtual machine, and starts it if asked to. @throws MusterError, after removing whatever it had created */
+export async function createMachine(work: Work, wish: InputOf<"vm create">): Promise<ProcedureOutcome> {
   const { name, volume, clusterDisk, path, preferredOwners, force } = wish;
   checkMachineName(name);
   if ([volume, clusterDisk, path].filter((one) => one !== undefined).length > 1)
@@ -38,12 +42,16 @@ export async function createMachine(work: MachineWork, wish: NewMachine): Promis
     machineType: commonMachineType(support, wish.machineType),
     cpuModel: wish.cpuModel ?? commonCpuModel(support),
     stateDirectory: directoryIn(parent, name),
-    newMac: work.newMac,
+    newMac: () => newMac(work),
   });
   if (wish.image !== undefined && (wish.userData ?? wish.sshKeys?.[0]) === undefined)
     work.warn("Most cloud images allow no login without --ssh-key or --user-data.");
   await build(work, { ...plan, name, preferredOwners, disks, force });
-  return work.outcome(name);
+  if (work.dryRun) return work.outcome(name);
+  if (wish.start !== true) return work.outcome(name, { next: [`To start it: muster vm start ${name}`] });
+  work.remains(`The virtual machine was created, and is off. To start it: muster vm start ${name}`);
+  const pending = await work.begin({ verb: "group.online", group: name });
+  return work.outcome(name, { pending, next: [`To see its console: muster vm console ${name}`] });
 }
 
 /** The StateDirectory of a new machine. */
@@ -51,7 +59,7 @@ export function directoryIn(parent: string | undefined, name: string): string | 
   return parent === undefined ? null : `${parent.replace(/\/+$/, "")}/${name}`;
 }
 
-function availableDisk(work: MachineWork, wanted: string): { name: string; mountPoint: string } {
+function availableDisk(work: Work, wanted: string): { name: string; mountPoint: string } {
   const disk = describeDisks(work.state).find(({ name }) => name.toLowerCase() === wanted.toLowerCase());
   if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name: wanted });
   if (disk.role !== AVAILABLE_STORAGE) throw invalid("clusterDisk", `'${disk.name}' belongs to role '${disk.role}'`);
@@ -70,7 +78,7 @@ export function imageStep({ disk, content }: NewImage): string {
  *
  * @param beforeResource runs when only the machine's resource is missing; a failure undoes the rest
  */
-export async function build(work: MachineWork, plan: Blueprint, beforeResource?: () => Promise<void>): Promise<void> {
+export async function build(work: Work, plan: Blueprint, beforeResource?: () => Promise<void>): Promise<void> {
   const { name, spec, images, disks = [], preferredOwners } = plan;
   const { stateDirectory: directory } = spec;
   const commands = newRole({
@@ -82,39 +90,47 @@ export async function build(work: MachineWork, plan: Blueprint, beforeResource?:
     port: null,
     part: { word: "machine", type: VIRTUAL_MACHINE, privateProperties: hardwareValues(spec) },
   });
-  await work.rehearse(commands);
+  await work.rehearse(commands, { examine: false });
   checkNotShared(work, spec);
   const following = [...disks.map(({ mountPoint }) => mountPoint), ...(directory === null ? [] : [directory])];
   const existing = spec.disks.filter((disk) => !images.some((image) => image.disk === disk));
   await checkNodes(work, plan, following, plan.force);
-  if (disks.length === 0) await work.on(work.here, "checkDisks", { disks: existing });
-  await work.on(work.here, "create", { directory, images, dryRun: true });
+  if (disks.length === 0) await orderOn(work, work.here, "checkDisks", { disks: existing });
+  await orderOn(work, work.here, "create", { directory, images, dryRun: true });
   for (const image of images) work.step(imageStep(image));
   const { memoryMib, processors, cpuModel, machineType } = spec;
   work.step(`Create the role '${name}': ${memoryMib} MiB, ${processors} × ${cpuModel}, ${machineType}`);
   if (work.dryRun) return beforeResource?.();
   // The role comes first: it reserves the name, and brings a cluster disk.
   await work.command(commands[0]!);
-  let hasFiles = false;
-  try {
-    for (const command of commands.slice(1, -1)) await work.command(command);
-    for (const disk of disks) {
-      // The image to copy is on this node, so the disk must be too.
-      await work.command({ verb: "group.online", group: name, node: work.here });
-      await work.untilOnline(disk.name, work.here);
-      await work.on(work.here, "checkDisks", { disks: existing });
-    }
-    await work.on(work.here, "create", { directory, images, dryRun: false });
-    hasFiles = true;
-    await beforeResource?.();
-    await work.command(commands.at(-1)!);
-  } catch (error) {
-    // The role goes first unless it holds the files: after a timeout, the resource may exist.
-    const removeRole = (): Promise<void> => work.command({ verb: "group.delete", group: name, force: true });
-    if (disks.length === 0) await removeRole().catch(() => Promise.reject(error));
-    if (hasFiles) await work.tryOn(work.here, "remove", { directory, disks: images.map(({ disk }) => disk) });
-    if (disks.length > 0) await removeRole().catch(() => undefined);
-    throw error;
+  let removal: Promise<unknown> | undefined;
+  const undoRole = (): void =>
+    work.undo(
+      () => (removal ??= work.command({ verb: "group.delete", group: name, force: true })),
+      `The role '${name}' remains. To remove it: muster role delete ${name} --force`,
+    );
+  undoRole();
+  for (const command of commands.slice(1, -1)) await work.command(command);
+  if (disks.length > 0) {
+    // The image to copy is on this node, so the disk must be too.
+    await work.complete({ verb: "group.online", group: name, node: work.here });
+    await orderOn(work, work.here, "checkDisks", { disks: existing });
   }
+  await orderOn(work, work.here, "create", { directory, images, dryRun: false });
+  const created = images.map(({ disk }) => disk);
+  work.undo(async () => {
+    const answer = await tryOrderOn(work, work.here, "remove", { directory, disks: created });
+    return answer !== null && "result" in answer ? null : filesRemain(created);
+  }, filesRemain(created));
+  // The role goes before the files unless it holds them: after a timeout, the resource may exist.
+  if (disks.length === 0) undoRole();
+  await beforeResource?.();
+  await work.command(commands.at(-1)!);
+  work.keep();
   if (disks.length > 0) await work.command({ verb: "group.offline", group: name });
+}
+
+/** For the error of a procedure that could not remove the disks that it had created. */
+export function filesRemain(disks: readonly MachineDisk[]): string {
+  return `Its new files may remain${disks.map(({ source }, at) => `${at === 0 ? ":" : ","} ${source}`).join("")}`;
 }

@@ -1,12 +1,14 @@
-import { invalid } from "../../model/errors.ts";
-import type { MachineOutcome, MachineSnapshot, SnapshotAction } from "../../model/machine-requests.ts";
-import type { MachineDisk } from "../../model/machines.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { writeSize } from "../../model/sizes.ts";
+import { invalid } from "../../../model/errors.ts";
+import type { MachineSnapshot, SnapshotAction } from "../../../model/machine-requests.ts";
+import type { MachineDisk } from "../../../model/machines.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import { writeSize } from "../../../model/sizes.ts";
+import type { Work } from "../work.ts";
 import { nodeWithFiles } from "./checks.ts";
 import { refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
-import { refused } from "./work.ts";
-import type { MachineWork, ValidMachine } from "./work.ts";
+import { findVm, orderOn, refused } from "./nodes.ts";
+import type { ValidMachine } from "./nodes.ts";
 
 /** Snapshots and resizing. All of them throw MusterError. */
 
@@ -14,7 +16,7 @@ const isOwn = ({ media, kind }: MachineDisk): boolean => media === "disk" && kin
 const takesSnapshots = (disk: MachineDisk): boolean => isOwn(disk) && (disk.kind === "rbd" || disk.format === "qcow2");
 const namesOf = (disks: readonly MachineDisk[]): string => disks.map(({ name }) => name).join(", ");
 
-function orderFor(work: MachineWork, machine: ValidMachine, disks: readonly MachineDisk[]) {
+function orderFor(work: Work, machine: ValidMachine, disks: readonly MachineDisk[]) {
   const { name, resource, state, hardware, restartPending } = machine;
   refuseMoving(work, name);
   if (state !== "Online" && state !== "Offline" && state !== "Failed")
@@ -28,23 +30,23 @@ function orderFor(work: MachineWork, machine: ValidMachine, disks: readonly Mach
 }
 
 /** Oldest first. */
-export async function listSnapshots(work: MachineWork, name: string): Promise<readonly MachineSnapshot[]> {
-  const machine = await work.machine(name);
+export async function listSnapshots(work: Work, name: string): Promise<readonly MachineSnapshot[]> {
+  const machine = await findVm(work, name);
   const order = orderFor(work, machine, machine.hardware.disks.filter(takesSnapshots));
-  return work.on(nodeWithFiles(work, machine), "snapshots", order);
+  return orderOn(work, nodeWithFiles(work, machine), "snapshots", order);
 }
 
 /** Creates, deletes or reverts to a snapshot of the machine's disks. Only a stopped machine can be reverted. */
 export async function changeSnapshot(
-  work: MachineWork,
+  work: Work,
   machineName: string,
   action: SnapshotAction,
   name: string,
-): Promise<MachineOutcome> {
+): Promise<ProcedureOutcome> {
   // QEMU takes a number for the id of a snapshot.
   if (!/^[A-Za-z][\w.-]{0,62}$/.test(name))
     throw invalid("snapshot", "use up to 63 letters, digits, '_', '.' and '-', beginning with a letter");
-  const machine = await work.machine(machineName);
+  const machine = await findVm(work, machineName);
   const own = machine.hardware.disks.filter(isOwn);
   const raw = own.find((disk) => !takesSnapshots(disk));
   if (action === "create" && (raw !== undefined || own.length === 0))
@@ -55,12 +57,12 @@ export async function changeSnapshot(
   const order = orderFor(work, machine, own.filter(takesSnapshots));
   const node = nodeWithFiles(work, machine);
   await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, machine, async () => {
-    const found = (await work.on(node, "snapshots", order)).find((one) => one.name === name);
+    const found = (await orderOn(work, node, "snapshots", order)).find((one) => one.name === name);
     const see = `See: muster vm snapshot list ${quoteWord(machine.name)}`;
     if ((found === undefined) !== (action === "create"))
       throw invalid("snapshot", `'${name}' ${found ? "exists already" : "does not exist"}. ${see}`);
     const disks = order.disks.filter((disk) => found?.disks.includes(disk.name) ?? true);
-    if (!work.dryRun) await work.on(node, "snapshot", { ...order, disks, action, name });
+    if (!work.dryRun) await orderOn(work, node, "snapshot", { ...order, disks, action, name });
     const verb = { create: "Create", revert: "Revert to", delete: "Delete" }[action];
     work.step(`${verb} the snapshot '${name}' of ${namesOf(disks)}`);
     const left = machine.hardware.disks.filter((disk) => disk.media === "disk" && !disks.includes(disk));
@@ -71,12 +73,12 @@ export async function changeSnapshot(
 
 /** Grows a disk. @param diskName absent = its only one */
 export async function resizeDisk(
-  work: MachineWork,
+  work: Work,
   machineName: string,
   sizeBytes: number,
   diskName?: string,
-): Promise<MachineOutcome> {
-  const machine = await work.machine(machineName);
+): Promise<ProcedureOutcome> {
+  const machine = await findVm(work, machineName);
   const own = machine.hardware.disks.filter(isOwn);
   const disks = own.filter(({ name }) => name === (diskName ?? name));
   if (disks.length !== 1)
@@ -84,7 +86,7 @@ export async function resizeDisk(
   const order = { ...orderFor(work, machine, disks), sizeBytes, dryRun: work.dryRun };
   const node = nodeWithFiles(work, machine);
   await (order.isRunning ? whileInPlace : whileStopped)(work, machine, async () => {
-    await work.on(node, "resize", order);
+    await orderOn(work, node, "resize", order);
   });
   work.step(`Grow ${namesOf(disks)} to ${writeSize(sizeBytes)}`);
   work.warn("The guest must still grow its partitions and file systems.");

@@ -1,24 +1,25 @@
-import { describeMachines, describeResources, describeVolumes } from "../../core/index.ts";
-import { PHYSICAL_DISK } from "../../model/disks.ts";
-import { invalid } from "../../model/errors.ts";
-import { hardwareValues } from "../../model/machine-plans.ts";
-import type { MachinePlan } from "../../model/machine-plans.ts";
-import type { MachineSupport } from "../../model/machine-requests.ts";
-import type { MachineSpec } from "../../model/machines.ts";
-import { quoteWord } from "../../model/quote.ts";
-import { volumesNamedIn } from "../../model/volumes.ts";
-import { refused } from "./work.ts";
-import type { MachineWork, ValidMachine } from "./work.ts";
+import { describeMachines, describeResources, describeVolumes } from "../../../core/index.ts";
+import { PHYSICAL_DISK } from "../../../model/disks.ts";
+import { invalid } from "../../../model/errors.ts";
+import { hardwareValues } from "../../../model/machine-plans.ts";
+import type { MachinePlan } from "../../../model/machine-plans.ts";
+import type { MachineSupport } from "../../../model/machine-requests.ts";
+import type { MachineSpec } from "../../../model/machines.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import { volumesNamedIn } from "../../../model/volumes.ts";
+import type { Work } from "../work.ts";
+import { orderOn, refused, tryOrderOn } from "./nodes.ts";
+import type { ValidMachine } from "./nodes.ts";
 
 /** Checks that run before a machine is created or changed. All of them throw MusterError. */
 
 /** The capabilities of the nodes that have QEMU. */
-export async function supportOfNodes(work: MachineWork): Promise<MachineSupport[]> {
+export async function supportOfNodes(work: Work): Promise<MachineSupport[]> {
   const answers = await Promise.all(
-    work.nodes.map(async (node) => ({ node, ...(await work.tryOn(node, "support", {})) })),
+    work.nodes.map(async (node) => ({ node, ...(await tryOrderOn(work, node, "support", {})) })),
   );
   const found = answers.flatMap((answer) => ("result" in answer ? [{ node: answer.node, ...answer.result! }] : []));
-  if (found.length === 0) await work.on(work.here, "support", {});
+  if (found.length === 0) await orderOn(work, work.here, "support", {});
   const emulating = found.filter(({ hasKvm }) => !hasKvm).map(({ node }) => node);
   if (emulating.length > 0) work.warn(`Without KVM, guests are slow on ${emulating.join(", ")}.`);
   return found;
@@ -31,7 +32,7 @@ export async function supportOfNodes(work: MachineWork): Promise<MachineSupport[
  * @param force one node is enough
  */
 export async function checkNodes(
-  work: MachineWork,
+  work: Work,
   { spec, images }: MachinePlan,
   following: readonly string[],
   force = false,
@@ -42,7 +43,7 @@ export async function checkNodes(
   const unknown = volumesNamedIn(values).find((name) => !volumes.includes(name));
   if (unknown !== undefined) throw invalid("volume", `there is no shared volume '${unknown}'. See: muster volume list`);
   const { nodes } = work;
-  const answers = await Promise.all(nodes.map((node) => work.tryOn(node, "examine", { values, following })));
+  const answers = await Promise.all(nodes.map((node) => tryOrderOn(work, node, "examine", { values, following })));
   const problems = nodes.flatMap((node, at) => {
     const answer = answers[at] ?? null;
     if (answer === null) work.warn(`${node} does not answer and was not checked. Later: muster node check`);
@@ -59,7 +60,7 @@ export async function checkNodes(
 }
 
 /** Two machines that write to one image destroy it. Shared disks go through iSCSI. */
-export function checkNotShared(work: MachineWork, spec: MachineSpec): void {
+export function checkNotShared(work: Work, spec: MachineSpec): void {
   for (const { name, hardware } of describeMachines(work.state)) {
     if (hardware === null || hardware.uuid === spec.uuid) continue;
     const disk = spec.disks.find(({ source, kind, media }) =>
@@ -72,12 +73,12 @@ export function checkNotShared(work: MachineWork, spec: MachineSpec): void {
 }
 
 /** The cluster disks of a role. */
-export function clusterDisksOf(work: MachineWork, role: string) {
+export function clusterDisksOf(work: Work, role: string) {
   return describeResources(work.state).filter(({ group, type }) => group === role && type === PHYSICAL_DISK);
 }
 
 /** The node that can reach the machine's files: its owner, if it runs or has a cluster disk. */
-export function nodeWithFiles(work: MachineWork, { name, state, ownerNode }: ValidMachine): string {
+export function nodeWithFiles(work: Work, { name, state, ownerNode }: ValidMachine): string {
   const disks = clusterDisksOf(work, name);
   const offline = disks.find((disk) => disk.state !== "Online");
   if (offline !== undefined)

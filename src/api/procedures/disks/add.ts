@@ -1,0 +1,135 @@
+import { copiesToCreate } from "../../../client/copy-choice.ts";
+import type { Scan } from "../../../client/copy-choice.ts";
+import { commandToAdd, findDisk } from "../../../client/disk-choice.ts";
+import type { CommandOf } from "../../../model/commands/index.ts";
+import { AVAILABLE_STORAGE, diskDrivers } from "../../../model/disks.ts";
+import { invalid } from "../../../model/errors.ts";
+import { same } from "../../../model/identifiers.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import { RBD_PREFIX } from "../../../model/rbd.ts";
+import type { ImageName } from "../../../model/rbd.ts";
+import { writeSize } from "../../../model/sizes.ts";
+import { createImage, inspectImage, scanDevices } from "../../devices.ts";
+import type { Work } from "../work.ts";
+
+/** New cluster disks: `disk add` and `disk create`. */
+
+type AddInput = InputOf<"disk add">;
+type CreateInput = InputOf<"disk create">;
+
+/** mkfs.xfs refuses less. */
+const XFS_BYTES_MIN = 300 * 1024 ** 2;
+
+/** The devices of all nodes, and the existing cluster disks. */
+export async function scan(work: Work): Promise<Scan> {
+  return { nodes: await scanDevices(work.facade), disks: await work.reader.ask("disk list") };
+}
+
+export async function addDisk(work: Work, input: AddInput): Promise<ProcedureOutcome> {
+  const command = await (input.disk.startsWith(RBD_PREFIX) ? commandForImage : commandForDevice)(work, input);
+  if (!diskDrivers[command.driver].fences)
+    work.warn(
+      "This disk has no fence. It leaves a lost node only with a fence agent, or a watchdog on a physical node.",
+    );
+  if (command.driver === "nvme")
+    work.warn(
+      `The driver nvme has not been tested with real devices. Run: muster disk fence-test ${quoteWord(input.name)}`,
+    );
+  return addAndFormat(work, command);
+}
+
+async function commandForDevice(work: Work, input: AddInput): Promise<CommandOf<"disk.add">> {
+  if ((input.cephUser ?? input.cephConf) !== undefined)
+    throw invalid("disk", "--ceph-user and --ceph-conf are only for rbd:POOL/IMAGE");
+  const nodes = await scanDevices(work.facade);
+  const command = commandToAdd(nodes, input);
+  for (const { node, disks } of nodes) {
+    if (disks === null)
+      work.warn(`${node} did not answer, so it is not known whether it sees this disk. See: muster disk list`);
+    else if (!disks.some(({ id }) => id === command.id))
+      work.warn(`${node} does not see this disk, and cannot run a role that uses it.`);
+  }
+  return command;
+}
+
+function imageOf(id: string, { cephUser: user, cephConf: conf }: AddInput | CreateInput): ImageName {
+  return { id, settings: { ...(user !== undefined && { user }), ...(conf !== undefined && { conf }) } };
+}
+
+/** At least one node must be able to read the image. */
+async function commandForImage(work: Work, input: AddInput): Promise<CommandOf<"disk.add">> {
+  const image = imageOf(input.disk, input);
+  const answers = await inspectImage(work.facade, image);
+  const unable = answers.filter(({ problem }) => problem !== null);
+  if (unable.length === answers.length) throw invalid("disk", `on ${unable[0]!.node}, ${unable[0]!.problem}`);
+  for (const { node, problem } of unable) work.warn(`${node} cannot run a role that uses this disk: ${problem}.`);
+  for (const warning of answers.flatMap(({ warnings }) => warnings)) work.warn(`Warning: ${warning}.`);
+  const nodes = answers.map(({ node, disk }) => ({ node, disks: disk === null ? [] : [disk] }));
+  return { ...commandToAdd(nodes, input), settings: Object.entries(image.settings).map((pair) => pair.join("=")) };
+}
+
+export async function createDisk(work: Work, input: CreateInput): Promise<ProcedureOutcome> {
+  const { name, copies: wanted, network, fileSystem, force, rbd } = input;
+  const isForCeph = (rbd ?? input.sizeBytes ?? input.cephUser ?? input.cephConf) !== undefined;
+  if (isForCeph && ((wanted ?? network) !== undefined || force === true))
+    throw invalid("--rbd", "the options for Ceph cannot be combined with --copy, --network or --force");
+  if (rbd !== undefined) return createOnCeph(work, input, rbd);
+  if (wanted === undefined) throw invalid("--copy", "give --copy NODE:DEVICE twice, or --rbd POOL with --size");
+  const copies = copiesToCreate(await scan(work), wanted, force === true);
+  const rest = { ...(network && { network }), ...(fileSystem && { fileSystem }), ...(force && { force }) };
+  const outcome = await addAndFormat(work, { verb: "disk.create", name, copies, ...rest });
+  const show = `muster disk show ${quoteWord(name)}`;
+  const usable = `It can be used now, and can fail over when its second copy is complete: ${show}`;
+  return work.dryRun ? outcome : { ...outcome, next: [...outcome.next!, usable] };
+}
+
+async function createOnCeph(work: Work, input: CreateInput, rbd: string): Promise<ProcedureOutcome> {
+  const { name, sizeBytes, fileSystem, cephUser, cephConf } = input;
+  if (sizeBytes === undefined) throw invalid("--size", "give the size of the image, such as 10G");
+  if (fileSystem === "xfs" && sizeBytes < XFS_BYTES_MIN)
+    throw invalid("--size", `XFS needs at least ${writeSize(XFS_BYTES_MIN)}`);
+  // The cluster cannot plan `disk.add` yet: no node could run a disk whose image does not exist.
+  if ((await work.reader.ask("resource list")).some((one) => same(one.name, name)))
+    throw invalid("name", `there is already a resource '${name}'`);
+  const id = RBD_PREFIX + (rbd.includes("/") ? rbd : `${rbd}/${name}`);
+  await createImage(work.facade, imageOf(id, input), sizeBytes, work.dryRun);
+  work.step(`Create the image ${id} with ${writeSize(sizeBytes)}`);
+  if (work.dryRun) return work.outcome(name);
+  work.remains(`The image stays in Ceph. To add it later: muster disk add ${quoteWord(name)} ${id}`);
+  return addDisk(work, { name, disk: id, fileSystem, cephUser, cephConf });
+}
+
+/** Adds the disk, and starts and stops it once. That formats it, and proves that it can be taken. */
+async function addAndFormat(work: Work, command: CommandOf<"disk.add" | "disk.create">): Promise<ProcedureOutcome> {
+  const { name } = command;
+  const [start, stop] = [
+    { verb: "resource.online", resource: name },
+    { verb: "resource.offline", resource: name },
+  ] as const;
+  // A start that would be refused, as on hold, must not leave the disk half added.
+  const plan = await work.rehearse([command, start]);
+  const isFormatted = command.verb === "disk.create" || command.uuid === undefined;
+  if (work.dryRun) {
+    const what = command.verb === "disk.add" ? command.id : command.copies.join(" and ");
+    const message = `${what} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`;
+    return work.outcome(name, { message, plan });
+  }
+  await work.command(command);
+  // A disk that fails to start stays, because `disk take-over` and `disk format` need it.
+  work.keep();
+  const [stays, quoted] = [`The disk stays in ${AVAILABLE_STORAGE}`, quoteWord(name)];
+  work.undo(
+    () => work.command(stop).then(() => `${stays}, offline. To take it out: muster disk remove ${quoted}`),
+    `${stays}, and may still come online. Before you use it, run: muster resource stop ${quoted}`,
+  );
+  await work.complete(start);
+  await work.complete(stop);
+  const disk = await findDisk(work.reader, name);
+  return work.outcome(name, {
+    message: `Added disk '${name}', ${isFormatted ? "formatted with" : "which keeps its"} ${disk.fileSystem}.`,
+    next: [`Next: muster role create ROLE --disk ${quoteWord(`${name}:/srv/${name}`)}`],
+    object: disk,
+  });
+}

@@ -1,0 +1,49 @@
+import { MusterError } from "../../model/errors.ts";
+import { argumentsOf } from "../../model/procedures/declaration.ts";
+import type { Procedure } from "../../model/procedures/declaration.ts";
+import { procedures } from "../../model/procedures/index.ts";
+import type { InputOf, OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { handlers } from "./index.ts";
+import type { Work } from "./work.ts";
+
+/**
+ * Every run of a procedure begins and finishes here. Nothing in it depends on the connection, so it continues when its
+ * client is gone.
+ *
+ * @throws MusterError after the steps so far have been undone; its advice names what remains
+ */
+export async function runProcedure<Name extends ProcedureName>(
+  work: Work,
+  name: Name,
+  input: InputOf<Name>,
+): Promise<OutcomeOf<Name>> {
+  const { request } = work;
+  let failure: MusterError | null = null;
+  request.asked = "reported";
+  try {
+    return await handlers[name](work, input);
+  } catch (thrown) {
+    const error = MusterError.from(thrown);
+    const remains = await work.rollBack();
+    const details = { ...error.details, next: [error.next, ...remains].join("\n") };
+    failure = remains.length === 0 ? error : new MusterError(error.code, details, { cause: error });
+    throw failure;
+  } finally {
+    if (!work.dryRun) request.server.audit.onProcedure(titleOf(name, input), input, work.trail, failure);
+  }
+}
+
+/** "muster vm create web". Options are left out: they can be secret, and the entries of the commands have them. */
+function titleOf(name: ProcedureName, input: Readonly<Record<string, unknown>>): string {
+  const declaration: Procedure = procedures[name];
+  const shown = argumentsOf(declaration).filter((field) => declaration.fields[field]!.written === "text");
+  return [
+    "muster",
+    name,
+    ...shown
+      .flatMap((field) => input[field] ?? [])
+      .map(String)
+      .map(quoteWord),
+  ].join(" ");
+}

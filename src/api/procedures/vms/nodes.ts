@@ -1,0 +1,63 @@
+import { randomBytes } from "node:crypto";
+import { describeMachine, describeMachines } from "../../../core/index.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
+import { LONG_ORDERS } from "../../../model/machine-requests.ts";
+import type { MachineAnswer, MachineOrder, MachineOrderName } from "../../../model/machine-requests.ts";
+import type { MachineResult, MachineView } from "../../../model/machine-requests.ts";
+import type { MachineSpec } from "../../../model/machines.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import type { Work } from "../work.ts";
+
+/** What all procedures of virtual machines share: finding one, and giving orders about it to a node. */
+
+/** A machine whose properties are valid. */
+export type ValidMachine = MachineView & { readonly hardware: MachineSpec };
+
+/** The virtual machine as it is now. @throws MusterError if there is none, or its properties are invalid */
+export async function findVm(work: Work, name: string): Promise<ValidMachine> {
+  await work.refresh();
+  const { hardware, ...view } = describeMachine(work.state, name);
+  if (hardware === null) throw invalid(view.resource, view.problem!);
+  return { ...view, hardware };
+}
+
+/** @returns null if the node does not answer */
+export function tryOrderOn<Name extends MachineOrderName>(
+  work: Work,
+  node: string,
+  name: Name,
+  order: MachineOrder<Name>,
+) {
+  const method = LONG_ORDERS.includes(name) ? "machineChange" : "machineQuery";
+  return work.facade.rpc.ask(node, method, { name, order }) as Promise<MachineAnswer<Name> | null>;
+}
+
+/** @throws MusterError MUSTER_MACHINE_REFUSED with the node's reason */
+export async function orderOn<Name extends MachineOrderName>(
+  work: Work,
+  node: string,
+  name: Name,
+  order: MachineOrder<Name>,
+): Promise<MachineResult<Name>> {
+  const answer = await tryOrderOn(work, node, name, order);
+  if (answer === null) throw refused(`${node} does not answer`, `muster why ${quoteWord(node)}`);
+  if ("problem" in answer) throw refused(`On ${node}, ${answer.problem}`);
+  return answer.result;
+}
+
+/** A locally administered address in QEMU's range that no virtual machine of the cluster has. */
+export function newMac(work: Work): string {
+  const taken = describeMachines(work.state).flatMap(({ hardware }) => hardware?.networks.map(({ mac }) => mac) ?? []);
+  for (;;) {
+    const mac = `52:54:00${randomBytes(3).toString("hex").replaceAll(/../g, ":$&")}`;
+    if (!taken.includes(mac)) return mac;
+  }
+}
+
+/** @param command what to run next, unless the problem includes it */
+export function refused(problem: string, command?: string): MusterError {
+  return new MusterError("MUSTER_MACHINE_REFUSED", {
+    problem: problem.replace(/\.$/, ""),
+    next: command === undefined ? "When that is fixed, repeat the command." : `Next: ${command}`,
+  });
+}

@@ -1,0 +1,174 @@
+import { randomBytes } from "node:crypto";
+import type { FastifyRequest } from "fastify";
+import { expectedOf, settle } from "../../client/settle.ts";
+import type { Reader } from "../../client/settle.ts";
+import { describeNodes } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import type { Pending } from "../../model/commands/declaration.ts";
+import { MusterError } from "../../model/errors.ts";
+import type { Done, Plan } from "../../model/explanations.ts";
+import type { Command } from "../../model/inputs.ts";
+import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
+import type { ServiceFacade } from "../../service/facade.ts";
+import { originOf } from "../audit.ts";
+import type { ProcedureTrail } from "../audit.ts";
+import { checkEffects, isAdministrator, runnerOf } from "../callers.ts";
+import { localReader } from "../waiting.ts";
+
+const COMMAND_MS = 15_000;
+const WAIT_DEFAULT_MS = 300_000;
+
+/** The options that every procedure takes. */
+interface Query {
+  readonly dryRun?: string;
+  readonly timeoutMs?: string;
+  readonly wait?: string;
+}
+
+/** Reverses a step. @returns a sentence about what remains, if anything does */
+type Undo = () => Promise<unknown>;
+
+/** One run of a procedure: its commands, its calls to nodes, what it reports, and how it is undone. */
+export class Work {
+  readonly dryRun: boolean;
+  /** Limits each wait for a state. */
+  readonly limitMs: number;
+  /** false = the client does not want to wait for a server to confirm a change. */
+  readonly waits: boolean;
+  readonly facade: ServiceFacade;
+  readonly request: FastifyRequest;
+  /** Answers the queries of client/queries.ts from this node's state. */
+  readonly reader: Reader;
+  /** For the audit log. The origin is read now, because the client may disconnect. */
+  readonly trail: ProcedureTrail;
+  readonly #steps: string[] = [];
+  readonly #warnings = new Set<string>();
+  readonly #undos: (readonly [undo: Undo, ifItFails: string])[] = [];
+
+  constructor(facade: ServiceFacade, request: FastifyRequest) {
+    const { dryRun, timeoutMs = WAIT_DEFAULT_MS, wait } = request.query as Query;
+    this.dryRun = dryRun === "true";
+    this.limitMs = Number(timeoutMs);
+    this.waits = wait !== "false";
+    this.facade = facade;
+    this.request = request;
+    this.reader = localReader(facade, request);
+    this.trail = { origin: originOf(request, facade), commands: [], refusedIds: [] };
+  }
+
+  get state(): ClusterState {
+    return this.facade.state();
+  }
+
+  /** The node that runs the procedure. */
+  get here(): string {
+    return this.facade.nodeName;
+  }
+
+  get nodes(): string[] {
+    return describeNodes(this.state).map(({ name }) => name);
+  }
+
+  /** Reports what was done, or what a dry run would do. @param text in the imperative: "Create the disk …" */
+  step(text: string): void {
+    this.#steps.push(text);
+  }
+
+  /** Warn in a dry run too, if possible: the console shows that before the user confirms. @param text sentences */
+  warn(text: string): void {
+    this.#warnings.add(text);
+  }
+
+  /** The answer, with the steps and warnings so far. */
+  outcome(name: string, more: Omit<ProcedureOutcome, "name" | "steps" | "warnings"> = {}): ProcedureOutcome {
+    return { name, steps: this.#steps, warnings: [...this.#warnings], ...more };
+  }
+
+  /** Waits until `state` is as new as the cluster. */
+  refresh(): Promise<void> {
+    return this.facade.read(COMMAND_MS);
+  }
+
+  /** Sends a command in the caller's name. A dry run only checks it, and has its plan. @throws MusterError */
+  async command(command: Command): Promise<Pick<Done, "note" | "at"> & { readonly plan?: Plan }> {
+    const { facade, request, trail } = this;
+    trail.commands.push(command);
+    await checkEffects(facade, request, command, COMMAND_MS);
+    if (this.dryRun) {
+      const { plan, error } = await facade.dryRun(command, runnerOf(request));
+      if (error !== null) throw MusterError.fromBody(error);
+      return { note: null, at: null, plan: plan! };
+    }
+    const id = randomBytes(9).toString("base64url");
+    return facade.command(command, COMMAND_MS, { ...trail.origin, id }).catch((error: unknown) => {
+      // After a timeout the command may still take effect, and then its audit entry is right.
+      if (MusterError.from(error).code !== "MUSTER_TIMEOUT") trail.refusedIds.push(id);
+      throw error;
+    });
+  }
+
+  /** Sends a start, stop or move. @returns the `pending` of the outcome, so that the client waits for its effect */
+  async begin(command: Command): Promise<Pending> {
+    const expected = await expectedOf(this.reader, command);
+    const { at } = await this.command(command);
+    return { ...expected!, at };
+  }
+
+  /** Sends a start, stop or move, and waits for its effect. @throws MusterError as `settle` of client/settle.ts */
+  async complete(command: Command): Promise<void> {
+    const pending = await this.begin(command);
+    if (!this.dryRun) await settle(this.reader, pending, { limitMs: this.limitMs });
+  }
+
+  /** Sends a command that only serves the procedure, such as a lock. It is not audited. */
+  async internally(command: Command): Promise<void> {
+    await this.facade.command(command, COMMAND_MS);
+  }
+
+  /**
+   * Plans commands that depend on each other. Changes nothing.
+   *
+   * @param examine whether the nodes are asked if they could run the new resources
+   * @throws MusterError the refusal of any of the commands, if they were sent in this order
+   */
+  rehearse(commands: readonly Command[], { examine = true } = {}): Promise<Plan> {
+    this.trail.commands.push(...commands);
+    const steps = commands.map((command) => ({ what: "command", command }) as const);
+    return this.facade.whatIf(steps, runnerOf(this.request), examine && isAdministrator(this.request));
+  }
+
+  /**
+   * Registers how to reverse the step that was just taken. If the procedure throws, these run in reverse order. A dry
+   * run registers nothing.
+   *
+   * @param undo if it returns a text, that is added to the error: it names what remains, and the command for it
+   * @param ifItFails added to the error if `undo` throws; the earlier steps then stay, because this one may need them
+   */
+  undo(undo: Undo, ifItFails: string): void {
+    if (!this.dryRun) this.#undos.push([undo, ifItFails]);
+  }
+
+  /** For a step that is not reversed: if the procedure throws, this text is added to the error. */
+  remains(text: string): void {
+    this.undo(async () => text, text);
+  }
+
+  /** Keeps the steps so far, also if a later one fails. */
+  keep(): void {
+    this.#undos.length = 0;
+  }
+
+  /** Runs what {@link undo} has registered. @returns sentences about what remains */
+  async rollBack(): Promise<string[]> {
+    const remains: string[] = [];
+    for (const [undo, ifItFails] of this.#undos.splice(0).reverse()) {
+      try {
+        const text = await undo();
+        if (typeof text === "string") remains.push(text);
+      } catch {
+        return [...remains, ifItFails];
+      }
+    }
+    return remains;
+  }
+}

@@ -1,0 +1,82 @@
+import type { ApiServer } from "../../http/http-server.ts";
+import { checkPart } from "../../http/validation.ts";
+import { schemaOf } from "../../model/commands/declaration.ts";
+import type { Field, JsonSchema } from "../../model/commands/field.ts";
+import { commands } from "../../model/commands/index.ts";
+import { namedCommands } from "../../model/commands/words.ts";
+import { routeOf } from "../../model/procedures/declaration.ts";
+import type { Procedure } from "../../model/procedures/declaration.ts";
+import { PROCEDURE_NAMES, procedures } from "../../model/procedures/index.ts";
+import type { ProcedureName } from "../../model/procedures/index.ts";
+import type { ServiceFacade } from "../../service/facade.ts";
+import { runProcedure } from "../procedures/run.ts";
+import { Work } from "../procedures/work.ts";
+import { responses } from "../schemas/common.ts";
+
+const BODY_BYTES_MAX = 1024 ** 2;
+const FLAG = { type: "string", enum: ["true", "false"] };
+const NUMBER = { type: "string", pattern: "^[0-9]{1,15}$" };
+
+/** A route for every procedure. They name paths of the nodes and start programs there, so they need full access. */
+export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void {
+  for (const name of PROCEDURE_NAMES) {
+    const declaration: Procedure = procedures[name];
+    const { method, url, inPath, inQuery, inBody } = routeOf(declaration);
+    const queryFields = schemaOf(declaration, inQuery);
+    server.route({
+      method,
+      url,
+      config: { needs: "Full" },
+      bodyLimit: BODY_BYTES_MAX,
+      preValidation: (request, _reply, done) => {
+        if (inBody.length > 0) request.body ??= {};
+        done();
+      },
+      schema: {
+        operationId: operationIdOf(name),
+        tags: [name.split(" ")[0]!],
+        summary: declaration.description,
+        ...(inPath.length > 0 && { params: schemaOf(declaration, inPath) }),
+        ...(inBody.length > 0 && { body: schemaOf(declaration, inBody) }),
+        querystring: querySchema(declaration, inQuery),
+        response: responses(name),
+      },
+      handler: (request) => {
+        const query = request.query as Readonly<Record<string, string>>;
+        const given = inQuery.filter((field) => field in query);
+        const values = given.map((field) => [field, fromQuery(query[field]!, declaration.fields[field]!)]);
+        const input = {
+          ...(inBody.length > 0 && (request.body as object)),
+          ...(inQuery.length > 0 && checkPart<object>(request, queryFields, Object.fromEntries(values))),
+          ...(request.params as object),
+        };
+        return runProcedure(new Work(facade, request), name, input as never) as Promise<never>;
+      },
+    });
+  }
+}
+
+/** "vm create" is `vmCreate`. Where a command has that id already, "disk add" is `diskAddProcedure`. */
+function operationIdOf(name: ProcedureName): string {
+  const camelCase = (text: string): string => text.replace(/[ .-](\w)/g, (_, letter: string) => letter.toUpperCase());
+  const isTaken = [...Object.keys(commands), ...namedCommands.keys()].some((one) => camelCase(one) === camelCase(name));
+  return `${camelCase(name)}${isTaken ? "Procedure" : ""}`;
+}
+
+function querySchema({ fields, waits }: Procedure, inQuery: readonly string[]): JsonSchema {
+  const asText = ({ schema }: Field): JsonSchema => {
+    const { type, description } = schema;
+    return type === "string" ? schema : { ...(type === "boolean" ? FLAG : NUMBER), description };
+  };
+  const properties = {
+    dryRun: FLAG,
+    timeoutMs: { ...NUMBER, description: "Limits each wait for a state. Default: five minutes." },
+    ...(waits && { wait: { ...FLAG, description: "false = do not wait for a server to confirm the change." } }),
+    ...Object.fromEntries(inQuery.map((name) => [name, asText(fields[name]!)])),
+  };
+  return { type: "object", properties };
+}
+
+function fromQuery(text: string, { schema: { type } }: Field): unknown {
+  return type === "string" ? text : type === "boolean" ? text === "true" : Number(text);
+}

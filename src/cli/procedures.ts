@@ -1,0 +1,156 @@
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { Option } from "commander";
+import type { Command as Program } from "commander";
+import type { ClusterClient } from "../client/cluster-client.ts";
+import type { Field } from "../model/commands/field.ts";
+import { cliName } from "../model/commands/nouns.ts";
+import { invalid, MusterError } from "../model/errors.ts";
+import { argumentsOf, enteredFields } from "../model/procedures/declaration.ts";
+import type { Procedure, ProcedureOutcome } from "../model/procedures/declaration.ts";
+import { optionName, readTexts } from "../model/procedures/field.ts";
+import { PROCEDURE_NAMES, procedures } from "../model/procedures/index.ts";
+import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
+import { monotonicMs } from "../platform/clock.ts";
+import { changing, planText, timeoutMs, waiting } from "./common.ts";
+import type { ChangeOptions } from "./common.ts";
+import { connect } from "./connect.ts";
+import { tellWhenInterrupted } from "./interruption.ts";
+import { data, json, talk } from "./output.ts";
+import { settle } from "./settle.ts";
+
+/** The procedures that are declared in src/model/procedures, as commands of this program. */
+
+export type Options = ChangeOptions & Readonly<Record<string, unknown>>;
+
+/** For a procedure whose fields are not all typed as they are sent, such as a password. */
+export interface Adaptation {
+  /** Adds options, or changes the generated ones. */
+  readonly define?: (command: Program) => void;
+  /** The fields that `fields` supplies. They get no option, and their argument is not read. */
+  readonly replaces?: readonly string[];
+  readonly fields?: (options: Options, args: readonly string[]) => object | Promise<object>;
+}
+
+const PLACEHOLDERS: Readonly<Record<string, string>> = {
+  text: "name",
+  list: "names",
+  mebibytes: "size",
+  length: "time",
+};
+
+/**
+ * Adds the procedures below a noun that it does not have yet. `createProgram` does that last for all nouns, so a noun
+ * calls it only to place them in its help, or to adapt them.
+ */
+export function procedureCommands(parent: Program, adaptations: { [Name in ProcedureName]?: Adaptation } = {}): void {
+  const above: string[] = [];
+  for (let one = parent; one.parent !== null; one = one.parent) above.unshift(one.name());
+  const below = (noun: Program, word: string): Program | undefined => noun.commands.find((one) => one.name() === word);
+  for (const name of PROCEDURE_NAMES) {
+    const words = cliName(name).split(" ");
+    if (!above.every((word, at) => words[at] === word)) continue;
+    const verb = words.pop()!;
+    const noun = words.slice(above.length).reduce((one, word) => below(one, word) ?? one.command(word), parent);
+    if (below(noun, verb) === undefined) define(noun.command(verb), name, adaptations[name] ?? {});
+  }
+}
+
+function define(command: Program, name: ProcedureName, adaptation: Adaptation): void {
+  const declaration: Procedure = procedures[name];
+  const { description, fields, waits, help, api } = declaration;
+  const positional = argumentsOf(declaration);
+  for (const [at, field] of positional.entries()) {
+    const { placeholder = at === 0 ? "name" : field, isOptional, words } = fields[field]!;
+    command.argument(isOptional ? `[${placeholder}]` : `<${placeholder}>`, words);
+  }
+  const isOwn = (field: string): boolean => adaptation.replaces?.includes(field) !== true;
+  const options = enteredFields(declaration)
+    .filter(([field]) => isOwn(field) && !positional.includes(field))
+    .map(([field, one]) => [field, optionFor(field, one)] as const);
+  (waits === true ? waiting : changing)(command.description(description));
+  for (const [, option] of options) command.addOption(option);
+  if (help !== undefined) command.addHelpText("after", `\n${help}`);
+  adaptation.define?.(command);
+  command.action(async () => {
+    const given = command.opts<Options>();
+    const input = Object.fromEntries([
+      ...positional.flatMap((field, at) =>
+        isOwn(field) ? [[field, valueOf(command.args[at], fields[field]!, field)]] : [],
+      ),
+      ...options.map(([field, one]) => [field, valueOf(given[one.attributeName()], fields[field]!, one.long!)]),
+      ...Object.entries((await adaptation.fields?.(given, command.args)) ?? {}),
+    ]) as Readonly<Record<string, unknown>>;
+    const isSetting = (field: string): boolean => ![...positional, "force", "role", "group"].includes(field);
+    if (api.startsWith("PATCH") && !Object.keys(input).some((field) => isSetting(field) && input[field] !== undefined))
+      throw invalid("options", `nothing to change was given. See: muster ${cliName(name)} --help`);
+    await runProcedure(await connect(given), name, input as never, given);
+  });
+}
+
+function optionFor(name: string, field: Field): Option {
+  const { written, words, isOptional, isRepeated } = field;
+  const flag = `--${optionName(name, field)}`;
+  if (written === "flag") return new Option(flag, words);
+  const placeholder = field.placeholder ?? (typeof written === "string" ? (PLACEHOLDERS[written] ?? written) : "word");
+  const form = isRepeated === true ? "; can be repeated" : written === "list" ? "; with commas" : "";
+  const option = new Option(`${flag} <${placeholder}>`, `${words}${form}`).makeOptionMandatory(!isOptional);
+  // Only for help and completion: `readTexts` accepts them in any case.
+  if (typeof written === "object" && "words" in written) option.argChoices = Object.keys(written.words);
+  return isRepeated === true ? option.argParser((word, before: string[] = []) => [...before, word]) : option;
+}
+
+/** @param given as Commander has parsed it */
+function valueOf(given: unknown, field: Field, option: string): unknown {
+  if (given === undefined || typeof given === "boolean") return given;
+  const texts = [given as string | string[]].flat().map((text) => {
+    if (field.written === "file") return readLocalFile(option, text);
+    return field.written === "path" && !/^($|rbd:|iscsi:)/.test(text) ? resolve(text) : text;
+  });
+  return readTexts(texts, field, option);
+}
+
+/** The text of a file on this host; "-" is the standard input. @throws MusterError naming the option */
+export function readLocalFile(option: string, path: string): string {
+  try {
+    return readFileSync(path === "-" ? 0 : path, "utf8");
+  } catch (error) {
+    throw invalid(option, (error as Error).message);
+  }
+}
+
+/** Has the cluster run a procedure, prints its outcome, and waits for what is pending. @throws MusterError */
+export async function runProcedure<Name extends ProcedureName>(
+  client: ClusterClient,
+  name: Name,
+  input: InputOf<Name>,
+  options: ChangeOptions,
+): Promise<OutcomeOf<Name>> {
+  const { dryRun = false, wait = true } = options;
+  const limitMs = timeoutMs(options);
+  const interrupted = dryRun ? "Nothing was changed." : "Stopped waiting. The cluster continues. See: muster status";
+  const outcome: ProcedureOutcome = await tellWhenInterrupted(interrupted, () =>
+    client.procedure(name, input, { dryRun, wait, timeoutMs: limitMs }),
+  );
+  const { warnings, message, next = [], pending, unconfirmed } = outcome;
+  if (unconfirmed !== undefined && wait) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
+  printResult(outcome, options);
+  for (const warning of warnings) talk(warning);
+  if (message !== undefined) talk(message);
+  if (pending !== undefined && wait) {
+    const result = await settle(client, pending, monotonicMs() + limitMs, options.json === true ? undefined : talk);
+    if (result !== "") talk(`${result}.`);
+  }
+  for (const advice of next) talk(advice);
+  if (dryRun) talk("Nothing was changed.");
+  return outcome as OutcomeOf<Name>;
+}
+
+/** What goes to the standard output. */
+function printResult(outcome: ProcedureOutcome, options: ChangeOptions): void {
+  const { name, steps, plan, object } = outcome;
+  if (options.json === true) return json(plan ?? object ?? outcome);
+  if (options.output === "name") return data(name);
+  for (const step of steps) data(`${options.dryRun === true ? "To do" : "Done"}: ${step}`);
+  if (plan !== undefined) data(planText(plan));
+}

@@ -1,0 +1,81 @@
+import { as, choice, flag, name, optional } from "../commands/field.ts";
+import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../disks.ts";
+import { IMAGE_BYTES } from "../rbd.ts";
+import { answer, procedure } from "./declaration.ts";
+import type { ProcedureOutcome } from "./declaration.ts";
+import { line, path, repeated, shownAs, size } from "./field.ts";
+
+export interface GrownDisk extends ProcedureOutcome {
+  /** The size that the file system fills now. */
+  readonly sizeBytes: number;
+}
+
+const resource = name("the disk");
+const newName = name("its name in the cluster");
+const fileSystem = optional(choice("default: ext4", FILE_SYSTEMS));
+const copy = (words: string) => shownAs("node:device", line(words));
+
+/** The size of a Ceph image, as --size. */
+export const imageSize = (words: string) =>
+  optional(as("size", size(words, { minimum: IMAGE_BYTES.min, maximum: IMAGE_BYTES.max })));
+
+/** How the nodes reach Ceph. */
+export const cephFields = {
+  cephUser: optional(line("Ceph's user, without 'client.'; default: muster")),
+  cephConf: optional(path("on the nodes; default: /etc/ceph/ceph.conf")),
+};
+
+/** The paths /disks and /replicated-disks belong to the commands that these procedures send. */
+export const diskProcedures = {
+  "disk add": procedure({
+    api: "POST /disk-additions",
+    description: "Make a disk a cluster disk. An empty one is formatted; an ext4 or XFS file system is kept",
+    arguments: ["name", "disk"],
+    fields: {
+      name: newName,
+      disk: line("its id, its device on a node, or rbd:POOL/IMAGE"),
+      fileSystem,
+      force: optional(flag("format it even if it holds data, which is lost")),
+      driver: optional(
+        choice("how a former owner is kept from writing; default: the safest for the disk", DISK_DRIVER_NAMES),
+      ),
+      ...cephFields,
+    },
+  }),
+  "disk create": procedure({
+    api: "POST /disk-creations",
+    description: "Create a replicated disk or a Ceph image, format it, and make it a cluster disk",
+    fields: {
+      name: newName,
+      copies: optional(as("copy", repeated(copy("replicate it with DRBD on two devices, such as n1:/dev/sdb")))),
+      network: optional(shownAs("names", line("for the replication, in this order: A,B; default: the links"))),
+      rbd: optional(shownAs("pool[/image]", line("create a Ceph image, as POOL or POOL/IMAGE; default: POOL/NAME"))),
+      sizeBytes: imageSize("the size of the Ceph image, such as 10G"),
+      fileSystem,
+      force: optional(flag("use the devices even if they hold data, which is lost")),
+      ...cephFields,
+    },
+  }),
+  "disk grow": procedure({
+    api: "POST /disks/:resource/grow",
+    description: "Use the space that was added to a disk at the storage. Its role keeps running",
+    inQuery: ["sizeBytes"],
+    fields: { resource, sizeBytes: imageSize("only for a Ceph image: enlarge it to this size first, such as 20G") },
+    answers: answer<GrownDisk>(),
+  }),
+  "disk replace": procedure({
+    api: "POST /disks/:resource/replacements",
+    description: "Replace or rebuild one copy of a replicated disk. Its role keeps running",
+    fields: {
+      resource,
+      copy: copy("the new copy, as NODE:DEVICE; the present device of a copy rebuilds that copy"),
+      from: optional(shownAs("node", name("the node whose copy is given up; default: the node of the new copy"))),
+      force: optional(flag("use the new device even if it holds data, which is lost")),
+    },
+  }),
+  "disk remove": procedure({
+    api: "DELETE /disks/:resource",
+    description: "Take an offline disk out of the cluster. Its data stays on it",
+    fields: { resource },
+  }),
+};

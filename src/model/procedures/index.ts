@@ -1,0 +1,28 @@
+import type { ValuesOf } from "../commands/field.ts";
+import type { ProcedureOutcome } from "./declaration.ts";
+import { diskProcedures } from "./disks.ts";
+import { vmProcedures } from "./vms.ts";
+
+/** Every procedure, by its name on the command line. */
+export const procedures = {
+  ...vmProcedures,
+  ...diskProcedures,
+};
+
+export type ProcedureName = keyof typeof procedures;
+
+/** The fields that a client sends. */
+export type InputOf<Name extends ProcedureName> = ValuesOf<(typeof procedures)[Name]["fields"]>;
+
+/** What the procedure answers. */
+export type OutcomeOf<Name extends ProcedureName> = (typeof procedures)[Name] extends {
+  readonly answers: infer Own extends ProcedureOutcome;
+}
+  ? Own
+  : ProcedureOutcome;
+
+export const PROCEDURE_NAMES = Object.keys(procedures) as readonly ProcedureName[];
+
+export function isProcedure(name: string): name is ProcedureName {
+  return Object.hasOwn(procedures, name);
+}

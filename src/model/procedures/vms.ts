@@ -1,0 +1,124 @@
+import { as, flag, name, names, optional } from "../commands/field.ts";
+import { IMAGE_BYTES } from "../rbd.ts";
+import { procedure } from "./declaration.ts";
+import { cephFields } from "./disks.ts";
+import { content, integer, line, mebibytes, negated, path, repeated, shownAs, size, source } from "./field.ts";
+
+const group = name("the virtual machine");
+const ofSnapshot = { group, snapshot: line("the name of the snapshot") };
+const diskSize = (words: string) => size(words, { minimum: 1024 ** 2, maximum: IMAGE_BYTES.max, multipleOf: 512 });
+const existingDisk = shownAs("source", source("an existing file or rbd:POOL/IMAGE, with ,format=qcow2|raw"));
+const iso = source("the path of an installation medium that all nodes have");
+const force = optional(flag("even if some nodes could not run it"));
+const cpuModel = optional(
+  as("cpu", shownAs("model", line("a named model of QEMU; a new machine has the best that all nodes support"))),
+);
+const capacity = {
+  memoryMib: optional(as("memory", mebibytes("such as 512M or 4G; a new machine has 1G"))),
+  processors: optional(integer("a new machine has 1")),
+};
+
+/** Virtual machines are started, stopped and migrated by the commands of their roles. */
+export const vmProcedures = {
+  "vm create": procedure({
+    api: "POST /machines",
+    description: "Create a virtual machine with its disks and its role",
+    waits: true,
+    fields: {
+      name: line("its name"),
+      ...capacity,
+      volume: optional(line("keep its files on this shared volume")),
+      clusterDisk: optional(line("keep its files on this cluster disk; it then cannot move while it runs")),
+      path: optional(path("keep its files below this directory, which all nodes have mounted")),
+      sizeBytes: optional(as("size", diskSize("the size of its new disk, such as 20G"))),
+      image: optional(path("its new disk is a copy of this cloud image, qcow2 or raw, on the responding node")),
+      iso: optional(iso),
+      bridges: optional(as("bridge", repeated(line("a network adapter on this bridge")))),
+      uefi: optional(flag("boot with UEFI instead of BIOS")),
+      sshKeys: optional(as("ssh-key", repeated(content("public keys that cloud-init installs", 16_384)))),
+      userData: optional(content("for cloud-init")),
+      networkConfig: optional(content("for cloud-init; default: DHCP")),
+      rbdPool: optional(as("rbd", shownAs("pool", line("create its disks as images in this Ceph pool")))),
+      ...cephFields,
+      disks: optional(as("disk", repeated(existingDisk))),
+      cpuModel,
+      machineType: optional(shownAs("type", line("q35 (default), pc, or a versioned name"))),
+      kernel: optional(path("boot this Linux kernel directly")),
+      initrd: optional(path("the initial file system of that kernel")),
+      kernelArguments: optional(as("append", shownAs("text", line("the command line of that kernel")))),
+      preferredOwners: optional(names("nodes, best first", 64)),
+      start: optional(negated("leave it off; otherwise it is started", flag("start it"))),
+      force,
+    },
+    help: `Examples:
+  muster vm create web --volume vms --image debian.qcow2 --size 20G --ssh-key key.pub --bridge br0
+  muster vm create new --volume vms --iso /ClusterStorage/vms/install.iso --size 60G --uefi --bridge br0
+  muster vm create db --rbd pool --volume vms --image debian.qcow2 --user-data db.yaml --memory 8G`,
+  }),
+  "vm import": procedure({
+    api: "POST /machine-imports",
+    description: "Take a stopped domain over from libvirt, with its disks where they are",
+    arguments: ["xml"],
+    fields: {
+      xml: shownAs("file|domain", content("libvirt's domain XML; the command line also takes the name of a domain")),
+      name: optional(line("default: the domain's name")),
+      path: optional(path("a directory on shared storage for its saved memory; default: the volume of its disks")),
+      cpuModel: optional(as("cpu", shownAs("model", line("a named model of QEMU, instead of the domain's")))),
+      force,
+    },
+  }),
+  "vm set": procedure({
+    api: "PATCH /machines/:group",
+    description: "Change the hardware of a virtual machine, effective at the next start",
+    fields: {
+      group,
+      ...capacity,
+      cpuModel,
+      addDiskBytes: optional(as("add-disk", diskSize("the size of a new, empty disk, such as 20G"))),
+      attachDisk: optional(existingDisk),
+      addSharedDisk: optional(
+        line("a virtual disk of Muster's iSCSI target, as DISK or ROLE/DISK, or an iscsi:// URL"),
+      ),
+      removeDisk: optional(line("the name of a disk; its data is kept")),
+      addNetwork: optional(shownAs("bridge", line("the bridge of a new adapter"))),
+      removeNetwork: optional(line("the name of an adapter, such as net1")),
+      // An empty text removes the drive, too.
+      iso: optional({ ...iso, schema: { ...iso.schema, minLength: 0 } }),
+      eject: optional(flag("remove the medium and its drive")),
+      force,
+    },
+    help: 'Other settings are properties of its resource: muster resource-type show "Virtual Machine"',
+  }),
+  "vm resize": procedure({
+    api: "POST /machines/:group/resize",
+    description: "Grow a disk of a virtual machine, running or stopped",
+    fields: {
+      group,
+      disk: optional(line("its name, if there are several")),
+      sizeBytes: as("size", diskSize("the new size, such as 40G")),
+    },
+  }),
+  "vm snapshot create": procedure({
+    api: "PUT /machines/:group/snapshots/:snapshot",
+    description: "Take a snapshot of all disks of a virtual machine at one instant, running or stopped",
+    fields: ofSnapshot,
+  }),
+  "vm snapshot revert": procedure({
+    api: "POST /machines/:group/snapshots/:snapshot/revert",
+    description: "Return the disks of a stopped virtual machine to a snapshot. Later data and saved memory are lost",
+    fields: ofSnapshot,
+  }),
+  "vm snapshot delete": procedure({
+    api: "DELETE /machines/:group/snapshots/:snapshot",
+    description: "Delete a snapshot. The disks stay as they are",
+    fields: ofSnapshot,
+  }),
+  "vm delete": procedure({
+    api: "DELETE /machines/:group",
+    description: "Delete a virtual machine that is off. By default its disks are kept",
+    fields: {
+      group,
+      deleteFiles: optional(flag("also delete the disks that Muster created for it, with their snapshots")),
+    },
+  }),
+};

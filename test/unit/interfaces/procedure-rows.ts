@@ -1,0 +1,207 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after } from "node:test";
+import type { Values } from "../../../src/console/actions/action.ts";
+import type { InputOf, ProcedureName } from "../../../src/model/procedures/index.ts";
+import { GIB } from "./site.ts";
+import type { Site } from "./site.ts";
+
+/** The requests of procedures.test.ts. Each procedure needs one with good input, and one that is rejected. */
+
+/** One request in its three spellings. It is sent to a new cluster (site.ts) each time. */
+export interface Row<Input = object> {
+  readonly before?: (site: Site) => Promise<unknown>;
+  /** What follows the procedure's name on the command line. */
+  readonly line: string;
+  /** The object that is selected in the console, and the texts of the form by the names of their options. */
+  readonly form: readonly [subject: string | null, values: Values];
+  /** The fields of a script. */
+  readonly input: Input;
+  /** Present = it is rejected with this message, and must change nothing. */
+  readonly error?: RegExp;
+  /** Absent = there is none. */
+  readonly warning?: RegExp;
+}
+
+type Rows = { readonly [Name in ProcedureName]?: readonly Row<InputOf<Name>>[] };
+
+const directory = mkdtempSync(join(tmpdir(), "muster-procedures-"));
+after(() => rmSync(directory, { recursive: true }));
+
+/** @returns the path of a new file with this content */
+function file(name: string, content: string): string {
+  writeFileSync(join(directory, name), content);
+  return join(directory, name);
+}
+
+const withVm = ({ client }: Site) => client.procedure("vm create", { name: "web", rbdPool: "p", sizeBytes: GIB });
+const withSnapshot = async (site: Site) => {
+  await withVm(site);
+  await site.client.procedure("vm snapshot create", { group: "web", snapshot: "first" });
+};
+const snapshotRow = (snapshot: string, error?: RegExp) => ({
+  before: withSnapshot,
+  line: `web ${snapshot}`,
+  form: ["web", { snapshot }] as const,
+  input: { group: "web", snapshot },
+  error,
+});
+
+const KEY = "ssh-ed25519 AAAA";
+const KEY_FILE = file("key", `# mine\n${KEY}\n`);
+const DOMAIN =
+  "<domain type='kvm'><name>old</name><memory unit='MiB'>512</memory><vcpu>1</vcpu>" +
+  "<os><type arch='x86_64' machine='q35'>hvm</type></os><devices/></domain>";
+
+const vmRows: Rows = {
+  "vm create": [
+    {
+      line: `web --path /vms --size 1G --memory 2G --bridge a --bridge b --ssh-key ${KEY_FILE} --no-wait`,
+      form: [
+        null,
+        { name: "web", storage: "path", path: "/vms", size: "1G", memory: "2G", bridge: "a,b", "ssh-key": KEY },
+      ],
+      input: {
+        name: "web",
+        path: "/vms",
+        sizeBytes: GIB,
+        memoryMib: 2_048,
+        bridges: ["a", "b"],
+        sshKeys: [KEY],
+        start: true,
+      },
+    },
+    {
+      before: withVm,
+      line: "web --rbd other --size 1G --no-start",
+      form: [null, { name: "web", rbd: "other", size: "1G", "no-start": "yes" }],
+      input: { name: "web", rbdPool: "other", sizeBytes: GIB },
+      error: /'web'/,
+    },
+  ],
+  "vm import": [
+    {
+      line: `${file("old.xml", DOMAIN)} --name new`,
+      form: [null, { xml: DOMAIN, name: "new" }],
+      input: { xml: DOMAIN, name: "new" },
+      warning: /virsh undefine/,
+    },
+    { line: file("bad.xml", "<a/>"), form: [null, { xml: "<a/>" }], input: { xml: "<a/>" }, error: /domain/ },
+  ],
+  "vm set": [
+    {
+      before: withVm,
+      line: "web --processors 2 --add-disk 2G",
+      form: ["web", { processors: "2", "add-disk": "2G" }],
+      input: { group: "web", processors: 2, addDiskBytes: 2 * GIB },
+    },
+    {
+      before: withVm,
+      line: "web --eject --iso /a.iso",
+      form: ["web", { eject: "yes", iso: "/a.iso" }],
+      input: { group: "web", eject: true, iso: "/a.iso" },
+      error: /leave out --iso/,
+    },
+  ],
+  "vm resize": [
+    {
+      before: withVm,
+      line: "web --size 2G",
+      form: ["web", { size: "2G" }],
+      input: { group: "web", sizeBytes: 2 * GIB },
+      warning: /must still grow/,
+    },
+    {
+      before: withVm,
+      line: "web --size 2G --disk disk7",
+      form: ["web", { size: "2G", disk: "disk7" }],
+      input: { group: "web", sizeBytes: 2 * GIB, disk: "disk7" },
+      error: /give one of disk0/,
+    },
+  ],
+  "vm snapshot create": [snapshotRow("second"), snapshotRow("1st", /beginning with a letter/)],
+  "vm snapshot revert": [snapshotRow("first"), snapshotRow("second", /does not exist/)],
+  "vm snapshot delete": [snapshotRow("first"), snapshotRow("second", /does not exist/)],
+  "vm delete": [
+    {
+      before: withVm,
+      line: "web --delete-files",
+      form: ["web", { "delete-files": "yes" }],
+      input: { group: "web", deleteFiles: true },
+    },
+    { line: "web", form: ["web", {}], input: { group: "web" }, error: /'web'/ },
+  ],
+};
+
+const COPIES = ["n1:/dev/sdb", "n2:/dev/sdb"];
+const withDisk = ({ client }: Site) => client.procedure("disk add", { name: "data", disk: "wwn:shared" });
+const withCopies = ({ client }: Site) => client.procedure("disk create", { name: "data", copies: COPIES });
+const withMountedDisk = async (site: Site) => {
+  await withDisk(site);
+  await site.client.run("role create", { name: "app" });
+  await site.client.run("resource move", { resource: "data", group: "app" });
+  await site.client.run("resource set", { resource: "data", privateProperties: { MountPoint: "/srv/data" } });
+  await site.client.run("resource start", { resource: "data" });
+};
+
+const diskRows: Rows = {
+  "disk add": [
+    {
+      line: "data /dev/sdc --file-system xfs",
+      form: [null, { name: "data", disk: "/dev/sdc", "file-system": "xfs" }],
+      input: { name: "data", disk: "/dev/sdc", fileSystem: "xfs" },
+      warning: /^n3 does not see this disk/,
+    },
+    {
+      line: "data /dev/sdx",
+      form: [null, { name: "data", disk: "/dev/sdx" }],
+      input: { name: "data", disk: "/dev/sdx" },
+      error: /no node has a disk/,
+    },
+  ],
+  "disk create": [
+    {
+      line: "data --rbd pool --size 1G --ceph-user admin",
+      form: [null, { name: "data", storage: "rbd", rbd: "pool", size: "1G", "ceph-user": "admin" }],
+      input: { name: "data", rbd: "pool", sizeBytes: GIB, cephUser: "admin" },
+    },
+    {
+      line: "data --copy n1:/dev/sdc --copy n2:/dev/sdc",
+      form: [null, { name: "data", copy: "n1:/dev/sdc,n2:/dev/sdc" }],
+      input: { name: "data", copies: ["n1:/dev/sdc", "n2:/dev/sdc"] },
+      error: /share the disk/,
+    },
+  ],
+  "disk grow": [
+    { before: withMountedDisk, line: "data", form: ["data", {}], input: { resource: "data" } },
+    {
+      before: withMountedDisk,
+      line: "data --size 2G",
+      form: ["data", { size: "2G" }],
+      input: { resource: "data", sizeBytes: 2 * GIB },
+      error: /only a Ceph image/,
+    },
+  ],
+  "disk replace": [
+    {
+      before: withCopies,
+      line: "data --copy n3:/dev/sdb --from n2",
+      form: ["data", { copy: "n3:/dev/sdb", from: "n2" }],
+      input: { resource: "data", copy: "n3:/dev/sdb", from: "n2" },
+    },
+    {
+      before: withCopies,
+      line: "data --copy n3:/dev/sdb",
+      form: ["data", { copy: "n3:/dev/sdb" }],
+      input: { resource: "data", copy: "n3:/dev/sdb" },
+      error: /name the copy that is given up/,
+    },
+  ],
+  "disk remove": [
+    { before: withDisk, line: "data", form: ["data", {}], input: { resource: "data" } },
+    { before: withMountedDisk, line: "data", form: ["data", {}], input: { resource: "data" }, error: /'data'/ },
+  ],
+};
+
+export const rows: Rows = { ...vmRows, ...diskRows };

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Cluster } from "../../../src/automation/index.ts";
+import { parseCommandLine } from "../../../src/model/command-line.ts";
+import { MusterError } from "../../../src/model/errors.ts";
+import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
+import type { ProcedureName } from "../../../src/model/procedures/index.ts";
+import { rows } from "./procedure-rows.ts";
+import type { Row } from "./procedure-rows.ts";
+import { openSite, TOKEN } from "./site.ts";
+import type { Site } from "./site.ts";
+
+/** Every procedure has the same effect, error and warnings through the command line, a form and a script. */
+
+/** Sends the request of a row. @returns the warnings that the user gets @throws MusterError */
+type Interface = (site: Site, name: ProcedureName, row: Row) => Promise<readonly string[]>;
+
+const script: Interface = async ({ url }, name, { input }) => {
+  const cluster = await Cluster.Open(url, { token: TOKEN });
+  return (await cluster.Run(name, input as never)).warnings;
+};
+
+const form: Interface = async ({ forms }, name, { form: [subject, values] }) =>
+  (await forms.submit(name, subject === null ? [] : [subject], values)).warnings ?? [];
+
+/** Warnings are not marked on a terminal, so it returns all lines of the standard error. */
+const commandLine: Interface = async (site, name, { line }) =>
+  (await site.muster([...name.split(" "), ...parseCommandLine(line)])).split("\n");
+
+/** Identifiers that are random. */
+const comparable = (durable: string): string =>
+  durable.replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "UUID").replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC");
+
+async function send(through: Interface, name: ProcedureName, row: Row) {
+  const site = await openSite();
+  try {
+    await row.before?.(site);
+    const before = site.summary();
+    let error: MusterError | null = null;
+    const warnings = await through(site, name, row).catch((thrown: unknown): readonly string[] => {
+      error = MusterError.from(thrown);
+      return [];
+    });
+    const { code, message } = (error as MusterError | null) ?? {};
+    const isChanged = site.summary() !== before;
+    return { code, message, warnings, isChanged, calls: site.calls, state: comparable(site.facade.durable()) };
+  } finally {
+    await site.close();
+  }
+}
+
+for (const name of PROCEDURE_NAMES)
+  test(name, async () => {
+    const own: readonly Row[] = rows[name] ?? [];
+    const isCovered = own.some(({ error }) => error === undefined) && own.some(({ error }) => error !== undefined);
+    assert.ok(isCovered, `procedure-rows.ts needs a row with good input and one with rejected input for '${name}'`);
+    for (const row of own) {
+      const expected = await send(script, name, row);
+      assert.match(expected.message ?? "", row.error ?? /^$/, row.line);
+      assert.equal(expected.isChanged, row.error === undefined, `whether '${row.line}' has changed something`);
+      assert.match(expected.warnings.join("\n"), row.warning ?? /^$/, row.line);
+      assert.deepEqual(await send(form, name, row), expected, `the form of: ${row.line}`);
+      const typed = await send(commandLine, name, row);
+      const warnings = typed.warnings.filter((line) => expected.warnings.includes(line));
+      assert.deepEqual({ ...typed, warnings }, expected, `the command line: ${row.line}`);
+    }
+  });

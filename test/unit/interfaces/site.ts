@@ -1,0 +1,77 @@
+import { createApi } from "../../../src/api/server.ts";
+import { createProgram } from "../../../src/cli/program.ts";
+import { run } from "../../../src/cli/run.ts";
+import { ClusterClient } from "../../../src/client/cluster-client.ts";
+import type { MachineOrder, MachineSnapshot } from "../../../src/model/machine-requests.ts";
+import { FacadeOfCore } from "../api/facade.ts";
+import { capturePrinted } from "../cli/in-process.ts";
+import { Forms } from "../console/forms.ts";
+
+/** The real API and core in this process, with three simulated nodes that have disks, Ceph and QEMU. */
+
+export const TOKEN = "root";
+export const GIB = 1024 ** 3;
+
+export type Site = Awaited<ReturnType<typeof openSite>>;
+
+const EMPTY = { sizeBytes: GIB, drivers: ["scsi"], content: { kind: "empty" }, problem: null } as const;
+
+/** @param calls receives what the nodes are asked to change */
+function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
+  // Each node has a device of its own, and n3 lacks the shared one.
+  answers.disks = (node) => [
+    { ...EMPTY, id: `serial:${node}`, device: "/dev/sdb" },
+    ...(node === "n3" ? [] : [{ ...EMPTY, id: "wwn:shared", device: "/dev/sdc" }]),
+  ];
+  answers.rescanDisk = () => ({ sizeBytes: 2 * GIB });
+  answers.growDisk = (node) => (calls.push(`growDisk on ${node}`), { problem: null });
+  answers.rbdImage = (node, order) => {
+    if (order.action !== "inspect" && !order.dryRun) calls.push(`${order.action} ${order.id} on ${node}`);
+    return { problem: null, warnings: [], disk: { ...EMPTY, drivers: ["rbd"], id: order.id, device: "" } };
+  };
+  const snapshots: MachineSnapshot[] = [];
+  const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
+  const results: Readonly<Record<string, unknown>> = { support, snapshots, leaveLibvirt: [] };
+  answers.machineQuery = (_node, { name }) => ({ result: results[name] ?? null }) as never;
+  answers.machineChange = (node, { name, order }) => {
+    const { dryRun, action, name: snapshot } = order as MachineOrder<"snapshot"> & { readonly dryRun?: boolean };
+    if (dryRun !== true) calls.push(`${action ?? name} on ${node}`);
+    if (action === "create") snapshots.push({ name: snapshot, atMs: 0, disks: ["disk0"] });
+    return { result: null };
+  };
+}
+
+/** The nodes react within each command. Ids are made from the log position, so nothing may depend on a timer. */
+function reactAtOnce(facade: FacadeOfCore): void {
+  const send = facade.command.bind(facade);
+  facade.command = async (command, ...rest) => {
+    if (command.verb === "audit.record") return { error: null, note: null, at: { epoch: 1, index: 0 } };
+    const outcome = await send(command, ...rest);
+    if (command.verb === "group.online") facade.followVolumes();
+    return outcome;
+  };
+}
+
+export async function openSite() {
+  const facade = new FacadeOfCore();
+  const calls: string[] = [];
+  simulateNodes(facade, calls);
+  reactAtOnce(facade);
+  const server = createApi(facade, { token: TOKEN });
+  const url = await (await server).listen({ host: "127.0.0.1", port: 0 });
+  return {
+    facade,
+    url,
+    calls,
+    client: new ClusterClient({ url, token: TOKEN }),
+    forms: new Forms(facade, server),
+    /** All that a request can change: the database, and the files of the nodes. */
+    summary: (): string => `${facade.durable()}\n${calls.join("\n")}`,
+    /** @returns what it prints @throws MusterError */
+    muster(words: readonly string[]): Promise<string> {
+      Object.assign(process.env, { MUSTER_CONNECT: url, MUSTER_TOKEN: TOKEN });
+      return capturePrinted(() => run(words, createProgram));
+    },
+    close: async (): Promise<void> => (await server).close(),
+  };
+}
