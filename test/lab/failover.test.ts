@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { FAILOVER_STEPS, stepMs } from "../../src/model/failovers.ts";
 import type { Failover } from "../../src/model/failovers.ts";
+import { CANNOT } from "../unit/network/test-network.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { withLab } from "./support/with-lab.ts";
 
 const LOGS = ["/var/lib/muster/nodes/*/service.log", "/var/lib/muster/corosync/corosync.log"];
 
 /** The one failover that every run of the tests sees, with real corosync. */
-describe("machines form a cluster", () => {
+describe("machines form a cluster", { skip: CANNOT }, () => {
   test("three nodes join, a role starts, and it fails over when its host loses power", async () => {
     await withLab({ hosts: 3, logs: LOGS }, async (lab) => {
       const cluster = await LabCluster.create(lab);

@@ -8,16 +8,20 @@ import { progressOf } from "../../../src/service/storage/operation-runner.ts";
 import { fractionChecked } from "../../../src/storage/check-progress.ts";
 import { isInstalled, TOOL_PATH } from "../../../src/storage/tools.ts";
 
-test("the progress of the real e2fsck rises from 0 to 1", { skip: !isInstalled("e2fsck") }, (context) => {
-  const directory = mkdtempSync(join(tmpdir(), "muster-check-"));
-  context.after(() => rmSync(directory, { recursive: true }));
-  const script = "mkfs.ext4 -q image 64M > /dev/null; e2fsck -p -f -C 9 image 9>&1 > /dev/null";
-  const { stdout } = spawnSync("sh", ["-c", script], { cwd: directory, env: { PATH: TOOL_PATH }, encoding: "utf8" });
-  const fractions = stdout.split(/(?<=\n)/).map((line) => fractionChecked(line)!);
-  assert.deepEqual([fractions[0], fractions.at(-1)], [0, 1]);
-  assert.ok(fractions.length > 5);
-  assert.equal(fractionChecked("1 3 8 /dev/sdb\n1 4 8"), 0.7 * (3 / 8));
-});
+test(
+  "the progress of the real e2fsck rises from 0 to 1",
+  { skip: !isInstalled("e2fsck") && "needs e2fsck" },
+  (context) => {
+    const directory = mkdtempSync(join(tmpdir(), "muster-check-"));
+    context.after(() => rmSync(directory, { recursive: true }));
+    const script = "mkfs.ext4 -q image 64M > /dev/null; e2fsck -p -f -C 9 image 9>&1 > /dev/null";
+    const { stdout } = spawnSync("sh", ["-c", script], { cwd: directory, env: { PATH: TOOL_PATH }, encoding: "utf8" });
+    const fractions = stdout.split(/(?<=\n)/).map((line) => fractionChecked(line)!);
+    assert.deepEqual([fractions[0], fractions.at(-1)], [0, 1]);
+    assert.ok(fractions.length > 5);
+    assert.equal(fractionChecked("1 3 8 /dev/sdb\n1 4 8"), 0.7 * (3 / 8));
+  },
+);
 
 test("the time left follows the speed, and is unknown without any", () => {
   const first = { atMs: 1_000, fraction: 0.25 };

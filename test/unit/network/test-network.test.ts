@@ -8,8 +8,8 @@ import { CANNOT, run } from "./test-network.ts";
 
 /** A lab with a program that would outlive it; it prints the number of that process when it runs in the lab. */
 const OWNER = `
-  import { Lab } from ${JSON.stringify(import.meta.resolve("./test-network.ts"))};
-  console.log(new Lab(1).on(1, ["sh", "-c", "setsid sleep 600 >/dev/null 2>&1 & echo $!"]).trim());
+  import { TestNetwork } from ${JSON.stringify(import.meta.resolve("./test-network.ts"))};
+  console.log(new TestNetwork(1).on(1, ["sh", "-c", "setsid sleep 600 >/dev/null 2>&1 & echo $!"]).trim());
   setInterval(() => undefined, 1000);`;
 
 test("a benchmark or test that is interrupted leaves no namespace and no process", { skip: CANNOT }, async () => {
