@@ -24,7 +24,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   platform: {
     uses: ["model"],
-    about: "operating system helpers: clocks, atomic files, processes, datagrams, programs to start",
+    about: "operating system helpers: clocks, atomic files, processes, datagrams, running programs",
   },
   quorum: {
     uses: ["model"],

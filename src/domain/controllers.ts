@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { MusterError } from "../model/errors.ts";
 import { isDomainName } from "../network/dns-text.ts";
 import { hangSignal } from "../platform/clock.ts";
-import { runProgram } from "./programs.ts";
+import { runDomainProgram } from "./programs.ts";
 
 export interface Controller {
   readonly name: string;
@@ -23,7 +23,7 @@ export async function findController(domain: string): Promise<Controller> {
     new MusterError("MUSTER_DOMAIN_UNREACHABLE", { domain, problem });
   // Node's own resolver rejects the SRV records of Samba's name server (EBADRESP).
   const words = ["+short", "+time=2", "+tries=2", `_ldap._tcp.dc._msdcs.${domain}.`, "SRV"];
-  const { isOk, output } = await runProgram("dig", words, {}, "");
+  const { isOk, output } = await runDomainProgram("dig", words, {}, "");
   const listed = [...output.matchAll(/^(\d+) \d+ (\d+) (\S+)\.$/gm)]
     .map(([, priority, port, name]) => ({ priority: Number(priority), port: Number(port), name: name! }))
     .filter(({ name }) => isDomainName(name))

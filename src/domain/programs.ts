@@ -1,6 +1,6 @@
-import { execFile } from "node:child_process";
 import { MusterError } from "../model/errors.ts";
 import { findExecutable, SYSTEM_PATH } from "../platform/executables.ts";
+import { runProgram } from "../platform/run.ts";
 
 /** The programs that talk to a domain, and their Debian packages. */
 const PACKAGES = {
@@ -33,21 +33,17 @@ export function requirePrograms(): void {
 }
 
 /** @param input the only way to give a program a secret */
-export function runProgram(
+export async function runDomainProgram(
   program: Program,
   words: readonly string[],
   environment: Readonly<Record<string, string>>,
   input: string,
 ): Promise<ProgramResult> {
-  const env = { ...environment, PATH: SYSTEM_PATH, LC_ALL: "C.UTF-8" };
-  return new Promise((resolve) => {
-    const options = { cwd: "/", env, timeout: LIMIT_MS, killSignal: "SIGKILL" } as const;
-    const child = execFile(program, words, options, (error, output, errors) => {
-      const said = (errors.trim() || output.trim()).replaceAll(/\s+/g, " ").slice(-PROBLEM_MAX);
-      const problem = error?.killed === true ? `${program} did not exit within ${LIMIT_MS / 1_000} s` : said;
-      resolve({ isOk: error === null, output, problem });
-    });
-    // A program that fails early does not read its input.
-    child.stdin!.on("error", () => undefined).end(input);
-  });
+  const options = { directory: "/", environment: { ...environment, PATH: SYSTEM_PATH, LC_ALL: "C.UTF-8" }, input };
+  const result = await runProgram(program, words, LIMIT_MS, options).catch((error: Error) => error);
+  if (result instanceof Error) return { isOk: false, output: "", problem: result.message };
+  const { code, killedFor, output, errors } = result;
+  const message = (errors.trim() || output.trim()).replaceAll(/\s+/g, " ").slice(-PROBLEM_MAX);
+  const problem = killedFor === "timeout" ? `${program} did not exit within ${LIMIT_MS / 1_000} s` : message;
+  return { isOk: code === 0, output, problem };
 }

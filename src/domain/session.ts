@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { MusterError } from "../model/errors.ts";
 import { findController } from "./controllers.ts";
 import type { Controller } from "./controllers.ts";
-import { requirePrograms, runProgram } from "./programs.ts";
+import { requirePrograms, runDomainProgram } from "./programs.ts";
 import type { Program, ProgramResult } from "./programs.ts";
 
 /** A Kerberos ticket for one controller. Its configuration is in a private directory, and nothing in /etc is used. */
@@ -67,7 +67,7 @@ export class Session {
       KRB5_CONFIG: join(this.directory, "krb5.conf"),
       KRB5CCNAME: this.ticketCache,
     };
-    return runProgram(program, words, environment, input);
+    return runDomainProgram(program, words, environment, input);
   }
 
   /** @param action continues "The controller did not" */

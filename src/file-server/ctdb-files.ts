@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { CTDB_PORT } from "../model/scale-out.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
+import { runScript } from "../platform/run.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { runScript } from "../storage/tools.ts";
 import { RUN_ROOT } from "./layout.ts";
 
 /** How the service directs the CTDB of this node, which runs in a resource monitor: through files that both know. */

@@ -1,7 +1,7 @@
 import { describeExit } from "../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { sleepMs, withinMs } from "../platform/clock.ts";
-import { TOOL_PATH } from "../storage/tools.ts";
+import { TOOL_PATH } from "../platform/run.ts";
 
 const POLL_MS = 50;
 /** After the reason for its exit, ctdbd prints a report of its memory, and nfs-ganesha a stack trace. */

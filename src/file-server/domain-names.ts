@@ -1,8 +1,8 @@
 import { readShareConfiguration } from "../model/file-servers.ts";
 import { quoteWord } from "../model/quote.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
-import { runTool } from "../storage/tools.ts";
-import type { ToolResult } from "../storage/tools.ts";
+import { runTool } from "../platform/run.ts";
+import type { ToolResult } from "../platform/run.ts";
 import type { Layout } from "./layout.ts";
 import { inNamespace } from "./namespace.ts";
 

@@ -1,10 +1,10 @@
 import { mkdirSync } from "node:fs";
 import type { Share, ShareProblem } from "../model/file-servers.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
-import { PollLimit, sleepMs } from "../platform/clock.ts";
+import { pollUntil, sleepMs } from "../platform/clock.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
+import { isInstalled } from "../platform/run.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { isInstalled } from "../storage/tools.ts";
 import { Daemon } from "./daemon.ts";
 import { ganeshaConf, NFS_PORT } from "./ganesha-conf.ts";
 import type { GaneshaSite } from "./ganesha-conf.ts";
@@ -49,9 +49,11 @@ export class Ganesha {
     if (this.#daemon !== null) {
       this.#daemon.signal("SIGHUP");
       // It reloads in the background, and does not report when that is done.
-      const limit = new PollLimit(RELOAD_LIMIT_MS);
-      do await sleepMs(RELOAD_POLL_MS);
-      while ((await this.missing(shares)).length > 0 && !limit.isOver);
+      await sleepMs(RELOAD_POLL_MS);
+      await pollUntil(async () => (await this.missing(shares)).length === 0, {
+        everyMs: RELOAD_POLL_MS,
+        limitMs: RELOAD_LIMIT_MS,
+      });
       return;
     }
     mkdirSync(this.#site.recoveryRoot, { recursive: true });
@@ -64,8 +66,10 @@ export class Ganesha {
   /** Stops exporting a share. The next {@link serve} opens its directory again. */
   async withdraw({ id, name }: Share): Promise<void> {
     await this.serve(this.#served.filter((share) => share.id !== id));
-    const limit = new PollLimit(RELOAD_LIMIT_MS);
-    while ((await hasExport(this.#site.address, name)) && !limit.isOver) await sleepMs(RELOAD_POLL_MS);
+    await pollUntil(async () => !(await hasExport(this.#site.address, name)), {
+      everyMs: RELOAD_POLL_MS,
+      limitMs: RELOAD_LIMIT_MS,
+    });
   }
 
   /** The server keeps running without an export that it has refused, so each is looked up as a client would. */

@@ -1,5 +1,5 @@
 import { ID_MAX } from "../model/file-servers.ts";
-import { runTool } from "../storage/tools.ts";
+import { runTool } from "../platform/run.ts";
 
 const LIMIT_MS = 20_000;
 

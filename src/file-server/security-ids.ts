@@ -1,5 +1,5 @@
 import { SHARE_GROUP_ID } from "../model/file-servers.ts";
-import { runScript } from "../storage/tools.ts";
+import { runScript } from "../platform/run.ts";
 import { SHARE_GROUP, WINDOWS_GROUPS } from "./accounts.ts";
 import { inNamespace } from "./namespace.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";

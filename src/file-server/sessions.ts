@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import type { SessionFilter, ShareSession } from "../model/file-servers.ts";
 import { fieldsOf, parseFields } from "../model/untrusted.ts";
-import { runTool } from "../storage/tools.ts";
+import { runTool } from "../platform/run.ts";
 import type { Layout } from "./layout.ts";
 import { inNamespace } from "./namespace.ts";
 

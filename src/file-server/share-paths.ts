@@ -1,7 +1,7 @@
 import { isBelow, SHARE_GROUP_ID } from "../model/file-servers.ts";
 import type { Share, ShareProblem } from "../model/file-servers.ts";
 import { quoteWord } from "../model/quote.ts";
-import { runScript } from "../storage/tools.ts";
+import { runScript } from "../platform/run.ts";
 
 /** A paused volume would block a thread of the monitor, so a program checks the directories. */
 const LIMIT_MS = 20_000;

@@ -137,6 +137,20 @@ export class PollLimit {
 }
 
 /**
+ * Checks at once, and then after every pause, until the check holds. The limit is a {@link PollLimit}.
+ *
+ * @returns false if the limit passed or `signal` was aborted first
+ */
+export async function pollUntil(
+  check: () => boolean | Promise<boolean>,
+  { everyMs, limitMs, signal }: { readonly everyMs: number; readonly limitMs: number; readonly signal?: AbortSignal },
+): Promise<boolean> {
+  for (const limit = new PollLimit(limitMs); !(await check()); await sleepMs(everyMs, signal))
+    if (limit.isOver || signal?.aborted === true) return false;
+  return true;
+}
+
+/**
  * The promise's value, or `onTimeout` when it takes longer, by a {@link HangTimer}. What the promise does later is
  * ignored.
  */

@@ -7,8 +7,8 @@ import { rbdDiskOf, savedStatePath, uefiVariablesPath } from "../model/machines.
 import type { MachineDisk } from "../model/machines.ts";
 import { writeSize } from "../model/sizes.ts";
 import { hangSignal } from "../platform/clock.ts";
+import { isInstalled, runTool } from "../platform/run.ts";
 import { requirePrograms, run as runCeph } from "../storage/ceph/programs.ts";
-import { isInstalled, runTool } from "../storage/tools.ts";
 import { HEADER_BYTES, readImageHeader } from "./image-header.ts";
 import type { ImageHeader } from "./image-header.ts";
 import { Pins } from "./pins.ts";

@@ -1,6 +1,6 @@
 import { existsSync, lstatSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { quoteWord } from "../model/quote.ts";
-import { isInstalled, runTool } from "../storage/tools.ts";
+import { isInstalled, runTool } from "../platform/run.ts";
 
 /** Keeps this node's libvirt from starting a domain. It works on libvirt's files, because its daemon may be stopped. */
 

@@ -1,6 +1,6 @@
 import { getDiffieHellman } from "node:crypto";
 import { MIGRATION_CANCELLED } from "../model/migrations.ts";
-import { monotonicMs, PollLimit, sleepMs } from "../platform/clock.ts";
+import { monotonicMs, pollUntil, sleepMs } from "../platform/clock.ts";
 import type { Qmp } from "./qmp.ts";
 
 /** The QMP side of a migration (docs/safety.md, "Live migration"). QEMU has no time limits of its own for it. */
@@ -177,8 +177,9 @@ export function requireProgress(info: MigrationInfo, stalledMs: number, stallLim
 
 /** QEMU reports "completed" a moment before it enters the state "postmigrate" and has its figures. */
 async function settled(qmp: Qmp): Promise<MigrationInfo> {
-  for (const limit = new PollLimit(STALL_MS); (await runState(qmp)) !== "postmigrate"; await sleepMs(1))
-    if (limit.isOver) throw new Error("QEMU has completed the transfer, but has not released the guest");
+  const isReleased = async (): Promise<boolean> => (await runState(qmp)) === "postmigrate";
+  if (!(await pollUntil(isReleased, { everyMs: 1, limitMs: STALL_MS })))
+    throw new Error("QEMU has completed the transfer, but has not released the guest");
   return qmp.execute("query-migrate");
 }
 

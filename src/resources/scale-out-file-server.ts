@@ -18,7 +18,7 @@ import { isOnVolume } from "../model/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { sleepMs } from "../platform/clock.ts";
-import { TOOL_PATH } from "../storage/tools.ts";
+import { TOOL_PATH } from "../platform/run.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 import { rootsOf, validateShares } from "./file-server.ts";

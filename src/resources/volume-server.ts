@@ -6,12 +6,12 @@ import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, volumeSpecOf } from "
 import { defineResourceType } from "../monitor/resource-type.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { sleepMs } from "../platform/clock.ts";
+import { runTool, TOOL_PATH } from "../platform/run.ts";
 import { mountsOf } from "../storage/mounts.ts";
 import { requireFileSystem, whyNoClient } from "../storage/shared/cephfs/engine.ts";
 import { namesOf } from "../storage/shared/nfs/names.ts";
 import type { NfsNames } from "../storage/shared/nfs/names.ts";
 import { drainServer, isServing, prepareServer, stopCommand, whyNoServer } from "../storage/shared/nfs/server.ts";
-import { runTool, TOOL_PATH } from "../storage/tools.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 

@@ -1,4 +1,3 @@
-import { execFile } from "node:child_process";
 import { createPublicKey, X509Certificate } from "node:crypto";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
@@ -6,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MusterError } from "../model/errors.ts";
 import { fingerprintOfPublicKey } from "../platform/key-ring.ts";
+import { failureOf, runProgram } from "../platform/run.ts";
 
 /**
  * The cluster's own certificate authority, made when the cluster is created; nodes show each other certificates that it
@@ -165,20 +165,12 @@ async function inDirectory<Result>(action: (directory: string) => Promise<Result
   }
 }
 
-function openssl(words: readonly string[], cwd?: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    execFile(PROGRAM, [...words], { cwd, timeout: LIMIT_MS, killSignal: "SIGKILL" }, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else if (error.code === "ENOENT")
-        reject(new MusterError("MUSTER_PROGRAM_MISSING", { program: PROGRAM, package: "openssl" }, { cause: error }));
-      else
-        reject(
-          new MusterError(
-            "MUSTER_INTERNAL",
-            { problem: `${PROGRAM} ${words[0] ?? ""}: ${stderr.trim().slice(-500)}` },
-            { cause: error },
-          ),
-        );
-    });
+async function openssl(words: readonly string[], directory?: string): Promise<string> {
+  const result = await runProgram(PROGRAM, words, LIMIT_MS, { directory }).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code !== "ENOENT") throw MusterError.from(cause);
+    throw new MusterError("MUSTER_PROGRAM_MISSING", { program: PROGRAM, package: "openssl" }, { cause });
   });
+  if (result.code === 0) return result.output;
+  const problem = `${PROGRAM} ${words[0] ?? ""}: ${failureOf(result).slice(-500)}`;
+  throw new MusterError("MUSTER_INTERNAL", { problem });
 }

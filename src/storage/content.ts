@@ -1,5 +1,5 @@
 import type { DiskContent } from "../model/disks.ts";
-import { runTool } from "./tools.ts";
+import { runTool } from "../platform/run.ts";
 
 const LIMIT_MS = 30_000;
 /** Signatures of file systems, RAID, LVM and partition tables are this near the beginning or the end. */

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import type { FileHandle } from "node:fs/promises";
 import { HangTimer } from "../platform/clock.ts";
-import { TOOL_PATH } from "./tools.ts";
+import { TOOL_PATH } from "../platform/run.ts";
 
 /**
  * Reads and writes a block device past the page cache. The I/O is done by `dd`, so a disk that hangs blocks no thread.

@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import type { DiskSpec, FileSystem } from "../model/disks.ts";
 import { withinMs } from "../platform/clock.ts";
+import { runTool } from "../platform/run.ts";
 import { attributeOf, devicesWithId, findDevice, isMultipath } from "./devices.ts";
 import { drbdsetup } from "./drivers/drbd/device.ts";
 import { namesOf } from "./drivers/drbd/status.ts";
-import { runTool } from "./tools.ts";
 
 /** Using the space that the storage has added to a disk. */
 

@@ -4,8 +4,8 @@ import { basename } from "node:path";
 import { FILE_SYSTEMS } from "../model/disks.ts";
 import { sleepMs, withinMs } from "../platform/clock.ts";
 import { ownLineage } from "../platform/process-table.ts";
+import { runTool } from "../platform/run.ts";
 import { attributeOf } from "./devices.ts";
-import { runTool } from "./tools.ts";
 
 /** Where a device is mounted, and taking it away from everywhere. */
 

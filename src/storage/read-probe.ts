@@ -1,7 +1,7 @@
 import { NO_STORAGE, STORAGE_PROBE_MS } from "../model/storage-outage.ts";
 import { TIMER_MAX_MS, withinMs } from "../platform/clock.ts";
-import { runTool } from "./tools.ts";
-import type { ToolResult } from "./tools.ts";
+import { runTool } from "../platform/run.ts";
+import type { ToolResult } from "../platform/run.ts";
 
 /** The rest of the time is for the driver's own check. */
 const READ_LIMIT_MS = STORAGE_PROBE_MS - 3_000;

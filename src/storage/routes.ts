@@ -1,7 +1,7 @@
 import { confirms, LIST_SCRIPT, lookupRequest, removalCommands, routeCommands } from "../network/fallback-routes.ts";
 import type { FallbackRoute } from "../network/fallback-routes.ts";
 import { Family, KernelSocket, SocketType } from "../network/sockets.ts";
-import { runScript, startTool } from "./tools.ts";
+import { runScript, startTool } from "../platform/run.ts";
 
 /** The fallback routes in the kernel. Errors are clauses. */
 

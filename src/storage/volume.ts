@@ -6,6 +6,7 @@ import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../model/di
 import { WRITE_LIMIT_MS } from "../model/fault-times.ts";
 import { quoteWord } from "../model/quote.ts";
 import { withinMs } from "../platform/clock.ts";
+import { runTool } from "../platform/run.ts";
 import { prepareProgressFile } from "./check-progress.ts";
 import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Work } from "./contract.ts";
@@ -13,7 +14,6 @@ import { drivers } from "./drivers/index.ts";
 import { isInUse, mountsOf, numberOf, unmountEverywhere, withSafeOptions } from "./mounts.ts";
 import { whyUnreadable } from "./read-probe.ts";
 import { silenceServersOn } from "./shared/nfs/server.ts";
-import { runTool } from "./tools.ts";
 
 /** The file system of a cluster disk: fence, check and mount, the same for every driver. */
 

@@ -4,6 +4,7 @@ import { ApiClient } from "../client/api-client.ts";
 import { MusterError } from "../model/errors.ts";
 import { becomeOrdinary } from "../platform/priority.ts";
 import { programPath } from "../platform/programs.ts";
+import { killGroup } from "../platform/run.ts";
 import { fingerprint } from "../security/certificates.ts";
 import { clusterPaths, readMembers } from "../service/directory/cluster-files.ts";
 import type { ClusterConfiguration } from "../service/directory/cluster-files.ts";
@@ -109,13 +110,5 @@ async function* runCollector(
     signal.removeEventListener("abort", abort);
     // After its exit, the number may belong to another process.
     if (child.pid !== undefined && child.exitCode === null && child.signalCode === null) killGroup(child.pid);
-  }
-}
-
-function killGroup(leader: number): void {
-  try {
-    process.kill(-leader, "SIGKILL");
-  } catch {
-    // It has just exited.
   }
 }

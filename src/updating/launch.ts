@@ -1,9 +1,10 @@
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { hasSystemd } from "../monitor/processes/role-units.ts";
 import { SYSTEM_PATH } from "../platform/executables.ts";
 import { programPath } from "../platform/programs.ts";
+import { failureOf, runProgram } from "../platform/run.ts";
 import { SERVICE_UNIT, WORKER_UNIT_PREFIX, unitOf } from "./outdated.ts";
 import type { TaskFiles } from "./task-files.ts";
 
@@ -63,12 +64,11 @@ export async function isServiceRestarting(): Promise<boolean> {
   return jobs.split(/\s+/).includes("restart");
 }
 
-function call(program: string, words: readonly string[]): Promise<string> {
-  const options = { env: { PATH: SYSTEM_PATH }, timeout: CALL_LIMIT_MS };
-  return new Promise((resolve, reject) => {
-    execFile(program, ["--no-ask-password", ...words], options, (error, output, errors) => {
-      if (error === null) resolve(output);
-      else reject(new Error(`${program} failed: "${errors.trim() || error.message.trim()}".`));
-    });
-  });
+async function call(program: string, words: readonly string[]): Promise<string> {
+  const options = { environment: { PATH: SYSTEM_PATH } };
+  const result = await runProgram(program, ["--no-ask-password", ...words], CALL_LIMIT_MS, options).catch(
+    (error: Error) => error,
+  );
+  if (result instanceof Error || result.code !== 0) throw new Error(`${program} failed: "${failureOf(result)}".`);
+  return result.output;
 }

@@ -1,4 +1,4 @@
-import { runScript } from "../storage/tools.ts";
+import { runScript } from "../platform/run.ts";
 import { attempt, gatherFacts } from "./gather.ts";
 import type { Place } from "./gather.ts";
 import { acceptConnections, countProbes, probeLabel, sendProbes, timeConnections } from "./probes.ts";

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { build } from "../model/version.ts";
 import { ASKING, findOtherHolder } from "../network/duplicates.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
-import { isInstalled, runTool } from "../storage/tools.ts";
+import { isInstalled, runTool } from "../platform/run.ts";
 import { adapterWith } from "./rules/facts.ts";
 import type { AdapterFacts, Fact, MachineFacts, MachineValues } from "./rules/facts.ts";
 import { SYNC_WORST_MAX_MS } from "./rules/storage.ts";

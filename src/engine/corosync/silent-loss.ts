@@ -1,6 +1,6 @@
-import { execFile } from "node:child_process";
 import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
+import { failureOf, runProgram } from "../../platform/run.ts";
 
 /**
  * Makes the loss of a link on this machine silent for corosync.
@@ -101,24 +101,15 @@ export class SilentLoss {
     );
   }
 
-  #run(family: (typeof FAMILIES)[number], commands: readonly string[], mayFail = false): Promise<void> {
-    if (commands.length === 0) return Promise.resolve();
-    return new Promise((resolve) => {
-      const child = execFile(
-        "ip",
-        [family, "-force", "-batch", "-"],
-        { timeout: COMMAND_LIMIT_MS, killSignal: "SIGKILL" },
-        (error, _output, errors) => {
-          const problem = errors.trim().split("\n")[0] || error?.message || "";
-          if (error !== null && !mayFail && problem !== this.#said) {
-            this.#said = problem;
-            this.#onNotice(`the loss of a link on this machine may remove this node from the cluster: ip: ${problem}`);
-          }
-          resolve();
-        },
-      );
-      child.stdin?.on("error", () => undefined);
-      child.stdin?.end(`${commands.join("\n")}\n`);
-    });
+  async #run(family: (typeof FAMILIES)[number], commands: readonly string[], mayFail = false): Promise<void> {
+    if (commands.length === 0) return;
+    const input = `${commands.join("\n")}\n`;
+    const result = await runProgram("ip", [family, "-force", "-batch", "-"], COMMAND_LIMIT_MS, { input }).catch(
+      (error: NodeJS.ErrnoException) => error,
+    );
+    const problem = failureOf(result).split("\n")[0]!;
+    if (result.code === 0 || mayFail || problem === this.#said) return;
+    this.#said = problem;
+    this.#onNotice(`the loss of a link on this machine may remove this node from the cluster: ip: ${problem}`);
   }
 }

@@ -1,7 +1,7 @@
 import { getSystemErrorName } from "node:util";
 import koffi from "koffi";
 import { MusterError } from "../../model/errors.ts";
-import { PollLimit, sleepMs } from "../../platform/clock.ts";
+import { pollUntil } from "../../platform/clock.ts";
 
 /**
  * flock(2) on an open file, which Node has no call for; util-linux's helper would cost a process at every start. The
@@ -30,10 +30,5 @@ export function tryLock(descriptor: number): boolean {
 
 /** Waits until the lock is free. @returns false when `limitMs` was not enough */
 export async function waitForLock(descriptor: number, limitMs: number): Promise<boolean> {
-  const limit = new PollLimit(limitMs);
-  while (!tryLock(descriptor)) {
-    if (limit.isOver) return false;
-    await sleepMs(LOOK_MS);
-  }
-  return true;
+  return pollUntil(() => tryLock(descriptor), { everyMs: LOOK_MS, limitMs });
 }

@@ -1,4 +1,3 @@
-import { execFile } from "node:child_process";
 import { createSocket } from "node:dgram";
 import type { Socket } from "node:dgram";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -7,6 +6,7 @@ import { AddressTable } from "../../network/addresses.ts";
 import type { Link, WantedAddress } from "../../network/addresses.ts";
 import { BALANCED_ADDRESS_PROTOCOL } from "../../network/netlink-messages.ts";
 import { isBrought } from "../../network/own-addresses.ts";
+import { failureOf, runProgram } from "../../platform/run.ts";
 import type { FilterAddress, FilterPlan } from "../core/filter-contract.ts";
 
 const COMMAND_LIMIT_MS = 10_000;
@@ -256,15 +256,10 @@ export class ClusterAdapter {
   }
 
   /** A few times in the life of a host: not worth a dialect of netlink. What goes wrong is logged. */
-  #command(program: string, words: readonly string[]): Promise<void> {
-    return new Promise((resolve) => {
-      // Its thread continues answering the other hosts meanwhile.
-      execFile(program, words, { timeout: COMMAND_LIMIT_MS, killSignal: "SIGKILL" }, (error, _stdout, stderr) => {
-        if (error !== null && !/File exists|No such/.test(stderr))
-          this.#log(`${program} ${words.join(" ")}: ${stderr.trim() || error.message}`);
-        resolve();
-      });
-    });
+  async #command(program: string, words: readonly string[]): Promise<void> {
+    const result = await runProgram(program, words, COMMAND_LIMIT_MS).catch((error: NodeJS.ErrnoException) => error);
+    if (result.code === 0 || (!(result instanceof Error) && /File exists|No such/.test(result.errors))) return;
+    this.#log(`${program} ${words.join(" ")}: ${failureOf(result)}`);
   }
 
   #setGroup(group: string | null, interfaceAddress: string | null): void {

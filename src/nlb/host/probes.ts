@@ -1,8 +1,8 @@
-import { spawn } from "node:child_process";
 import { get } from "node:http";
 import { connect } from "node:net";
 import { HangTimer } from "../../platform/clock.ts";
 import { becomeOrdinary } from "../../platform/priority.ts";
+import { runProgram } from "../../platform/run.ts";
 import type { ClusterParameters, HealthProbe, MetricCommand, PortRule } from "../core/parameters.ts";
 import { ruleKey } from "../core/parameters.ts";
 import type { Health } from "../core/views.ts";
@@ -171,46 +171,18 @@ async function measure({ command, timeoutMs }: MetricCommand): Promise<number | 
     : Math.min(100, Math.max(0, Math.round(value)));
 }
 
-function run(
+async function run(
   command: string,
   timeoutMs: number,
 ): Promise<{ readonly problem: string | null; readonly output: string }> {
-  return new Promise<{ readonly problem: string | null; readonly output: string }>((resolve) => {
-    // Use a separate process group, so that the shell's children are killed with it.
-    const child = spawn("sh", ["-c", command], { detached: true, stdio: ["ignore", "pipe", "pipe"] });
-    if (child.pid !== undefined) becomeOrdinary(child.pid);
-    const said = { stdout: "", stderr: "" };
-    const finish = (problem: string | null): void => {
-      limit.stop();
-      const line = (said.stderr || said.stdout).trim().split("\n")[0] ?? "";
-      resolve({
-        problem: problem === null ? null : `'${command}' ${problem}${line === "" ? "" : `: ${line}`}`,
-        output: said.stdout,
-      });
-    };
-    const abandon = (problem: string): void => {
-      endGroup(child.pid);
-      child.stdout?.destroy();
-      child.stderr?.destroy();
-      finish(problem);
-    };
-    const limit = new HangTimer(() => abandon(`did not finish within ${timeoutMs} ms`), timeoutMs);
-    for (const name of ["stdout", "stderr"] as const) {
-      // There is none where no more files can be opened.
-      child[name]?.setEncoding("utf8").on("data", (text: string) => {
-        said[name] += text;
-        if (said[name].length > OUTPUT_CHARACTERS_MAX) abandon(`wrote more than ${OUTPUT_CHARACTERS_MAX} characters`);
-      });
-    }
-    child.once("error", (error) => finish(`could not be started: ${error.message}`));
-    child.once("close", (code, signal) => finish(code === 0 ? null : `exited with ${code ?? signal}`));
-  }).catch((error: Error) => ({ problem: `'${command}' could not be started: ${error.message}`, output: "" }));
-}
-
-function endGroup(group: number | undefined): void {
-  try {
-    if (group !== undefined) process.kill(-group, "SIGKILL");
-  } catch {
-    // The process has already exited.
-  }
+  const options = { hasOwnGroup: true, outputMax: OUTPUT_CHARACTERS_MAX, onStart: becomeOrdinary };
+  const result = await runProgram("sh", ["-c", command], timeoutMs, options).catch((error: Error) => error);
+  if (result instanceof Error) return { problem: `'${command}' could not be started: ${result.message}`, output: "" };
+  const { code, signal, killedFor, output, errors } = result;
+  if (code === 0) return { problem: null, output };
+  let problem = `exited with ${code ?? signal}`;
+  if (killedFor === "timeout") problem = `did not finish within ${timeoutMs} ms`;
+  if (killedFor === "output") problem = `wrote more than ${OUTPUT_CHARACTERS_MAX} characters`;
+  const line = (errors || output).trim().split("\n")[0] ?? "";
+  return { problem: `'${command}' ${problem}${line === "" ? "" : `: ${line}`}`, output };
 }

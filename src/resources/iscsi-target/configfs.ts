@@ -1,7 +1,7 @@
 import { constants, existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import type { Remedy } from "../../monitor/resource-type.ts";
-import { runScript, runTool, TOOL_PATH } from "../../storage/tools.ts";
+import { runScript, runTool, TOOL_PATH } from "../../platform/run.ts";
 
 /** The kernel's SCSI target (LIO) as a tree of files: loading it, its names, and removing what a server has created. */
 

@@ -2,7 +2,7 @@ import { open, rm, stat, statfs, truncate, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { IscsiDisk } from "../../model/iscsi.ts";
 import { writeSize } from "../../model/sizes.ts";
-import { runScript } from "../../storage/tools.ts";
+import { runScript } from "../../platform/run.ts";
 
 /** The files of virtual disks. They are created and enlarged, and never shrunk or deleted. */
 

@@ -1,7 +1,7 @@
 import { mkdir, readFile, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { IscsiDisk, IscsiTarget } from "../../model/iscsi.ts";
-import { runScript } from "../../storage/tools.ts";
+import { runScript } from "../../platform/run.ts";
 import { readAttribute, ROOT, writeAttribute } from "./configfs.ts";
 import { syncPath } from "./disk-files.ts";
 import { readAptplFile, readListings, restoreLine } from "./reservation-formats.ts";

@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { AgentName } from "../../model/agents.ts";
@@ -6,8 +5,8 @@ import { agentTypeName } from "../../model/agents.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { printable } from "../../model/untrusted.ts";
-import { HangTimer } from "../../platform/clock.ts";
 import { findExecutable } from "../../platform/executables.ts";
+import { killGroup, runProgram } from "../../platform/run.ts";
 import { OCF_ROOT, QUESTION, environmentOf } from "./environment.ts";
 import type { Answer } from "./judgement.ts";
 
@@ -64,38 +63,19 @@ export async function ask(
   limitMs: number,
 ): Promise<{ readonly answer: Answer | null; readonly output: string }> {
   const call = { name, instance: QUESTION, values, intervalMs: 0, checkLevel: 0, limitMs };
-  const child = spawn(agentPath(name), [action], {
-    cwd: "/",
-    env: environmentOf(call),
-    detached: true,
-    stdio: ["ignore", "pipe", "pipe"],
-  });
-  let output = "";
-  let errors = "";
-  child.stdout.setEncoding("utf8").on("data", (text: string) => {
-    if (output.length < OUTPUT_MAX) output += text;
-  });
-  child.stderr.setEncoding("utf8").on("data", (text: string) => (errors = (errors + text).slice(-OUTPUT_MAX)));
-  return new Promise((resolve) => {
-    const end = (answer: Answer | null): void => {
-      timer.stop();
-      if (child.pid !== undefined) killGroup(child.pid);
-      child.stdout.destroy();
-      child.stderr.destroy();
-      resolve({ answer, output });
-    };
-    const timer = new HangTimer(() => end(null), limitMs);
-    child.once("error", () => end(null));
-    child.once("close", (code, signal) => end({ code, signal, reason: reasonIn(errors) }));
-  });
-}
-
-function killGroup(processId: number): void {
-  try {
-    process.kill(-processId, "SIGKILL");
-  } catch {
-    // Nothing of it is left.
-  }
+  let leader: number | undefined;
+  const result = await runProgram(agentPath(name), [action], limitMs, {
+    directory: "/",
+    environment: environmentOf(call),
+    hasOwnGroup: true,
+    outputMax: OUTPUT_MAX,
+    excessOutput: "drop",
+    onStart: (processId) => (leader = processId),
+  }).catch(() => null);
+  if (leader !== undefined) killGroup(leader);
+  if (result === null) return { answer: null, output: "" };
+  const { code, signal, killedFor, output, errors } = result;
+  return { answer: killedFor === null ? { code, signal, reason: reasonIn(errors) } : null, output };
 }
 
 /** The sentence for people in what an agent wrote; null = there is none. */

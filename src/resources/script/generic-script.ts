@@ -3,7 +3,7 @@ import { isAbsolute } from "node:path";
 import { invalid } from "../../model/errors.ts";
 import type { Health, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { defineResourceType, describeExit } from "../../monitor/resource-type.ts";
-import { PollLimit, sleepMs, withinMs } from "../../platform/clock.ts";
+import { pollUntil, withinMs } from "../../platform/clock.ts";
 import { Probe } from "../../platform/probe.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { SystemUser } from "../../platform/users.ts";
@@ -166,9 +166,7 @@ async function ask(context: ResourceContext, script: Script, entry: ScriptEntry)
 
 /** A module handles one call at a time. */
 async function becomesIdle(script: Script): Promise<boolean> {
-  const limit = new PollLimit(CHECK_WAIT_MS);
-  while (script.isChecking && !limit.isOver) await sleepMs(PROGRESS_MS);
-  return !script.isChecking;
+  return pollUntil(() => !script.isChecking, { everyMs: PROGRESS_MS, limitMs: CHECK_WAIT_MS });
 }
 
 async function call(context: ResourceContext, script: Script, entry: ScriptEntry): Promise<boolean | number | null> {

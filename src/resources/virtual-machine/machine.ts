@@ -4,13 +4,13 @@ import type { MachineSpec } from "../../model/machines.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { Health, Receiving, ResourceContext, Sending } from "../../monitor/resource-type.ts";
-import { monotonicMs, PollLimit, sleepMs } from "../../platform/clock.ts";
+import { monotonicMs, PollLimit, pollUntil, sleepMs } from "../../platform/clock.ts";
+import { runTool } from "../../platform/run.ts";
 import { configure, describeTransfer, DoesNotConverge, listen, runState } from "../../qemu/migration.ts";
 import { takeBack, tcpUri, transfer } from "../../qemu/migration.ts";
 import type { MigrationInfo } from "../../qemu/migration.ts";
 import { Pins } from "../../qemu/pins.ts";
 import { ProgramClaim } from "../../storage/drivers/rbd/program-claim.ts";
-import { runTool } from "../../storage/tools.ts";
 import { CephWatch } from "./ceph-watch.ts";
 import { GuestWatch } from "./guest-watch.ts";
 import { connectTaps, detachedNetworks, QemuProcess, removeRunDirectory } from "./qemu-process.ts";
@@ -227,8 +227,8 @@ export class Machine {
 
   /** `cont` before the state is loaded would succeed, and let the guest run whenever the state arrives. */
   async #untilLoaded({ qmp }: QemuProcess): Promise<void> {
-    for (const limit = new PollLimit(LOADED_LIMIT_MS); !limit.isOver; await sleepMs(2))
-      if ((await qmp.execute<MigrationInfo>("query-migrate")).status === "completed") return;
+    const isLoaded = async () => (await qmp.execute<MigrationInfo>("query-migrate")).status === "completed";
+    if (await pollUntil(isLoaded, { everyMs: 2, limitMs: LOADED_LIMIT_MS })) return;
     throw new Error("QEMU has not received the whole state of the guest");
   }
 

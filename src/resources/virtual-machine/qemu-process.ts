@@ -6,13 +6,13 @@ import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
+import { runScript } from "../../platform/run.ts";
 import { qemuArguments, tapName } from "../../qemu/arguments.ts";
 import { QEMU_PROGRAM, qemuCapabilities, qemuPath } from "../../qemu/capabilities.ts";
 import { pinFiles, requireSingleFiles } from "../../qemu/machine-files.ts";
 import { keyFiles } from "../../qemu/migration.ts";
 import type { Pinned, Pins } from "../../qemu/pins.ts";
 import { Qmp } from "../../qemu/qmp.ts";
-import { runScript } from "../../storage/tools.ts";
 import { machineUser } from "./machine-user.ts";
 import type { MachineUser } from "./machine-user.ts";
 

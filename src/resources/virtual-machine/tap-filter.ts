@@ -3,10 +3,10 @@ import { clusterAddressesPath, filteredNetworks } from "../../model/machines.ts"
 import type { MachineSpec } from "../../model/machines.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
-import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { monotonicMs, pollUntil } from "../../platform/clock.ts";
+import { isInstalled, runTool, startTool } from "../../platform/run.ts";
 import { tapName } from "../../qemu/arguments.ts";
 import { droppedFrames, tapRules } from "../../qemu/tap-rules.ts";
-import { isInstalled, runTool, startTool } from "../../storage/tools.ts";
 
 const TOOL_LIMIT_MS = 10_000;
 /** The service writes the addresses within a second after the cluster has got its first machine. */
@@ -37,9 +37,8 @@ export class TapFilter {
   /** To be called when the taps exist, and before they join a bridge. @throws Error, as a clause */
   async open(): Promise<void> {
     if (this.#spec.networks.length === 0) return;
-    const deadline = monotonicMs() + ADDRESSES_LIMIT_MS;
-    while (this.#taps().length > 0 && this.#readAddresses() === null && monotonicMs() < deadline)
-      await sleepMs(RETRY_MS, this.#context.signal);
+    const isKnown = (): boolean => this.#taps().length === 0 || this.#readAddresses() !== null;
+    await pollUntil(isKnown, { everyMs: RETRY_MS, limitMs: ADDRESSES_LIMIT_MS, signal: this.#context.signal });
     await this.#track(this.#load());
   }
 

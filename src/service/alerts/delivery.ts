@@ -1,10 +1,10 @@
-import { spawn } from "node:child_process";
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { isWebAddress } from "../../model/alerts.ts";
 import { parseCommandLine } from "../../model/command-line.ts";
 import { authorities } from "../../platform/authorities.ts";
 import { hangSignal } from "../../platform/clock.ts";
+import { runProgram } from "../../platform/run.ts";
 import { environmentOf } from "./message.ts";
 import type { AlertMessage } from "./message.ts";
 
@@ -61,40 +61,20 @@ function post(url: URL, body: string, headers: Readonly<Record<string, string>>)
 }
 
 /** Discard the output: it may repeat the arguments. */
-function run(line: string, message: AlertMessage): Promise<string | null> {
+async function run(line: string, message: AlertMessage): Promise<string | null> {
   const [name = "", ...words] = parseCommandLine(line);
-  return new Promise((resolve) => {
-    const program = spawn(name, words, {
-      env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8", ...environmentOf(message) },
-      cwd: "/",
-      stdio: ["pipe", "ignore", "ignore"],
-      // Use a process group, so that its children are killed with it.
-      detached: true,
-    });
-    let isLate = false;
-    const timer = setTimeout(() => {
-      isLate = true;
-      endSession(program.pid);
-    }, PROGRAM_LIMIT_MS);
-    const end = (problem: string | null): void => {
-      clearTimeout(timer);
-      resolve(isLate ? `${name} did not exit within ${PROGRAM_LIMIT_MS / 1_000} s` : problem);
-    };
-    program.on("error", (error: NodeJS.ErrnoException) =>
-      end(error.code === "ENOENT" ? `${name} does not exist` : `${name} cannot be started: ${error.code}`),
-    );
-    program.on("exit", (code, signal) =>
-      end(code === 0 ? null : `${name} failed with ${code === null ? signal : `exit code ${code}`}`),
-    );
-    program.stdin.on("error", () => undefined);
-    program.stdin.end(`${JSON.stringify(message)}\n`);
-  });
-}
-
-function endSession(leader: number | undefined): void {
   try {
-    if (leader !== undefined) process.kill(-leader, "SIGKILL");
-  } catch {
-    // It has just exited.
+    const { code, signal, killedFor } = await runProgram(name, words, PROGRAM_LIMIT_MS, {
+      environment: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8", ...environmentOf(message) },
+      directory: "/",
+      input: `${JSON.stringify(message)}\n`,
+      hasOwnGroup: true,
+      discardsOutput: true,
+    });
+    if (killedFor !== null) return `${name} did not exit within ${PROGRAM_LIMIT_MS / 1_000} s`;
+    return code === 0 ? null : `${name} failed with ${code === null ? signal : `exit code ${code}`}`;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    return code === "ENOENT" ? `${name} does not exist` : `${name} cannot be started: ${code}`;
   }
 }

@@ -1,6 +1,5 @@
-import { spawn } from "node:child_process";
 import { MusterError } from "../../model/errors.ts";
-import { HangTimer } from "../../platform/clock.ts";
+import { runProgram } from "../../platform/run.ts";
 
 /** One program of Debian's fence-agents, and what it is called with: NAME=VALUE each. */
 export interface FenceAgent {
@@ -71,53 +70,23 @@ interface Outcome {
 }
 
 /** Parameters go over its input, where other users of the machine do not see them. */
-function run({ name, parameters }: FenceAgent, action: keyof typeof LIMITS_MS): Promise<Outcome> {
-  return new Promise((resolve) => {
-    const limitMs = LIMITS_MS[action];
-    const agent = spawn(`${DIRECTORY}/${name}`, [], {
-      env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8" },
-      cwd: "/",
-      // Use a process group, so that its children are killed with it.
-      detached: true,
-    });
-    let output = "";
-    let complaint = "";
-    let isLate = false;
-    agent.stdout.setEncoding("utf8").on("data", (text: string) => {
-      if (output.length < OUTPUT_CHARACTERS_MAX) output += text;
-    });
-    agent.stderr.setEncoding("utf8").on("data", (text: string) => {
-      if (complaint.length < PROBLEM_CHARACTERS_MAX) complaint += text;
-    });
-    const timer = new HangTimer(() => {
-      isLate = true;
-      endSession(agent.pid);
-    }, limitMs);
-    const end = (code: number | null, problem: string): void => {
-      timer.stop();
-      resolve({
-        code: isLate ? null : code,
-        output,
-        problem: isLate ? `no answer within ${limitMs / 1_000} s` : problem,
-      });
-    };
-    agent.on("error", (error: NodeJS.ErrnoException) =>
-      end(
-        null,
-        error.code === "ENOENT" ? "it is not installed here. To install it: apt install fence-agents" : error.message,
-      ),
-    );
-    agent.on("close", (code) => end(code, lastLine(complaint) ?? `it exited with code ${code}`));
-    agent.stdin.on("error", () => undefined);
-    agent.stdin.end([...parameters, `action=${action}`, ""].join("\n"));
-  });
-}
-
-function endSession(leader: number | undefined): void {
+async function run({ name, parameters }: FenceAgent, action: keyof typeof LIMITS_MS): Promise<Outcome> {
+  const limitMs = LIMITS_MS[action];
   try {
-    if (leader !== undefined) process.kill(-leader, "SIGKILL");
-  } catch {
-    // It has just exited.
+    const { code, killedFor, output, errors } = await runProgram(`${DIRECTORY}/${name}`, [], limitMs, {
+      environment: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8" },
+      directory: "/",
+      input: [...parameters, `action=${action}`, ""].join("\n"),
+      hasOwnGroup: true,
+      outputMax: OUTPUT_CHARACTERS_MAX,
+      excessOutput: "drop",
+    });
+    if (killedFor !== null) return { code: null, output, problem: `no answer within ${limitMs / 1_000} s` };
+    return { code, output, problem: lastLine(errors) ?? `it exited with code ${code}` };
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const problem = code === "ENOENT" ? "it is not installed here. To install it: apt install fence-agents" : message;
+    return { code: null, output: "", problem };
   }
 }
 

@@ -2,8 +2,8 @@ import type { CephClient, CephFileSystem } from "../../model/cephfs.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { RbdImage } from "../../model/rbd.ts";
 import { NO_STORAGE } from "../../model/storage-outage.ts";
-import { isInstalled, runTool, startTool } from "../tools.ts";
-import type { ToolResult } from "../tools.ts";
+import { isInstalled, runTool, startTool } from "../../platform/run.ts";
+import type { ToolResult } from "../../platform/run.ts";
 
 /** Runs Ceph's programs for an image or a file system, and turns their errors into clauses with the next step. */
 

@@ -3,10 +3,10 @@ import { readdir } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { VOLUMES_ROOT, volumePath } from "../../model/volumes.ts";
 import { PollLimit, sleepMs } from "../../platform/clock.ts";
+import { runScript, runTool } from "../../platform/run.ts";
 import { killUsers } from "../kill-users.ts";
 import { mountsOf, oneInEachNamespace, pathsOf } from "../mounts.ts";
 import type { Mount } from "../mounts.ts";
-import { runScript, runTool } from "../tools.ts";
 
 /** The directory of a shared volume, for every engine. Nothing here waits for a paused volume without a limit. */
 

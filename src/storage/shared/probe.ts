@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
-import { TOOL_PATH } from "../tools.ts";
+import { TOOL_PATH } from "../../platform/run.ts";
 
 /** One line for each line of its input. */
 const SCRIPT = `while read -r _; do

@@ -1,5 +1,6 @@
 import { describeContent } from "../../model/disks.ts";
 import { writeSize } from "../../model/sizes.ts";
+import { isInstalled, runTool } from "../../platform/run.ts";
 import { contentOf } from "../../storage/content.ts";
 import { findDevice, findWritableDevice } from "../../storage/devices.ts";
 import { readDirect } from "../../storage/direct-io.ts";
@@ -7,7 +8,6 @@ import { supportsReservations } from "../../storage/drivers/scsi/driver.ts";
 import { allPathsOf, isScsi } from "../../storage/drivers/scsi/paths.ts";
 import { readHolder, SG_PERSIST } from "../../storage/drivers/scsi/persist.ts";
 import { isInUse } from "../../storage/mounts.ts";
-import { isInstalled, runTool } from "../../storage/tools.ts";
 import { decodeLabel, DISK_BYTES_MIN, HEAD_BYTES } from "./layout.ts";
 import { clearCommand, whyForeign } from "./lock.ts";
 

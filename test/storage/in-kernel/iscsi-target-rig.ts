@@ -4,8 +4,8 @@ import { readOutcome, writeIscsiSettings } from "../../../src/model/iscsi.ts";
 import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../../src/model/iscsi.ts";
 import { privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import type { PrivateValues, Remedy, ResourceContext } from "../../../src/monitor/resource-type.ts";
+import { runTool } from "../../../src/platform/run.ts";
 import { iscsiTargetServer as type } from "../../../src/resources/iscsi-target/index.ts";
-import { runTool } from "../../../src/storage/tools.ts";
 import { shHere, succeeds, until } from "./support.ts";
 
 /** Roles with an iSCSI Target Server, driven as a resource monitor does it, and initiators, all in one kernel. */

@@ -1,8 +1,8 @@
 import { changeLedger, EMPTY_LEDGER } from "../../../src/model/disk-ledger.ts";
 import type { LedgerAnswer, LedgerChange } from "../../../src/model/disk-ledger.ts";
 import type { DiskConsent, DiskSpec, FileSystem } from "../../../src/model/disks.ts";
+import { runTool, TOOL_PATH } from "../../../src/platform/run.ts";
 import type { Claimant } from "../../../src/storage/contract.ts";
-import { runTool, TOOL_PATH } from "../../../src/storage/tools.ts";
 import type { Volume, VolumeWork } from "../../../src/storage/volume.ts";
 import { localShell, sh } from "../../support/sh.ts";
 import { untilWith } from "../../support/until.ts";

@@ -3,7 +3,7 @@ import { DRBD_PING } from "../../../model/fault-times.ts";
 import { i32, putU16, putU32, u16 } from "../../../network/native-numbers.ts";
 import { attribute, attributesOf, Flag, message } from "../../../network/netlink-messages.ts";
 import { errorName, Family, KernelSocket, SocketType } from "../../../network/sockets.ts";
-import { writeByTool } from "../../tools.ts";
+import { writeByTool } from "../../../platform/run.ts";
 import type { Endpoints } from "./device.ts";
 import type { DrbdNames } from "./status.ts";
 

@@ -1,6 +1,6 @@
 import { programPath } from "../../../platform/programs.ts";
+import { runTool } from "../../../platform/run.ts";
 import { runForBytes } from "../../direct-io.ts";
-import { runTool } from "../../tools.ts";
 import type { ReservationCommands } from "../scsi/arbitration.ts";
 import type { Key, Registrations } from "../scsi/keys.ts";
 import { parseReport } from "./report.ts";

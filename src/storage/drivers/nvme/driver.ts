@@ -1,8 +1,8 @@
+import { isInstalled } from "../../../platform/run.ts";
 import { fenced } from "../../contract.ts";
 import type { DiskDriver } from "../../contract.ts";
 import { findDevice, findWritableDevice, pathOfDevice } from "../../devices.ts";
 import type { BlockDevice } from "../../devices.ts";
-import { isInstalled } from "../../tools.ts";
 import { removeIntruders, takeReservation } from "../scsi/arbitration.ts";
 import type { ReservationCommands } from "../scsi/arbitration.ts";
 import { keyOf, whyLost } from "../scsi/keys.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import type { RbdImage } from "../../../model/rbd.ts";
+import { runTool } from "../../../platform/run.ts";
 import { commandFor, requirePrograms, run } from "../../ceph/programs.ts";
-import { runTool } from "../../tools.ts";
 
 /** Queries Ceph about an image. */
 

@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import type { RbdImage } from "../../../model/rbd.ts";
+import { runTool } from "../../../platform/run.ts";
 import { run } from "../../ceph/programs.ts";
 import { attributeOf } from "../../devices.ts";
-import { runTool } from "../../tools.ts";
 
 /** The devices that the kernel of this machine has for RBD images. */
 

@@ -1,9 +1,9 @@
 import { NO_STORAGE } from "../../../model/storage-outage.ts";
+import { isInstalled } from "../../../platform/run.ts";
 import { fenced } from "../../contract.ts";
 import type { DiskDriver, DiskProblem } from "../../contract.ts";
 import { devicesWithId, findDevice, findWritableDevice, isMultipath, pathOfDevice } from "../../devices.ts";
 import type { BlockDevice } from "../../devices.ts";
-import { isInstalled } from "../../tools.ts";
 import { firstHolder, removeIntruders, takeReservation } from "./arbitration.ts";
 import type { ReservationCommands } from "./arbitration.ts";
 import { keyOf, whyLost } from "./keys.ts";

@@ -2,9 +2,9 @@ import { readFileSync, realpathSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import type { SeenPath } from "../../../model/disks.ts";
 import { withinMs } from "../../../platform/clock.ts";
+import { runTool } from "../../../platform/run.ts";
 import { attributeOf, isMultipath } from "../../devices.ts";
 import type { BlockDevice } from "../../devices.ts";
-import { runTool } from "../../tools.ts";
 
 /** The paths of a SCSI disk, and the dm-multipath device on top of them. A disk without multipath is its only path. */
 

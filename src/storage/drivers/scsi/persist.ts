@@ -1,5 +1,5 @@
-import { runTool } from "../../tools.ts";
-import type { ToolResult } from "../../tools.ts";
+import { runTool } from "../../../platform/run.ts";
+import type { ToolResult } from "../../../platform/run.ts";
 import { PathError } from "./arbitration.ts";
 import { parseKeys, parseReservation, printKey, REGISTRANTS_ONLY } from "./keys.ts";
 import type { Key, Registrations, Reservation } from "./keys.ts";

@@ -4,8 +4,8 @@ import { readdir, readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { hangSignal, monotonicMs, sleepMs } from "../../../platform/clock.ts";
+import { isInstalled } from "../../../platform/run.ts";
 import { attempt, commandFor, failure } from "../../ceph/programs.ts";
-import { isInstalled } from "../../tools.ts";
 import { mountOfVolume } from "../mount-point.ts";
 import type { CephSite } from "./records.ts";
 

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { nodeOfClient, VOLUME_PORT } from "../../../model/volumes.ts";
+import { isInstalled, runScript } from "../../../platform/run.ts";
 import { withSafeOptions } from "../../mounts.ts";
-import { isInstalled, runScript } from "../../tools.ts";
 import type { Site, Topology, VolumeEngine } from "../contract.ts";
 import { addressOf, LINK, macOf, namesOf, SERVER_ADDRESS, SERVER_MAC } from "./names.ts";
 import type { NfsNames } from "./names.ts";

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodeOfClient } from "../../../model/volumes.ts";
-import { isInstalled, runScript, runTool } from "../../tools.ts";
+import { isInstalled, runScript, runTool } from "../../../platform/run.ts";
 import { addressOf, LINK, macOf, namesOfId, RUN, SERVER_ADDRESS, SERVER_MAC } from "./names.ts";
 import type { NfsNames } from "./names.ts";
 import { NAMESPACE_FUNCTIONS } from "./namespaces.ts";
