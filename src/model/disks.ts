@@ -18,20 +18,24 @@ interface DriverTraits {
    * only when the former owner is known to have stopped (core/storage/claims.ts).
    */
   readonly fences: boolean;
+  /** Whether the disk consists of copies on devices of the nodes, instead of one device that they share. */
+  readonly isReplicated: boolean;
+  /** Whether its id names a device that nodes can lose their paths to. */
+  readonly isSharedDevice: boolean;
 }
 
 /** The engines that a disk can be on. The code for each is in `src/storage/drivers/`. */
 export const diskDrivers = {
   /** SCSI-3 persistent reservations: iSCSI, Fibre Channel, SAS. */
-  scsi: { fences: true },
+  scsi: { fences: true, isReplicated: false, isSharedDevice: true },
   /** Two copies on disks of two nodes, with the log as the arbiter. */
-  drbd: { fences: true },
+  drbd: { fences: true, isReplicated: true, isSharedDevice: false },
   /** A Ceph RBD image: former owners are put on Ceph's blocklist. */
-  rbd: { fences: true },
+  rbd: { fences: true, isReplicated: false, isSharedDevice: false },
   /** NVMe reservations. */
-  nvme: { fences: true },
+  nvme: { fences: true, isReplicated: false, isSharedDevice: true },
   /** A device that all nodes see and that nothing protects. */
-  plain: { fences: false },
+  plain: { fences: false, isReplicated: false, isSharedDevice: true },
 } as const satisfies Record<string, DriverTraits>;
 
 export type DiskDriverName = keyof typeof diskDrivers;
@@ -44,6 +48,11 @@ export interface DiskSpec {
   readonly id: string;
   /** Driver-specific settings. */
   readonly settings: Readonly<Record<string, string>>;
+}
+
+/** Whether it is a disk that consists of copies. Its driver need not have been validated yet. */
+export function isReplicated(disk: Pick<DiskSpec, "driver"> | null): boolean {
+  return disk !== null && diskDrivers[disk.driver]?.isReplicated === true;
 }
 
 /** @param values private properties of a Physical Disk */

@@ -21,8 +21,29 @@ export const VOLUME_PORT = 3346;
 export const VOLUME_NETWORK_LEVEL = 6;
 export const VOLUMES_MAX = 64;
 
-export const VOLUME_ENGINES = ["nfs", "cephfs"] as const;
-export type VolumeEngineName = (typeof VOLUME_ENGINES)[number];
+interface EngineTraits {
+  /**
+   * Whether the data pass through the coordinator, which serves them from a cluster disk over the cluster's networks.
+   * If not, each node reaches the storage itself, and the coordinator only admits and bars clients.
+   */
+  readonly passesCoordinator: boolean;
+  /** Whether a node sees at once what another node has written to a file that both have open. */
+  readonly isCoherent: boolean;
+}
+
+/** The engines that a volume can be on. The code for each is in `src/storage/shared/`. */
+export const volumeTraits = {
+  nfs: { passesCoordinator: true, isCoherent: false },
+  cephfs: { passesCoordinator: false, isCoherent: true },
+} as const satisfies Record<string, EngineTraits>;
+
+export type VolumeEngineName = keyof typeof volumeTraits;
+export const VOLUME_ENGINES = Object.keys(volumeTraits) as VolumeEngineName[];
+
+/** Whether the data of a volume pass through its coordinator; see {@link EngineTraits}. */
+export function passesCoordinator({ engine }: { readonly engine: VolumeEngineName }): boolean {
+  return volumeTraits[engine].passesCoordinator;
+}
 
 const NAME = "[A-Za-z0-9][\\w.-]{0,62}";
 

@@ -11,6 +11,7 @@ import {
 } from "../../model/fault-times.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { passesCoordinator } from "../../model/volumes.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { belongsOn } from "../networks/role-adapters.ts";
 import { protectedResources, tenths } from "../roles/takeover-waits.ts";
@@ -233,7 +234,7 @@ function volumeWaits(
   const accesses = usersOfVolume(before, volume.name);
   const users = accesses.map(({ group }) => group);
   const waits = `its I/O to volume '${volume.name}' waits`;
-  if (volume.engine === "cephfs") {
+  if (!passesCoordinator(volume)) {
     const isCutOff = unusableAfter(before, fault).some(
       ({ resource, node }) =>
         accesses.some(({ id }) => id === resource.id) && groupRow(before, resource.group).owner === node,

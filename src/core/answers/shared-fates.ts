@@ -1,5 +1,5 @@
 import { parseAddress } from "../../model/addresses.ts";
-import { diskOf, mountPointOf } from "../../model/disks.ts";
+import { diskDrivers, diskOf, mountPointOf } from "../../model/disks.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { MachineNetwork } from "../../model/machines.ts";
 import { isMachine } from "../../model/machines.ts";
@@ -7,7 +7,7 @@ import type { ResourceRecord, WitnessRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { CEPH_TARGET, WITNESS_TARGET } from "../../model/routes.ts";
 import type { Route } from "../../model/routes.ts";
-import { VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/volumes.ts";
+import { passesCoordinator, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/volumes.ts";
 import { machinesOf } from "../networks/links.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { CEPH_CONFIGURATION, cephOf } from "../state/ceph.ts";
@@ -61,7 +61,7 @@ function cephName(configuration: string): string {
 function targetsOf(state: ClusterState, resource: ResourceRecord): string[] {
   const ceph = cephOf(state, resource).map(({ configuration }) => CEPH_TARGET + (configuration ?? CEPH_CONFIGURATION));
   const disk = diskOf(resource);
-  if (disk !== null) return disk.driver === "rbd" || disk.driver === "drbd" ? ceph : [disk.id];
+  if (disk !== null) return diskDrivers[disk.driver].isSharedDevice ? [disk.id] : ceph;
   const disks = isMachine(resource) ? (runningSpecOf(state, resource)?.disks ?? []) : [];
   return [...ceph, ...disks.flatMap(({ kind, source }) => (kind === "iscsi" ? [source] : []))];
 }
@@ -74,7 +74,7 @@ export function directUsersOf(state: ClusterState, { resources }: SharedStorage)
 /** The groups that use a volume which this group serves from a disk. */
 export function volumeClientsOf(state: ClusterState, group: GroupId): GroupId[] {
   return sharedVolumes(state)
-    .filter((volume) => volume.group.id === group && volume.engine === "nfs")
+    .filter((volume) => volume.group.id === group && passesCoordinator(volume))
     .flatMap(({ name }) => usersOfVolume(state, name).map((user) => user.group));
 }
 

@@ -3,6 +3,7 @@ import type { HealthLine, Risks, SinglePoint } from "../../model/health.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
+import { passesCoordinator } from "../../model/volumes.ts";
 import { quote, quoted, quoteWhole } from "../context/words.ts";
 import type { DataPath } from "../networks/traffic.ts";
 import { allowedNetworks, linkNetworks, pathOver, replicationPath, volumePathOf } from "../networks/traffic.ts";
@@ -82,7 +83,7 @@ function singlePaths(state: ClusterState, { target, name, resources: [disk] }: S
 }
 
 function singleNetworks(state: ClusterState): StorageRisk[] {
-  const [disks, volumes] = [replicatedDisks(state), sharedVolumes(state).filter(({ engine }) => engine === "nfs")];
+  const [disks, volumes] = [replicatedDisks(state), sharedVolumes(state).filter(passesCoordinator)];
   // A cluster with one network has a risk of its own.
   if (disks.length + volumes.length === 0 || onlyOneNetwork(state) !== null) return [];
   const risk = (

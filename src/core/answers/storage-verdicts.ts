@@ -1,4 +1,4 @@
-import { diskOf } from "../../model/disks.ts";
+import { diskOf, isReplicated } from "../../model/disks.ts";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { STORAGE_ALONE_MS } from "../../model/storage-outage.ts";
@@ -58,7 +58,7 @@ function mayWait(context: StepContext, resource: ResourceRecord, node: NodeId): 
   const { state } = context;
   const group = state.tables.groups.get(resource.group)!;
   const isLeaving = context.group(group.id).movingTo !== null || nodeStops(state, node) || isClusterStopped(state);
-  return !isLeaving && resourceWantedOnline(group, resource) && diskOf(resource)?.driver !== "drbd";
+  return !isLeaving && resourceWantedOnline(group, resource) && !isReplicated(diskOf(resource));
 }
 
 function hasOtherNode(context: StepContext, resource: ResourceRecord, owner: NodeId): boolean {

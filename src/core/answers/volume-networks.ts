@@ -1,4 +1,5 @@
 import { NetworkRole } from "../../model/states.ts";
+import { passesCoordinator } from "../../model/volumes.ts";
 import type { VolumeNetwork } from "../../model/volumes.ts";
 import { roleOf } from "../networks/networks.ts";
 import { networkAt, volumePathOf } from "../networks/traffic.ts";
@@ -16,7 +17,7 @@ export function describeVolumeNetworks(state: ClusterState): VolumeNetwork[] {
     return adapters.map(({ bridge }) => ({ role: groups.get(id)!.name, bridge }));
   });
   return sharedVolumes(state).flatMap(({ name: volume, engine, server }) => {
-    if (engine !== "nfs") return [];
+    if (!passesCoordinator({ engine })) return [];
     const { first, fallbacks } = volumePathOf(state, server.privateProperties);
     const ends = [...first, ...fallbacks.flatMap(({ nodes }) => nodes)].flatMap((one) => networkAt(state, one) ?? []);
     return [...new Set(ends.map(({ network }) => network))].map((network) => {

@@ -1,7 +1,7 @@
 import { diskOf } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { volumeNameOf, volumePath } from "../../model/volumes.ts";
+import { passesCoordinator, volumeNameOf, volumePath } from "../../model/volumes.ts";
 import type { VolumeNodeView, VolumeView } from "../../model/volumes.ts";
 import { quote } from "../context/words.ts";
 import { volumePaths } from "../networks/traffic.ts";
@@ -110,7 +110,7 @@ export function unhealthyVolumes(state: ClusterState): HealthLine[] {
     });
     const free = server.report?.space?.freePercent ?? 100;
     const text = `Volume ${volume.name} has ${free} % free. Delete files, or enlarge its storage.`;
-    const next = volume.engine === "cephfs" ? command : `muster volume grow ${quote(volume.name)}`;
+    const next = passesCoordinator(volume) ? `muster volume grow ${quote(volume.name)}` : command;
     return free < FREE_PERCENT_MIN ? [...lines, { text, command: next }] : lines;
   });
 }

@@ -1,6 +1,6 @@
 import { changeLedger, copyOn, deviceOfCopy, nodeOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, DiskLedger, LedgerChange } from "../../model/disk-ledger.ts";
-import { copiesOf, diskOf } from "../../model/disks.ts";
+import { copiesOf, diskOf, isReplicated } from "../../model/disks.ts";
 import { DRBD_ID, DRBD_PORTS } from "../../model/drbd.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
@@ -235,7 +235,7 @@ export function followCopies(state: ClusterState): void {
     const [old, formerId] = before === undefined ? [[], undefined] : [copiesOf(before), diskOf(before)?.id];
     // A consent must not outlast the resource: its devices may be put to another use.
     if (old.length > 0 && disk?.id !== formerId) putCopies(state, formerId!, UNKNOWN_COPIES);
-    if (disk === null || (disk.driver !== "drbd" && copiesOf(resource!).length === 0)) continue;
+    if (disk === null || (!isReplicated(disk) && copiesOf(resource!).length === 0)) continue;
     checkCopies(state, resource!, old);
     const { copies, ledger } = replicatedDisk(state, resource)!;
     if (disk.id === formerId && String(old) === String(copies)) continue;
@@ -249,7 +249,7 @@ export function followCopies(state: ClusterState): void {
 
 function checkCopies(state: ClusterState, resource: ResourceRecord, old: readonly string[]): void {
   const { disk, copies } = replicatedDisk(state, resource) ?? { disk: diskOf(resource)!, copies: [] };
-  if (disk.driver !== "drbd") throw invalid("DiskCopies", "only a disk with the driver drbd has copies");
+  if (!isReplicated(disk)) throw invalid("DiskCopies", "only a disk with the driver drbd has copies");
   if (copies.length !== 2 || nodeOfCopy(copies[0]!) === nodeOfCopy(copies[1]!))
     throw invalid("DiskCopies", "two copies on two nodes are required. See: muster disk create --help");
   const odd = copies.find((copy) => !old.includes(copy) && checkCopy(state, copy, "DiskCopies") !== copy);

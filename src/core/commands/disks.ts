@@ -1,4 +1,4 @@
-import { AVAILABLE_STORAGE, diskOf, PHYSICAL_DISK } from "../../model/disks.ts";
+import { AVAILABLE_STORAGE, diskOf, isReplicated, PHYSICAL_DISK } from "../../model/disks.ts";
 import type { DiskConsent, DiskHolder } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { hashText, printHash } from "../../model/hash.ts";
@@ -86,7 +86,7 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
   const { format, force, takeOver, withdraw } = command;
   if ((format === true || takeOver === true) === (withdraw === true))
     throw invalid("format", "give format or takeOver, or else withdraw");
-  if (takeOver === true && disk.driver === "drbd")
+  if (takeOver === true && isReplicated(disk))
     throw invalid("resource", `'${resource.name}' is replicated. See: muster disk use-copy --help`);
   const record = diskRecord(state, disk.id);
   const consent: DiskConsent = {

@@ -4,6 +4,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { NetworkInterfaceRecord, NetworkRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { NetworkRole } from "../../model/states.ts";
+import { passesCoordinator } from "../../model/volumes.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { levelOf } from "../state/level.ts";
 import { foldName } from "../state/order.ts";
@@ -186,7 +187,7 @@ export function replicationPath(state: ClusterState, { disk, copies }: Replicate
 export function volumePathOf(state: ClusterState, values: PropertyBag): DataPath {
   const listOf = (bag: PropertyBag): string => String(bag["Network"] ?? "");
   const own = storagePath(state, listOf(values));
-  const volumes = sharedVolumes(state).filter(({ engine }) => engine === "nfs");
+  const volumes = sharedVolumes(state).filter(passesCoordinator);
   const alike = [...new Set(volumes.map(({ server }) => listOf(server.privateProperties)))]
     .sort()
     .map((list) => (list === listOf(values) ? own : storagePath(state, list)))
@@ -200,7 +201,7 @@ export function volumePathOf(state: ClusterState, values: PropertyBag): DataPath
 /** The path of each volume on a disk, by its name. Those with the same list share one object. */
 export function volumePaths(state: ClusterState): Map<string, DataPath> {
   const byList = new Map<unknown, DataPath>();
-  const volumes = sharedVolumes(state).filter(({ engine }) => engine === "nfs");
+  const volumes = sharedVolumes(state).filter(passesCoordinator);
   return new Map(
     volumes.map(({ name, server: { privateProperties: values } }) => {
       if (!byList.has(values["Network"])) byList.set(values["Network"], volumePathOf(state, values));

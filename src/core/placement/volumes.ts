@@ -1,7 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { GroupType } from "../../model/states.ts";
-import { volumeNameOf } from "../../model/volumes.ts";
+import { passesCoordinator, volumeNameOf } from "../../model/volumes.ts";
 import type { ClusterState } from "../state/state.ts";
 import { answersOn, mountOn, runningServer, sharedVolumes, validClients, volumeAccessOf } from "../state/volumes.ts";
 
@@ -19,7 +19,7 @@ export function whyNoVolume(state: ClusterState, group: GroupRecord, node: NodeI
  * its own. It cannot loop, and never keeps a server from starting, which a node needs to mount again.
  */
 function whyCannotFence(state: ClusterState, group: GroupRecord, node: NodeId): string | null {
-  const volume = sharedVolumes(state).find((one) => one.group.id === group.id && one.engine === "cephfs");
+  const volume = sharedVolumes(state).find((one) => one.group.id === group.id && !passesCoordinator(one));
   const server = volume === undefined ? null : runningServer(state, volume);
   if (volume === undefined || server === null) return null;
   const mount = mountOn(state, volume.name, node);

@@ -3,7 +3,7 @@ import type { DiskConsent, DiskHolder, DiskRecord } from "../../model/disks.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
-import { VOLUME_SERVER, volumeSpecOf } from "../../model/volumes.ts";
+import { passesCoordinator, VOLUME_SERVER, volumeSpecOf } from "../../model/volumes.ts";
 import type { ClusterState } from "./state.ts";
 
 /** Queries about cluster disks. */
@@ -39,7 +39,7 @@ export function isFencedDisk(resource: ResourceRecord): boolean {
  */
 export function isCoveredByFence(state: ClusterState, resource: ResourceRecord): boolean {
   const isDeclared = numberPropertyOf(resourceProperties, resource.properties, "WritesOnlyToDisks") === 1;
-  if (resource.type === VOLUME_SERVER && volumeSpecOf(resource.privateProperties).engine === "cephfs") return true;
+  if (resource.type === VOLUME_SERVER && !passesCoordinator(volumeSpecOf(resource.privateProperties))) return true;
   return isFencedDisk(resource) || (isDeclared && startsBehindFence(state, resource));
 }
 

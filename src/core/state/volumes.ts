@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumeSpecOf } from "../../model/volumes.ts";
+import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumeSpecOf } from "../../model/volumes.ts";
 import type { MountReport, ServerReport, VolumeSpec, VolumesReport, VolumeState } from "../../model/volumes.ts";
 import { mayRunOn } from "./on-hold.ts";
 import type { ClusterState } from "./state.ts";
@@ -92,7 +92,7 @@ export function volumeStateOn(state: ClusterState, volume: SharedVolume, node: N
   if (mount?.problem != null) return ["Unavailable", mount.problem];
   const waiting = mount?.isMounted === true ? "Paused" : "Unavailable";
   // The I/O of CephFS does not pass through the coordinator.
-  if (volume.engine === "cephfs" && mount?.isMounted === true && server?.report?.problem == null)
+  if (!passesCoordinator(volume) && mount?.isMounted === true && server?.report?.problem == null)
     return mount.answeredBy === null ? ["Paused", "Ceph has not answered"] : ["Active", ""];
   if (server === null) return [waiting, volume.isWanted ? "its server is not online" : "it is offline"];
   if (server.report?.problem != null) return [waiting, `its coordinator has a problem: ${server.report.problem}`];

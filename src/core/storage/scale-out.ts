@@ -5,7 +5,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { networkProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { ScaleOutDuty } from "../../model/scale-out.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { VOLUME_ACCESS, volumeNameOf } from "../../model/volumes.ts";
+import { VOLUME_ACCESS, volumeNameOf, volumeTraits } from "../../model/volumes.ts";
 import { providersOf } from "../state/file-servers.ts";
 import { isRunning } from "../state/group-state.ts";
 import { originalId } from "../state/instances.ts";
@@ -33,7 +33,8 @@ export function whyNoScaleOut(state: ClusterState, server: ResourceRecord): stri
   if (other !== undefined) return `a cluster can have only one Scale-Out File Server, and '${other.name}' is one`;
   const [name = "", ...more] = volumesOf(state, server);
   if (more.length > 0) return "it can use only one volume, because Samba would confuse the files of two";
-  if (volumeNamed(state, name)?.engine !== "nfs") return null;
+  const engine = volumeNamed(state, name)?.engine;
+  if (engine === undefined || volumeTraits[engine].isCoherent) return null;
   return (
     `volume '${name}' is on NFS, where one node can see an old size or old data of a file that another node has ` +
     "open. Use a volume on CephFS, or --template file-server"

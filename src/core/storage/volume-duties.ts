@@ -1,5 +1,5 @@
 import type { NodeId } from "../../model/identifiers.ts";
-import { nodeOfClient, volumeSpecOf } from "../../model/volumes.ts";
+import { nodeOfClient, passesCoordinator, volumeSpecOf } from "../../model/volumes.ts";
 import type { MountReport, ServerReport, VolumeSpec, VolumesReport } from "../../model/volumes.ts";
 import { mayRunOn } from "../state/on-hold.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
@@ -56,13 +56,12 @@ export function volumeDuties(state: ClusterState, node: NodeId): VolumeDuty[] {
       start: server?.start ?? null,
       admitted: server?.report?.admitted ?? [],
       reported: mountOn(state, name, node)?.client ?? null,
-      worksElsewhere:
-        volume.engine === "cephfs"
-          ? state.nodeIds().some((other) => other !== node && answersOn(state, name, other))
-          : server !== null &&
-            server.node !== node &&
-            !hasStalled(state, group) &&
-            volumeStateOn(state, volume, server.node)[0] === "Active",
+      worksElsewhere: !passesCoordinator(volume)
+        ? state.nodeIds().some((other) => other !== node && answersOn(state, name, other))
+        : server !== null &&
+          server.node !== node &&
+          !hasStalled(state, group) &&
+          volumeStateOn(state, volume, server.node)[0] === "Active",
       serving: server?.node === node ? servingDuty(state, volume, server) : null,
     };
   });

@@ -4,7 +4,7 @@ import type { ClusterState, NodeAddress } from "../../core/index.ts";
 import { copyOn } from "../../model/disk-ledger.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import { CTDB_PORT } from "../../model/scale-out.ts";
-import { VOLUME_PORT } from "../../model/volumes.ts";
+import { passesCoordinator, VOLUME_PORT } from "../../model/volumes.ts";
 import type { FallbackRoute } from "../../network/fallback-routes.ts";
 import type { FilteredPort, Route } from "../../network/port-filter-rules.ts";
 import { MIGRATION_PORTS } from "../../qemu/migration.ts";
@@ -36,7 +36,7 @@ export function filteredPorts(
     return own === undefined ? null : routeTo(own.address, peers);
   };
   const volumes = sharedVolumes(state)
-    .filter(({ engine }) => engine === "nfs")
+    .filter(passesCoordinator)
     .map(({ name, server }): FilteredPort => {
       const route = routeAmong(volumeAddresses(state, server.privateProperties));
       return { kind: "vxlan", port: VOLUME_PORT, vni: nfsNames(self.clusterId, name).vni, route };
