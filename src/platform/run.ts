@@ -26,7 +26,7 @@ export interface RunOptions {
 }
 
 export interface RunResult {
-  /** null = a signal ended it, or it was killed. */
+  /** null = it was killed. */
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   /** Why the runner killed it; null = it did not. */
@@ -66,7 +66,7 @@ export async function runProgram(
   return start(program, args, options.input === undefined ? "ignore" : "pipe", options)(options.input, limitMs);
 }
 
-/** Why a program failed: its standard error, or else how it ended. */
+/** Why a program failed: its standard error, or else its exit status. */
 export function failureOf(result: RunResult | Error): string {
   if (result instanceof Error) return result.message;
   if (result.killedFor === "timeout") return result.errors.trim() || "it did not exit in time";

@@ -40,7 +40,7 @@ test("the children of a program with its own process group are killed with it", 
   assert.ok(await pollUntil(isGone, { everyMs: 10, limitMs: LIMIT_MS }));
 });
 
-test("polling ends at its limit, or when the signal is aborted", async () => {
+test("polling stops at its limit, or when the signal is aborted", async () => {
   assert.equal(await pollUntil(() => false, { everyMs: 1, limitMs: 20 }), false);
   assert.equal(await pollUntil(() => false, { everyMs: 1e6, limitMs: 1e7, signal: AbortSignal.abort() }), false);
 });
