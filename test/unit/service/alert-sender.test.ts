@@ -21,7 +21,7 @@ const OWN: ClusterEvent = {
   code: EventCatalogue.QuorumLost.code,
   level: "critical",
   cause: null,
-  wallTimeMs: Date.now() + 1_000,
+  wallTimeMs: 0,
   clusterTimeMs: 0,
   node: "node2",
   group: null,
@@ -93,10 +93,12 @@ test("alerts that waited for an unreachable receiver arrive in order, from anoth
 
 test("a node without a majority sends an alert itself, and later reports that alert to the cluster", async () => {
   const world = new World();
-  world.own.push(OWN);
+  // An alert gets only the events after its creation.
+  const event = { ...OWN, wallTimeMs: Date.now() + 1_000 };
+  world.own.push(event);
   world.active = [];
   const [other, own] = [world.sender(1), world.sender(2)];
-  for (const sender of [other, own]) sender.onEvent(OWN);
+  for (const sender of [other, own]) sender.onEvent(event);
   await until("its event", () => world.sent.length > 0);
   assert.deepEqual(world.sent, ["0.2.9000 node2"]);
   world.active = [1, 2, 3];
