@@ -164,9 +164,9 @@ export function pythonTables(): string {
       return [[name, [method, path.replace(/:(\w+)/g, "{$1}"), pathFields({ api }), sets]] as const];
     },
   );
-  const direct = [...PROCEDURE_NAMES, ...Object.keys(requests)].flatMap((name) => {
-    const { verb, fields, inQuery = [] } = requestNamed(name);
-    return verb === undefined ? [[name, [Object.keys(fields), inQuery]] as const] : [];
+  const direct = [...new Set([...PROCEDURE_NAMES, ...Object.keys(requests)])].map((name) => {
+    const { fields, inQuery = [] } = requestNamed(name);
+    return [name, [Object.keys(fields), inQuery]] as const;
   });
   return [
     `"""What the API is asked for. ${FROM}"""`,
@@ -312,9 +312,9 @@ function pythonMethod(name: string, method: Method): string[] {
   const given = fields.map((field) => (isOptional(method, field) ? `${field}=None` : field));
   const own = ["self", ...given, ...(waits(method) ? ["timeout=60"] : [])];
   const values = `{${fields.map((field) => `${python(field)}: ${field}`).join(", ")}}`;
-  const waiting = confirms === undefined ? ["_call", "timeout"] : ["_confirm", `timeout, ${python(confirms)}`];
+  const waiting = confirms === undefined ? "_call" : "_confirm";
   const call = waits(method)
-    ? `self.${waiting[0]}(${python(command)}, ${values}, ${waiting[1]})`
+    ? `self.${waiting}(${python(command)}, ${values}, timeout)`
     : `self._run(${python(command)}, ${values})`;
   const line = `        ${waits(method) || answers !== undefined ? "return " : ""}${call}`;
   return [

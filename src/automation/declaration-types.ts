@@ -75,7 +75,7 @@ export interface Method {
   /** In the order in which they are given. */
   readonly fields: readonly string[];
   /** It waits until the object's server has applied the change. */
-  readonly confirms?: Confirms;
+  readonly confirms?: true;
   /** It returns the answer of the API, which has this type. */
   readonly answers?:
     | "readonly ShareSession[]"
@@ -85,9 +85,6 @@ export interface Method {
     | "readonly MachineSnapshot[]"
     | "{ readonly xml: string }";
 }
-
-/** The part of an object that must not have failed then: the list that has it, and the field with its name. */
-export type Confirms = readonly [] | readonly [list: string, field: string];
 
 export interface ObjectDeclaration {
   readonly words: string;

@@ -560,8 +560,8 @@ export interface IscsiTarget {
     timeout?: number,
   ): Promise<boolean>;
   /**
-   * Require CHAP, or turn it off. `chapUser`: initiators log in with this name and chapSecret; empty = no CHAP.
-   * `chapSecret`: 12 to 255 characters. `mutualUser`: the target answers with this name and mutualSecret; empty = no.
+   * Require CHAP, or turn it off. `chapUser`: initiators log in with this name and the CHAP secret; empty = no CHAP.
+   * `chapSecret`: 12 to 255 characters. `mutualUser`: the target answers with this name and its secret; empty = no.
    * `mutualSecret`: 12 to 255 characters. Waits up to `timeout` seconds, and returns true if it is still pending.
    */
   SetChap(
@@ -572,9 +572,9 @@ export interface IscsiTarget {
     timeout?: number,
   ): Promise<boolean>;
   /**
-   * Add a virtual disk to an iSCSI target. It is a file on the role's disk. `disk`: the virtual disk. `size`: such as
-   * 20G. `thin`: allocate its space only when it is written. `lun`: default: the lowest that is free. Waits up to
-   * `timeout` seconds, and returns true if it is still pending.
+   * Add a virtual disk to a target. If its file exists on the role's disk, its data is kept. `disk`: the virtual disk.
+   * `size`: such as 20G. `thin`: allocate its space only when it is written. `lun`: default: the lowest that is free.
+   * Waits up to `timeout` seconds, and returns true if it is still pending.
    */
   AddDisk(
     disk: FieldsOf<"iscsi disk add">["disk"],
@@ -584,8 +584,8 @@ export interface IscsiTarget {
     timeout?: number,
   ): Promise<boolean>;
   /**
-   * Enlarge a virtual disk. `disk`: the virtual disk. `size`: such as 20G. Waits up to `timeout` seconds, and returns
-   * true if it is still pending.
+   * Enlarge a virtual disk while it is in use. `disk`: the virtual disk. `size`: such as 20G. Waits up to `timeout`
+   * seconds, and returns true if it is still pending.
    */
   GrowDisk(
     disk: FieldsOf<"iscsi disk grow">["disk"],

@@ -5,13 +5,12 @@ import type { Command } from "../model/commands/index.ts";
 import { namedCommands } from "../model/commands/words.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
+import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import { isProcedure } from "../model/procedures/index.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
-import { quoteWord } from "../model/quote.ts";
-import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { Items } from "./collection.ts";
 import { objects } from "./declaration.ts";
-import type { Bag, Collection, Confirms, Method, ObjectDeclaration } from "./declaration.ts";
+import type { Bag, Collection, Method, ObjectDeclaration } from "./declaration.ts";
 import type { ObjectName, Value } from "./declaration.ts";
 import { Properties } from "./properties.ts";
 import { requestNamed, runRequest } from "./requests.ts";
@@ -21,7 +20,7 @@ import type { Everything } from "./types.ts";
 /** Objects for scripts, made from their declaration on top of the typed client. */
 
 const WAIT_DEFAULT_S = 60;
-const ASK_EVERY_MS = 100;
+const WAIT_MAX_S = 24 * 3_600;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -201,8 +200,12 @@ async function call(place: Place, method: Method, given: readonly unknown[]): Pr
     const logged = { ...found.named.sets, ...(await valuesOf(place, command, values)), verb: found.verb };
     return runAndWait(place.client, logged as unknown as Command, waitS * 1_000);
   }
+  if (confirms === true) {
+    const limitMs = Math.round(Math.min(Math.max(waitS, 0), WAIT_MAX_S) * 1_000);
+    const outcome = await runRequest(place.client, command, await valuesOf(place, command, values), limitMs);
+    return (outcome as ProcedureOutcome).unconfirmed !== undefined;
+  }
   const answer = await send(place, command, values);
-  if (confirms !== undefined) return confirm(place, confirms, values, monotonicMs() + waitS * 1_000);
   return answers === undefined ? undefined : answer;
 }
 
@@ -217,24 +220,4 @@ async function runAndWait(client: ClusterClient, command: Command, limitMs: numb
     if (MusterError.from(error).code === "MUSTER_GROUP_PENDING") return true;
     throw error;
   }
-}
-
-/** @returns whether the server has still not applied the change @throws MusterError if it cannot apply it */
-async function confirm(place: Place, [list, field]: Confirms, values: Fields, untilMs: number): Promise<boolean> {
-  let now = await describe(place);
-  for (; isUnconfirmed(now); now = await describe(place)) {
-    if (monotonicMs() >= untilMs) return true;
-    await sleepMs(ASK_EVERY_MS);
-  }
-  const parts = list === undefined ? [] : (now[list] as readonly Fields[]);
-  const changed = [now, ...parts.filter(({ name }) => same(String(name), String(values[field!])))];
-  const failed = changed.find(({ state }) => state === "Failed");
-  if (failed === undefined) return false;
-  const what = `The change is stored, but '${failed["name"]}' has failed: ${failed["problem"] ?? failed["reason"]}`;
-  throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster why ${quoteWord(String(now["role"]))}` });
-}
-
-/** A server that is offline applies the change at its start. */
-function isUnconfirmed({ state, isCurrent, nodes }: Fields): boolean {
-  return state === "Pending" || (isCurrent === false && (nodes as readonly string[]).length > 0);
 }

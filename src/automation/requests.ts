@@ -1,8 +1,7 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { flag, name, optional, text } from "../model/commands/field.ts";
 import type { Fields, ValuesOf } from "../model/commands/field.ts";
-import { commands } from "../model/commands/index.ts";
-import type { Command, FieldsOf as FieldsOfNamed, NameOfCommand, Verb } from "../model/commands/index.ts";
+import type { FieldsOf as FieldsOfNamed, NameOfCommand } from "../model/commands/index.ts";
 import { namedCommands } from "../model/commands/words.ts";
 import { invalid } from "../model/errors.ts";
 import { PROCEDURE_LIMIT_MS, routeOf } from "../model/procedures/declaration.ts";
@@ -21,19 +20,16 @@ export interface Request {
   readonly api: string | null;
   readonly words: string;
   readonly fields: Fields;
-  /** Absent = it is not a command of the log: the node that is asked does the work, which can take minutes. */
-  readonly verb?: Verb;
   /** Fields that go into the query string. */
   readonly inQuery?: readonly string[];
 }
 
-const logged = <Of extends Verb>(verb: Of) => ({ ...commands[verb], verb });
-
 const line = (words: string) => text(words, 512);
 const password = line("only its NT hash is sent");
-const { role, user, groups } = commands["share.user-add"].fields;
+const { "share user add": addUser, "share user set": setUser } = procedures;
+const { role: server, user, groups } = addUser.fields;
 const sessions = {
-  role,
+  role: name("the role of the file server"),
   client: optional(line("only the client with this address")),
   user: optional(line("only this user")),
   share: optional(line("only this share")),
@@ -45,12 +41,12 @@ const ou = optional(line("the container for a new computer object"));
 const force = optional(flag("do not contact the domain"));
 
 export const requests = {
-  "share add": logged("share.add"),
-  "share set": logged("share.set"),
-  "share remove": logged("share.remove"),
-  "share user add": { ...logged("share.user-add"), fields: { role, user, password, groups } },
-  "share user set": { ...logged("share.user-set"), fields: { role, user, password: optional(password), groups } },
-  "share user remove": logged("share.user-remove"),
+  "share user add": { ...addUser, words: addUser.description, fields: { role: server, user, password, groups } },
+  "share user set": {
+    ...setUser,
+    words: setUser.description,
+    fields: { role: server, user, password: optional(password), groups },
+  },
   "share clients": {
     api: "GET /file-servers/:role/sessions",
     words: "The connected SMB clients, each with its open files",
@@ -62,12 +58,6 @@ export const requests = {
     words: "Disconnect the SMB clients that match, and return them. That closes all their files in the share",
     fields: sessions,
   },
-  "iscsi target add": logged("iscsi.target-add"),
-  "iscsi target set": logged("iscsi.target-set"),
-  "iscsi target remove": logged("iscsi.target-remove"),
-  "iscsi disk add": logged("iscsi.disk-add"),
-  "iscsi disk grow": logged("iscsi.disk-grow"),
-  "iscsi disk remove": logged("iscsi.disk-remove"),
   "vm snapshot list": { api: "GET /machines/:group/snapshots", words: "Its snapshots, oldest first", fields: ofVm },
   "vm export": { api: "GET /machines/:group/libvirt", words: "Its hardware as libvirt's domain XML", fields: ofVm },
   "cluster validate": {
@@ -115,19 +105,19 @@ type RequestName = keyof typeof requests;
 /** Everything that a script can run. */
 export type CommandName = NameOfCommand | ProcedureName | RequestName;
 
-export type FieldsOf<Name extends CommandName> = Name extends ProcedureName
-  ? InputOf<Name>
-  : Name extends RequestName
-    ? ValuesOf<(typeof requests)[Name]["fields"]>
+export type FieldsOf<Name extends CommandName> = Name extends RequestName
+  ? ValuesOf<(typeof requests)[Name]["fields"]>
+  : Name extends ProcedureName
+    ? InputOf<Name>
     : FieldsOfNamed<Extract<Name, NameOfCommand>>;
 
 /** @throws MusterError if there is no such command */
 export function requestNamed(command: string): Request {
+  if (Object.hasOwn(requests, command)) return requests[command as RequestName];
   if (isProcedure(command)) {
     const declaration: Procedure = procedures[command];
     return { ...declaration, words: declaration.description, inQuery: routeOf(declaration).inQuery };
   }
-  if (Object.hasOwn(requests, command)) return requests[command as RequestName];
   const found = namedCommands.get(command);
   if (found === undefined) throw invalid(command, "there is no such command");
   return { ...found.declaration, words: found.named.words ?? found.declaration.words };
@@ -135,16 +125,23 @@ export function requestNamed(command: string): Request {
 
 type Values = Readonly<Record<string, unknown>>;
 
-/** @returns the answer of the API @throws MusterError the refusal */
-export async function runRequest(client: ClusterClient, command: CommandName, values: Values): Promise<unknown> {
-  if (isProcedure(command)) return client.procedure(command, values as never);
+/** @param timeoutMs limits the waits of a procedure @returns the answer of the API @throws MusterError the refusal */
+export async function runRequest(
+  client: ClusterClient,
+  command: CommandName,
+  values: Values,
+  timeoutMs?: number,
+): Promise<unknown> {
+  if (isProcedure(command)) {
+    const input = command.startsWith("share user ") ? withHash(values) : values;
+    return client.procedure(command, input as never, { timeoutMs });
+  }
   if (namedCommands.has(command)) return client.run(command as NameOfCommand, values as never);
-  const { api, fields, verb, inQuery = [] } = requestNamed(command);
+  const { api, fields, inQuery = [] } = requestNamed(command);
   const given = Object.entries(values).filter(([, value]) => value !== undefined);
   for (const [field] of given) if (!Object.hasOwn(fields, field)) throw invalid(field, "the command has no such field");
   for (const [field, { isOptional }] of Object.entries(fields))
     if (!isOptional && values[field] === undefined) throw invalid(field, "it is missing");
-  if (verb !== undefined) return client.command({ ...withHash(values), verb } as Command);
   const [method, route = ""] = api!.split(" ");
   const path = `/v1${route.replace(/:(\w+)/g, (_, field: string) => encodeURIComponent(String(values[field])))}`;
   const rest = given.filter(([field]) => !route.includes(`:${field}`));

@@ -69,7 +69,12 @@ function define(command: Program, name: ProcedureName, adaptation: Adaptation): 
     .filter(([field]) => isOwn(field) && !positional.includes(field))
     .map(([field, one]) => [field, optionFor(field, one)] as const);
   (waits === true ? waiting : changing)(command.description(description));
-  for (const [, option] of options) command.addOption(option);
+  for (const [field, option] of options) {
+    command.addOption(option);
+    // Commander gives --no-NAME the same key as --NAME.
+    const { opposite } = fields[field]!;
+    if (opposite !== undefined) command.option(`--${opposite}`, `the opposite of ${option.long}`);
+  }
   if (help !== undefined) command.addHelpText("after", `\n${help}`);
   adaptation.define?.(command);
   command.action(async () => {

@@ -58,8 +58,9 @@ test("in JavaScript", async (context) => {
   assert.equal(await files.AddShare("docs", ["@staff"]), false);
   await files.SetShare("docs", undefined, ["everyone"]);
   assert.equal((await files.Shares)[0]!.state, "Online");
-  await assert.rejects(files.AddShare("broken"), /'broken' has failed: .*symbolic link/);
-  await files.RemoveShare("broken");
+  await assert.rejects(files.AddShare("broken"), /'broken' was not added.*symbolic link/);
+  await files.AddShare("gone");
+  await files.RemoveShare("gone");
   assert.deepEqual(await files.GetSessions("a b&c"), [SESSION]);
   await assert.rejects(files.CloseSessions(), /give a client/);
   assert.deepEqual(await files.CloseSessions(undefined, "alice"), [SESSION]);
@@ -71,7 +72,8 @@ test("in JavaScript", async (context) => {
   await target.AddDisk("data", "512M");
   await target.GrowDisk("data", "1G");
   await assert.rejects(target.AddDisk("huge", "2G"), /'huge' has failed: no space/);
-  await target.RemoveDisk("huge");
+  await target.AddDisk("gone", "1G");
+  await target.RemoveDisk("gone");
   await targets.CreateItem("gone");
   await targets.DeleteItem("gone");
 
@@ -107,7 +109,8 @@ assert files.AddShare("docs", ["@staff"]) is False
 files.SetShare("docs", read=["everyone"])
 assert files.Shares[0]["state"] == "Online"
 refused("symbolic link", lambda: files.AddShare("broken"))
-files.RemoveShare("broken")
+files.AddShare("gone")
+files.RemoveShare("gone")
 assert files.GetSessions("a b&c")[0]["client"] == "10.0.0.9"
 refused("give a client", files.CloseSessions)
 assert len(files.CloseSessions(user="alice")) == 1
@@ -120,7 +123,8 @@ target.SetChap("host", "a-long-secret")
 target.AddDisk("data", "512M")
 target.GrowDisk("data", "1G")
 refused("'huge' has failed: no space", lambda: target.AddDisk("huge", "2G"))
-target.RemoveDisk("huge")
+target.AddDisk("gone", "1G")
+target.RemoveDisk("gone")
 targets.CreateItem("gone")
 targets.DeleteItem("gone")
 

@@ -59,7 +59,7 @@ class Connection:
         return self.call("GET", path.format(_quote(about or "")), timeout=timeout)
 
     def run(self, command, fields, wait=None):
-        """Runs a command of the command line, such as "role move". wait: seconds for a start, stop, move or drain."""
+        """Runs a command of the command line, such as "role move". wait: seconds for its effect."""
         if command not in COMMANDS:
             raise error("MUSTER_INVALID_ARGUMENT", field=command, problem="there is no such command")
         method, path, in_path, sets = COMMANDS[command]
@@ -68,15 +68,10 @@ class Connection:
             raise error("MUSTER_INVALID_ARGUMENT", field=missing[0], problem="it is missing")
         path = path.format(**{name: _quote(fields[name]) for name in in_path})
         body = {name: value for name, value in {**sets, **fields}.items() if name not in in_path}
+        wait = None if wait is None else min(max(wait, 0), WAIT_MAX_S)
         if command in DIRECT:
-            return self._run_direct(command, method, path, body)
-        if command.startswith("share user ") and "password" in body:
-            password = body.pop("password")
-            if not isinstance(password, str) or password == "":
-                raise error("MUSTER_INVALID_ARGUMENT", field="password", problem="a text that is not empty is required")
-            body["passwordHash"] = nt_hash(password)
+            return self._run_direct(command, method, path, body, wait)
         if wait is not None:
-            wait = min(max(wait, 0), WAIT_MAX_S)
             return self.call(method, f"{path}?waitMs={round(wait * 1000)}", body, wait + TIMEOUT_S)
         if method != "DELETE":
             return self.call(method, path, body)
@@ -84,15 +79,22 @@ class Connection:
             raise error("MUSTER_INVALID_ARGUMENT", field=name, problem="the command has no such field")
         return self.call(method, path + ("?force=true" if body.get("force") else ""))
 
-    def _run_direct(self, command, method, path, body):
+    def _run_direct(self, command, method, path, body, wait):
         known, in_query = DIRECT[command]
         for name in body.keys() - set(known):
             raise error("MUSTER_INVALID_ARGUMENT", field=name, problem="the command has no such field")
+        if command.startswith("share user ") and "password" in body:
+            password = body.pop("password")
+            if not isinstance(password, str) or password == "":
+                raise error("MUSTER_INVALID_ARGUMENT", field="password", problem="a text that is not empty is required")
+            body["passwordHash"] = nt_hash(password)
         given = {name: body.pop(name) for name in in_query if name in body}
         query = {name: json.dumps(value) if isinstance(value, bool) else value for name, value in given.items()}
+        if wait is not None:
+            query["timeoutMs"] = round(wait * 1000)
         path += f"?{urllib.parse.urlencode(query)}" if query else ""
         try:
-            return self.call(method, path, None if method == "GET" else body, WORK_LIMIT_S)
+            return self.call(method, path, None if method == "GET" else body, WORK_LIMIT_S + (wait or 0))
         except MusterError as problem:
             if re.match(UNKNOWN_TO_SERVICE, problem.message):
                 raise error("MUSTER_SERVICE_TOO_OLD", request=command) from problem

@@ -721,7 +721,6 @@ class FileServer(Thing):
             "share add",
             {"share": share, "write": write, "read": read, "comment": comment, "rootAccess": rootAccess, "protocol": protocol, "path": path},
             timeout,
-            ["shares", "share"],
         )
 
     def SetShare(self, share, write=None, read=None, comment=None, rootAccess=None, timeout=60):
@@ -734,13 +733,12 @@ class FileServer(Thing):
             "share set",
             {"share": share, "write": write, "read": read, "comment": comment, "rootAccess": rootAccess},
             timeout,
-            ["shares", "share"],
         )
 
     def RemoveShare(self, share, timeout=60):
         """Stop sharing a directory. Its files are kept. `share`: the share. Waits up to
         `timeout` seconds, and returns True if it is still pending."""
-        return self._confirm("share remove", {"share": share}, timeout, [])
+        return self._confirm("share remove", {"share": share}, timeout)
 
     def AddUser(self, user, password, groups=None, timeout=60):
         """Add a local user to a file server. `user`: the user. `password`: only its NT hash is
@@ -750,7 +748,6 @@ class FileServer(Thing):
             "share user add",
             {"user": user, "password": password, "groups": groups},
             timeout,
-            [],
         )
 
     def SetUser(self, user, password=None, groups=None, timeout=60):
@@ -761,13 +758,12 @@ class FileServer(Thing):
             "share user set",
             {"user": user, "password": password, "groups": groups},
             timeout,
-            [],
         )
 
     def RemoveUser(self, user, timeout=60):
         """Remove a local user from a file server and its shares. The user's files are kept.
         `user`: the user. Waits up to `timeout` seconds, and returns True if it is still pending."""
-        return self._confirm("share user remove", {"user": user}, timeout, [])
+        return self._confirm("share user remove", {"user": user}, timeout)
 
     def GetSessions(self, file=None, user=None, client=None, share=None):
         """The connected SMB clients, each with its open files. `file`: only clients that have
@@ -859,47 +855,39 @@ class IscsiTarget(Thing):
             "iscsi target set",
             {"addInitiators": addInitiators, "removeInitiators": removeInitiators},
             timeout,
-            [],
         )
 
     def SetChap(self, chapUser=None, chapSecret=None, mutualUser=None, mutualSecret=None, timeout=60):
-        """Require CHAP, or turn it off. `chapUser`: initiators log in with this name and
-        chapSecret; empty = no CHAP. `chapSecret`: 12 to 255 characters. `mutualUser`: the target
-        answers with this name and mutualSecret; empty = no. `mutualSecret`: 12 to 255
+        """Require CHAP, or turn it off. `chapUser`: initiators log in with this name and the
+        CHAP secret; empty = no CHAP. `chapSecret`: 12 to 255 characters. `mutualUser`: the
+        target answers with this name and its secret; empty = no. `mutualSecret`: 12 to 255
         characters. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm(
             "iscsi target set",
             {"chapUser": chapUser, "chapSecret": chapSecret, "mutualUser": mutualUser, "mutualSecret": mutualSecret},
             timeout,
-            [],
         )
 
     def AddDisk(self, disk, size, thin=None, lun=None, timeout=60):
-        """Add a virtual disk to an iSCSI target. It is a file on the role's disk. `disk`: the
-        virtual disk. `size`: such as 20G. `thin`: allocate its space only when it is written.
-        `lun`: default: the lowest that is free. Waits up to `timeout` seconds, and returns True
-        if it is still pending."""
+        """Add a virtual disk to a target. If its file exists on the role's disk, its data is
+        kept. `disk`: the virtual disk. `size`: such as 20G. `thin`: allocate its space only when
+        it is written. `lun`: default: the lowest that is free. Waits up to `timeout` seconds,
+        and returns True if it is still pending."""
         return self._confirm(
             "iscsi disk add",
             {"disk": disk, "size": size, "thin": thin, "lun": lun},
             timeout,
-            ["disks", "disk"],
         )
 
     def GrowDisk(self, disk, size, timeout=60):
-        """Enlarge a virtual disk. `disk`: the virtual disk. `size`: such as 20G. Waits up to
-        `timeout` seconds, and returns True if it is still pending."""
-        return self._confirm(
-            "iscsi disk grow",
-            {"disk": disk, "size": size},
-            timeout,
-            ["disks", "disk"],
-        )
+        """Enlarge a virtual disk while it is in use. `disk`: the virtual disk. `size`: such as
+        20G. Waits up to `timeout` seconds, and returns True if it is still pending."""
+        return self._confirm("iscsi disk grow", {"disk": disk, "size": size}, timeout)
 
     def RemoveDisk(self, disk, timeout=60):
         """Remove a virtual disk from its target. Its file is kept. `disk`: the virtual disk.
         Waits up to `timeout` seconds, and returns True if it is still pending."""
-        return self._confirm("iscsi disk remove", {"disk": disk}, timeout, [])
+        return self._confirm("iscsi disk remove", {"disk": disk}, timeout)
 
     def Delete(self):
         """Remove an iSCSI target that has no virtual disks."""

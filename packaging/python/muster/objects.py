@@ -2,14 +2,10 @@
 
 import collections.abc
 import copy
-import shlex
-import time
 
 from . import connection as _connection
 from .errors import error, refusal
 from .tables import DIRECT
-
-ASK_EVERY_S = 0.1
 
 
 class _Closed:
@@ -84,23 +80,9 @@ class Thing(_Closed):
         given = {name: _plain(value) for name, value in fields.items() if value is not None}
         return self._connection.run(command, {**own, **given}, wait)
 
-    def _confirm(self, command, fields, timeout, part):
-        """Waits until the server has applied the change. part: the list and the field of what it is about."""
-        self._run(command, fields)
-        until = time.monotonic() + timeout
-        now = self._describe()
-        # A server that is offline applies the change at its start.
-        while now.get("state") == "Pending" or (now.get("isCurrent") is False and now["nodes"]):
-            if time.monotonic() >= until:
-                return True
-            time.sleep(ASK_EVERY_S)
-            now = self._describe()
-        parts = [one for one in now[part[0]] if _same(one["name"], fields[part[1]])] if part else []
-        for one in [now, *parts]:
-            if one.get("state") == "Failed":
-                what = f"The change is stored, but '{one['name']}' has failed: {one.get('problem') or one['reason']}"
-                raise error("MUSTER_NOT_AS_ASKED", what=what, command=f"muster why {shlex.quote(now['role'])}")
-        return False
+    def _confirm(self, command, fields, timeout):
+        """The node waits until the server has applied the change. Returns whether that is still pending."""
+        return "unconfirmed" in self._run(command, fields, timeout)
 
     def _call(self, command, fields, timeout):
         """The node waits, by the rules of the command line. Returns whether it is still pending."""

@@ -1,9 +1,13 @@
 import { diskHandlers } from "./disks/index.ts";
 import type { Handlers } from "./handlers.ts";
+import { iscsiHandlers } from "./iscsi.ts";
+import { shareHandlers } from "./shares.ts";
 import { vmHandlers } from "./vms/index.ts";
 
 /** The code of every procedure in model/procedures. The compiler reports one that is missing. */
 export const handlers: Handlers = {
   ...vmHandlers,
   ...diskHandlers,
+  ...shareHandlers,
+  ...iscsiHandlers,
 };

@@ -9,6 +9,8 @@ import { MusterError } from "../../model/errors.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { originOf } from "../audit.ts";
 import type { ProcedureTrail } from "../audit.ts";
@@ -16,6 +18,7 @@ import { checkEffects, isAdministrator, runnerOf } from "../callers.ts";
 import { localReader } from "../waiting.ts";
 
 const COMMAND_MS = 15_000;
+const POLL_MS = 40;
 const WAIT_DEFAULT_MS = 300_000;
 
 /** The options that every procedure takes. */
@@ -118,6 +121,22 @@ export class Work {
   async complete(command: Command): Promise<void> {
     const pending = await this.begin(command);
     if (!this.dryRun) await settle(this.reader, pending, { limitMs: this.limitMs });
+  }
+
+  /**
+   * Waits until the server of a role has applied a change, unless the client does not want to wait.
+   *
+   * @returns the last value that was read, and the `unconfirmed` of the outcome if that is not applied
+   */
+  async confirmation<Value>(role: string, read: () => Promise<Value>, isApplied: (value: Value) => boolean) {
+    const untilMs = monotonicMs() + (this.waits ? this.limitMs : 0);
+    for (; ; await sleepMs(POLL_MS)) {
+      const value = await read();
+      if (this.dryRun || isApplied(value)) return { value };
+      if (monotonicMs() < untilMs) continue;
+      const what = `The change is stored, but role '${role}' has not confirmed it.`;
+      return { value, unconfirmed: { what, command: `muster why ${quoteWord(role)}` } };
+    }
   }
 
   /** Sends a command that only serves the procedure, such as a lock. It is not audited. */

@@ -1,12 +1,20 @@
 import type { Command as Program } from "commander";
+import { fileServersOf } from "../../client/server-choice.ts";
 import { invalid } from "../../model/errors.ts";
 import type { SessionFilter, ShareSession } from "../../model/file-servers.ts";
 import { printable } from "../../model/untrusted.ts";
 import { asking, changing, print } from "../common.ts";
+import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { fileServersOf, withRole } from "../file-server-choice.ts";
-import type { ServerOptions } from "../file-server-choice.ts";
 import { table, talk } from "../output.ts";
+
+export interface ServerOptions extends ChangeOptions {
+  readonly role?: string;
+}
+
+export function withRole(command: Program): Program {
+  return command.option("--role <name>", "the file server, if there are several");
+}
 
 type SessionOptions = ServerOptions & SessionFilter;
 type Session = ShareSession & { readonly role: string };
@@ -33,7 +41,7 @@ function filterOf({ client, user, share, file }: SessionOptions): SessionFilter 
 
 async function sessionsOf(options: SessionOptions, closes: boolean): Promise<Session[]> {
   const client = await connect(options);
-  const servers = await fileServersOf(client, options);
+  const servers = await fileServersOf(client, options.role);
   const filter = filterOf(options);
   if (options.role === undefined)
     for (const { role, nodes } of servers) if (nodes.length === 0) talk(`The file server '${role}' is not online.`);

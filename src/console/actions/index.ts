@@ -10,14 +10,14 @@ import { exportVmAction, vmForms } from "./machines.ts";
 import { createRoleAction } from "./new-role.ts";
 import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
-import { serverActions } from "./servers.ts";
+import { closeSessions, serverForms } from "./servers.ts";
 import { diskForms, storageActions } from "./storage.ts";
 
 /** The command line has code of its own for these, too. Each replaces a declared command of the same name. */
 const composed: readonly Action[] = [
   createRoleAction,
   ...storageActions,
-  ...serverActions,
+  closeSessions,
   exportVmAction,
   ...clusterActions,
   ...domainActions,
@@ -56,7 +56,7 @@ const declared = [...namedCommands.values()]
   .map((found) => declaredAction(found, ADAPTATIONS[found.named.name]));
 
 /** Only procedures whose forms offer choices, or need other labels, are listed here. */
-const FORMS: ProcedureForms = { ...vmForms, ...diskForms };
+const FORMS: ProcedureForms = { ...vmForms, ...diskForms, ...serverForms };
 
 const ofProcedures = PROCEDURE_NAMES.map((name) => procedureAction(name, FORMS[name]));
 

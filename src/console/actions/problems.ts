@@ -16,7 +16,7 @@ export interface Problem {
 export function problemOf({ code, message, next, field }: ErrorBody, inputs: readonly Input[]): Problem {
   const own = message.startsWith(`${field}: `) ? sentenceCase(message.slice(`${field}: `.length)) : message;
   // That advice only asks to correct the field.
-  const advice = code === "MUSTER_INVALID_ARGUMENT" && next.startsWith("Correct ") ? "" : next;
+  const advice = code === "MUSTER_INVALID_ARGUMENT" && next.startsWith("Correct ") ? next.replace(/^.*\n?/, "") : next;
   let advised: Input | undefined;
   const text = `${/[.!?]$/.test(own) ? own : `${own}.`} ${advice}`
     .trim()

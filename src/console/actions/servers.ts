@@ -3,12 +3,11 @@ import type { FileServerView, ShareSession } from "../../model/file-servers.ts";
 import { same } from "../../model/identifiers.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
 import type { IscsiTargetView } from "../../model/iscsi.ts";
+import { writeList } from "../../model/property-lists.ts";
 import { SHARE_PROTOCOLS } from "../../model/share-limits.ts";
 import type { Action, Filled, Input, Option, Request } from "./action.ts";
-import type { Current } from "./current.ts";
-import { unnamed } from "./declared.ts";
-import type { Adaptation } from "./declared.ts";
 import { changed, input, MORE, namesIn, optionsOf, select } from "./inputs.ts";
+import type { ProcedureForms } from "./procedures.ts";
 import { encoded } from "./steps.ts";
 
 /** Actions on the objects of file servers and iSCSI target servers, identified by role and name. */
@@ -18,7 +17,8 @@ const NO_SERVER = "There is none yet. Create a role of that type first.";
 /** An existing object already belongs to a server. */
 function roleChoice(options: readonly Option[], { subject, values }: Request): Partial<Input> {
   const control = subject !== "" && "role" in values ? "hidden" : "select";
-  return { control, options, preset: options[0]?.value, hint: options.length === 0 ? NO_SERVER : undefined };
+  const hint = options.length === 0 ? NO_SERVER : undefined;
+  return { control, options, preset: options[0]?.value, hint, isRequired: true };
 }
 
 async function serverOf({ api, values }: Request): Promise<FileServerView | undefined> {
@@ -41,18 +41,12 @@ async function shareInputs(inputs: readonly Input[], request: Request): Promise<
   return changed(inputs, {
     role: roleChoice(await fileServers(request), request),
     protocol: { options: SHARE_PROTOCOLS.map((value) => ({ value, label: value.toUpperCase() })), current: "smb" },
-    write: { options, hint: who },
-    read: { options, hint: who },
-    "root-access": isNfs ? { group: undefined, opposite: "no-root-access" } : null,
+    write: { options, hint: who, current: own && writeList(own.write) },
+    read: { options, hint: who, current: own && writeList(own.read) },
+    "root-access": isNfs ? { group: undefined, current: own?.rootAccess === true ? "yes" : undefined } : null,
+    comment: { current: own?.comment },
   });
 }
-
-const share: Adaptation = {
-  subject: "share",
-  inputs: shareInputs,
-  current: async (request) =>
-    ({ ...(await serverOf(request))?.shares.find(({ name }) => name === request.subject) }) as Current,
-};
 
 /** As on the command line, only the hash of the password leaves this machine. */
 async function passwordHash({ given: { password } }: Filled): Promise<object> {
@@ -62,29 +56,19 @@ async function passwordHash({ given: { password } }: Filled): Promise<object> {
   return { passwordHash: md4(units.flatMap((unit) => [unit & 0xff, unit >> 8])) };
 }
 
-const shareUser: Adaptation = {
-  subject: "user",
-  fields: passwordHash,
-  current: async (request) => ({
-    groups: (await serverOf(request))?.users.find(({ name }) => name === request.subject)?.groups,
-  }),
-  inputs: async (inputs, request) =>
-    changed(inputs, {
-      role: roleChoice(await fileServers(request), request),
-      groups: { options: undefined },
-      "password-hash": {
-        name: "password",
-        label: request.subject === "" ? "Password" : "New password",
-        hint: undefined,
-        control: "password",
-        written: "none",
-      },
-    }),
-};
+async function userInputs(inputs: readonly Input[], request: Request): Promise<Input[]> {
+  const own = (await serverOf(request))?.users.find(({ name }) => name === request.subject);
+  const label = request.subject === "" ? "Password" : "New password";
+  return changed(inputs, {
+    role: roleChoice(await fileServers(request), request),
+    groups: { options: undefined, current: own && writeList(own.groups) },
+    "password-hash": { name: "password", label, hint: undefined, control: "password", written: "none" },
+  });
+}
 
 const SESSION_FILTER = ["client", "user", "share", "file"] as const;
 
-const closeSessions: Action = {
+export const closeSessions: Action = {
   name: "share close",
   label: "Close sessions",
   about: "Disconnect SMB clients. That closes all their files in the share; unsaved changes are lost",
@@ -131,21 +115,22 @@ async function iscsiInputs(inputs: readonly Input[], request: Request): Promise<
   });
 }
 
-const target: Adaptation = { subject: "target", inputs: iscsiInputs };
-const disk: Adaptation = { subject: "disk", inputs: iscsiInputs };
+/** Their previews only check a command. */
+const share = { isSlow: false, inputs: shareInputs };
+const user = { isSlow: false, inputs: userInputs, fields: passwordHash };
+const iscsi = { isSlow: false, inputs: iscsiInputs };
 
-export const serverActions: readonly Action[] = [
-  unnamed("share.add", "share add", share),
-  unnamed("share.set", "share set", share),
-  unnamed("share.remove", "share remove", share),
-  closeSessions,
-  unnamed("share.user-add", "share user add", shareUser),
-  unnamed("share.user-set", "share user set", shareUser),
-  unnamed("share.user-remove", "share user remove", shareUser),
-  unnamed("iscsi.target-add", "iscsi target add", target),
-  unnamed("iscsi.target-set", "iscsi target set", target),
-  unnamed("iscsi.target-remove", "iscsi target remove", target),
-  unnamed("iscsi.disk-add", "iscsi disk add", disk),
-  unnamed("iscsi.disk-grow", "iscsi disk grow", disk),
-  unnamed("iscsi.disk-remove", "iscsi disk remove", disk),
-];
+export const serverForms: ProcedureForms = {
+  "share add": share,
+  "share set": share,
+  "share remove": share,
+  "share user add": user,
+  "share user set": user,
+  "share user remove": user,
+  "iscsi target add": iscsi,
+  "iscsi target set": iscsi,
+  "iscsi target remove": iscsi,
+  "iscsi disk add": iscsi,
+  "iscsi disk grow": iscsi,
+  "iscsi disk remove": iscsi,
+};

@@ -8,9 +8,11 @@ const disk = name("the virtual disk");
 const size = text("such as 20G", 32);
 const initiators = (words: string) => optional(paths(words, INITIATORS_MAX, ISCSI_NAME_LENGTH_MAX));
 const chap = {
-  chapUser: optional(text("initiators log in with this name and chapSecret; empty = no CHAP", ISCSI_NAME_LENGTH_MAX)),
+  chapUser: optional(
+    text("initiators log in with this name and the CHAP secret; empty = no CHAP", ISCSI_NAME_LENGTH_MAX),
+  ),
   chapSecret: optional(secret(text("12 to 255 characters", 1_024))),
-  mutualUser: optional(text("the target answers with this name and mutualSecret; empty = no", ISCSI_NAME_LENGTH_MAX)),
+  mutualUser: optional(text("the target answers with this name and its secret; empty = no", ISCSI_NAME_LENGTH_MAX)),
   mutualSecret: optional(secret(text("12 to 255 characters", 1_024))),
 };
 

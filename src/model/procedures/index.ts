@@ -1,12 +1,16 @@
 import type { ValuesOf } from "../commands/field.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { diskProcedures } from "./disks.ts";
+import { iscsiProcedures } from "./iscsi.ts";
+import { shareProcedures } from "./shares.ts";
 import { vmProcedures } from "./vms.ts";
 
 /** Every procedure, by its name on the command line. */
 export const procedures = {
   ...vmProcedures,
   ...diskProcedures,
+  ...shareProcedures,
+  ...iscsiProcedures,
 };
 
 export type ProcedureName = keyof typeof procedures;

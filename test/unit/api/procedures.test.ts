@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import type { TestContext } from "node:test";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { describeMachines, describeRoles } from "../../../src/core/index.ts";
 import { invalid } from "../../../src/model/errors.ts";
@@ -15,9 +14,8 @@ import { GIB, openSite, TOKEN } from "../interfaces/site.ts";
 const VM = { name: "web", rbdPool: "p", sizeBytes: GIB };
 
 /** @param onCreate runs while a node creates the files of a virtual machine */
-async function open(context: TestContext, onCreate: () => Promise<unknown> = async () => null) {
-  const site = await openSite();
-  context.after(site.close);
+function open(onCreate: () => Promise<unknown> = async () => null) {
+  const site = openSite();
   const { answers } = site.facade;
   const usual = answers.machineChange!;
   answers.machineChange = async (node, about) => {
@@ -27,9 +25,9 @@ async function open(context: TestContext, onCreate: () => Promise<unknown> = asy
   return site;
 }
 
-test("a procedure continues when its client is gone, and is audited", { timeout: 60_000 }, async (context) => {
+test("a procedure continues when its client is gone, and is audited", { timeout: 60_000 }, async () => {
   const gone = new AbortController();
-  const { url, facade } = await open(context, () => (gone.abort(), sleepMs(100)));
+  const { url, facade } = open(() => (gone.abort(), sleepMs(100)));
   const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
   const request = { method: "POST", headers, body: JSON.stringify(VM), signal: gone.signal };
   await assert.rejects(fetch(`${url}/v1/machines`, request), { name: "AbortError" });
@@ -38,15 +36,15 @@ test("a procedure continues when its client is gone, and is audited", { timeout:
   assert.equal(describeMachines(facade.state()).length, 1);
 });
 
-test("a late failure is undone, and audited as that of the procedure", async (context) => {
-  const { client, facade } = await open(context, () => Promise.reject(invalid("disk", "it is full")));
+test("a late failure is undone, and audited as that of the procedure", async () => {
+  const { client, facade } = open(() => Promise.reject(invalid("disk", "it is full")));
   await assert.rejects(client.procedure("vm create", VM), { message: "disk: it is full" });
   assert.ok(!describeRoles(facade.state()).some(({ name }) => name === "web"));
   assert.deepEqual(facade.written, ["Asked: root (127.0.0.1): muster vm create web. Refused: disk: it is full"]);
 });
 
-test("if an undo fails, the earlier steps stay and the error names what remains", async (context) => {
-  const { client, facade, calls } = await open(context, async () => {
+test("if an undo fails, the earlier steps stay and the error names what remains", async () => {
+  const { client, facade, calls } = open(async () => {
     facade.command = () => Promise.reject(invalid("log", "it is full"));
   });
   await assert.rejects(client.procedure("vm create", VM), ({ next }: MusterError) =>
@@ -55,23 +53,23 @@ test("if an undo fails, the earlier steps stay and the error names what remains"
   assert.deepEqual(calls, ["create on n1"]);
 });
 
-test("a dry run changes nothing, and is not audited", async (context) => {
-  const { client, facade, summary } = await open(context);
+test("a dry run changes nothing, and is not audited", async () => {
+  const { client, facade, summary } = open();
   const before = summary();
   const { steps } = await client.procedure("vm create", { ...VM, start: true }, { dryRun: true });
   assert.match(steps[0]!, /^Create rbd:p\/web-disk0 with 1G/);
   assert.deepEqual([summary(), facade.written], [before, []]);
 });
 
-test("fields are checked in the body and in the query string", async (context) => {
-  const { client } = await open(context);
+test("fields are checked in the body and in the query string", async () => {
+  const { client } = open();
   await assert.rejects(client.procedure("vm create", { ...VM, image: "relative" }), { message: /^image: / });
   await assert.rejects(client.procedure("disk grow", { resource: "a", sizeBytes: 1 }), { message: /^sizeBytes: / });
   await assert.rejects(client.procedure("vm delete", { group: ".." }), { message: "group: '..' is not a name" });
 });
 
 test("a service that lacks the route or a field is reported as too old", async (context) => {
-  const { url } = await open(context);
+  const { url } = open();
   // The real refusals: of a path that does not exist, and of a body with one more field.
   const old = createServer(async (request, response) => {
     const path = request.url!.startsWith("/v1/machines") ? request.url : "/v1/absent";

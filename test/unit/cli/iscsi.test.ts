@@ -14,6 +14,7 @@ import { addServers, serverRole } from "../api/servers.ts";
 import { openInProcess } from "./in-process.ts";
 
 const GIB = 1024 ** 3;
+const REJECTED = { message: /no room/, next: /Nothing was changed/ };
 
 test("the command finds the role, waits for its server, and takes back what does not fit", async (t) => {
   const facade = new FacadeOfCore();
@@ -47,11 +48,11 @@ test("the command finds the role, waits for its server, and takes back what does
   }
   await assert.rejects(iscsi("target add db"), /--role: specify which/);
   await iscsi("target add db --role TWO");
-  await assert.rejects(iscsi("disk add data --target db --size 2G"), /Nothing was changed.*no room/);
+  await assert.rejects(iscsi("disk add data --target db --size 2G"), REJECTED);
   await iscsi("disk add data --target db --size 1G --dry-run");
   assert.deepEqual(disks(), []);
   await iscsi("disk add data --target db --size 512M");
-  await assert.rejects(iscsi("disk grow data --size 2G"), /Nothing was changed.*no room/);
+  await assert.rejects(iscsi("disk grow data --size 2G"), REJECTED);
   assert.deepEqual(disks(), ["two data 0.5"]);
   await iscsi("disk grow data --size 1G");
   assert.deepEqual(disks(), ["two data 1"]);

@@ -114,8 +114,7 @@ test("every action has a kind with a page, and the options of its command, neith
       .flatMap(({ name: option, opposite }) => [option, opposite ?? option].map((one) => `--${one}`));
     const isMissing = (option: string) => !own.includes(option) && !isExcepted(OPTION_EXCEPTIONS, `${name} ${option}`);
     problems.push(...known.filter(isMissing).map((option) => `${name} has no field for ${option}`));
-    // Only a share that exists can have it turned off.
-    const others = own.filter((option) => !known.includes(option) && option !== "--no-root-access");
+    const others = own.filter((option) => !known.includes(option));
     problems.push(...others.map((option) => `${name} shows the unknown option ${option}`));
   }
   assert.deepEqual([...new Set(problems)], []);

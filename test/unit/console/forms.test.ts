@@ -5,6 +5,7 @@ import { fixOf } from "../../../src/console/actions/fixes.ts";
 import { propertyInputs } from "../../../src/console/actions/inputs.ts";
 import { actionsOn } from "../../../src/console/actions/offered.ts";
 import { problemOf } from "../../../src/console/actions/problems.ts";
+import { findFileServer } from "../../../src/core/state/file-servers.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
 import { readCommands } from "../../../src/model/commands/words.ts";
 import { invalid } from "../../../src/model/errors.ts";
@@ -80,7 +81,8 @@ test("a program is quoted, so that the line can be pasted", async () => {
 test("the password of a share user is sent as the hash that the command line sends, and is not shown", async () => {
   const password = "pässword 🔑";
   const { line } = await forms.submit("share user add", [], { user: "alice", password });
-  assert.equal((forms.sent.at(-1) as { passwordHash: string }).passwordHash, ntHash(password));
+  const { Passwords } = findFileServer(forms.facade.state(), "files").privateProperties;
+  assert.deepEqual(Passwords, [`alice=${ntHash(password)}`]);
   assert.equal(line, "muster share user add alice --role files");
 });
 

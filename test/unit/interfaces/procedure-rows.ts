@@ -1,39 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { after } from "node:test";
-import type { Values } from "../../../src/console/actions/action.ts";
-import type { InputOf, ProcedureName } from "../../../src/model/procedures/index.ts";
+import { file } from "./rows.ts";
+import type { Rows } from "./rows.ts";
+import { serverRows } from "./server-rows.ts";
 import { GIB } from "./site.ts";
 import type { Site } from "./site.ts";
 
 /** The requests of procedures.test.ts. Each procedure needs one with good input, and one that is rejected. */
-
-/** One request in its three spellings. It is sent to a new cluster (site.ts) each time. */
-export interface Row<Input = object> {
-  readonly before?: (site: Site) => Promise<unknown>;
-  /** What follows the procedure's name on the command line. */
-  readonly line: string;
-  /** The object that is selected in the console, and the texts of the form by the names of their options. */
-  readonly form: readonly [subject: string | null, values: Values];
-  /** The fields of a script. */
-  readonly input: Input;
-  /** Present = it is rejected with this message, and must change nothing. */
-  readonly error?: RegExp;
-  /** Absent = there is none. */
-  readonly warning?: RegExp;
-}
-
-type Rows = { readonly [Name in ProcedureName]?: readonly Row<InputOf<Name>>[] };
-
-const directory = mkdtempSync(join(tmpdir(), "muster-procedures-"));
-after(() => rmSync(directory, { recursive: true }));
-
-/** @returns the path of a new file with this content */
-function file(name: string, content: string): string {
-  writeFileSync(join(directory, name), content);
-  return join(directory, name);
-}
 
 const withVm = ({ client }: Site) => client.procedure("vm create", { name: "web", rbdPool: "p", sizeBytes: GIB });
 const withSnapshot = async (site: Site) => {
@@ -204,4 +175,4 @@ const diskRows: Rows = {
   ],
 };
 
-export const rows: Rows = { ...vmRows, ...diskRows };
+export const rows: Rows = { ...vmRows, ...diskRows, ...serverRows };

@@ -6,7 +6,7 @@ import { MusterError } from "../../../src/model/errors.ts";
 import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
 import type { ProcedureName } from "../../../src/model/procedures/index.ts";
 import { rows } from "./procedure-rows.ts";
-import type { Row } from "./procedure-rows.ts";
+import type { Row } from "./rows.ts";
 import { openSite, TOKEN } from "./site.ts";
 import type { Site } from "./site.ts";
 
@@ -32,21 +32,18 @@ const comparable = (durable: string): string =>
   durable.replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "UUID").replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC");
 
 async function send(through: Interface, name: ProcedureName, row: Row) {
-  const site = await openSite();
-  try {
-    await row.before?.(site);
-    const before = site.summary();
-    let error: MusterError | null = null;
-    const warnings = await through(site, name, row).catch((thrown: unknown): readonly string[] => {
-      error = MusterError.from(thrown);
-      return [];
-    });
-    const { code, message } = (error as MusterError | null) ?? {};
-    const isChanged = site.summary() !== before;
-    return { code, message, warnings, isChanged, calls: site.calls, state: comparable(site.facade.durable()) };
-  } finally {
-    await site.close();
-  }
+  const site = openSite();
+  await row.before?.(site);
+  const summary = (): string => row.compares?.(site) ?? site.summary();
+  const before = summary();
+  const result = await through(site, name, row).then(
+    (warnings) => ({ error: null, warnings }),
+    (thrown: unknown) => {
+      const { code, message } = MusterError.from(thrown);
+      return { error: { code, message }, warnings: [] as readonly string[] };
+    },
+  );
+  return { ...result, isChanged: summary() !== before, calls: site.calls, state: comparable(site.facade.durable()) };
 }
 
 for (const name of PROCEDURE_NAMES)
@@ -56,7 +53,7 @@ for (const name of PROCEDURE_NAMES)
     assert.ok(isCovered, `procedure-rows.ts needs a row with good input and one with rejected input for '${name}'`);
     for (const row of own) {
       const expected = await send(script, name, row);
-      assert.match(expected.message ?? "", row.error ?? /^$/, row.line);
+      assert.match(expected.error?.message ?? "", row.error ?? /^$/, row.line);
       assert.equal(expected.isChanged, row.error === undefined, `whether '${row.line}' has changed something`);
       assert.match(expected.warnings.join("\n"), row.warning ?? /^$/, row.line);
       assert.deepEqual(await send(form, name, row), expected, `the form of: ${row.line}`);

@@ -1,9 +1,11 @@
+import { after } from "node:test";
 import { createApi } from "../../../src/api/server.ts";
 import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import type { MachineOrder, MachineSnapshot } from "../../../src/model/machine-requests.ts";
 import { FacadeOfCore } from "../api/facade.ts";
+import { confirmChanges } from "../api/servers.ts";
 import { capturePrinted } from "../cli/in-process.ts";
 import { Forms } from "../console/forms.ts";
 
@@ -12,7 +14,7 @@ import { Forms } from "../console/forms.ts";
 export const TOKEN = "root";
 export const GIB = 1024 ** 3;
 
-export type Site = Awaited<ReturnType<typeof openSite>>;
+export type Site = ReturnType<typeof openSite>;
 
 const EMPTY = { sizeBytes: GIB, drivers: ["scsi"], content: { kind: "empty" }, problem: null } as const;
 
@@ -48,17 +50,32 @@ function reactAtOnce(facade: FacadeOfCore): void {
     if (command.verb === "audit.record") return { error: null, note: null, at: { epoch: 1, index: 0 } };
     const outcome = await send(command, ...rest);
     if (command.verb === "group.online") facade.followVolumes();
+    if (/^(share|iscsi)\.|^resource.set$/.test(command.verb)) await confirmChanges(facade);
     return outcome;
   };
 }
 
-export async function openSite() {
-  const facade = new FacadeOfCore();
+let current = new FacadeOfCore();
+
+/** An API compiles its schemas again, which would take most of the time. So all sites share one. */
+const server = createApi(
+  new Proxy(current, {
+    get(_first, key) {
+      const member: unknown = Reflect.get(current, key);
+      return typeof member === "function" ? member.bind(current) : member;
+    },
+  }),
+  { token: TOKEN },
+);
+const url = await (await server).listen({ host: "127.0.0.1", port: 0 });
+after(async () => (await server).close());
+
+/** A new cluster, which replaces the previous one. */
+export function openSite() {
+  const facade = (current = new FacadeOfCore());
   const calls: string[] = [];
   simulateNodes(facade, calls);
   reactAtOnce(facade);
-  const server = createApi(facade, { token: TOKEN });
-  const url = await (await server).listen({ host: "127.0.0.1", port: 0 });
   return {
     facade,
     url,
@@ -72,6 +89,5 @@ export async function openSite() {
       Object.assign(process.env, { MUSTER_CONNECT: url, MUSTER_TOKEN: TOKEN });
       return capturePrinted(() => run(words, createProgram));
     },
-    close: async (): Promise<void> => (await server).close(),
   };
 }

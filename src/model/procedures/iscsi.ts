@@ -1,0 +1,50 @@
+import { name, optional } from "../commands/field.ts";
+import { iscsiCommands } from "../commands/iscsi.ts";
+import { LUN_MAX } from "../share-limits.ts";
+import { procedure } from "./declaration.ts";
+import { integer } from "./field.ts";
+
+const group = optional(name("the role of the iSCSI Target Server, if there are several"));
+const ofTarget = { arguments: ["target"], waits: true } as const;
+const ofDisk = { arguments: ["disk"], waits: true } as const;
+
+/** The description and fields of the command that a procedure sends. */
+function sending<Verb extends keyof typeof iscsiCommands>(verb: Verb) {
+  const { words, fields } = iscsiCommands[verb];
+  return {
+    description: words,
+    fields: { ...(fields as Omit<(typeof iscsiCommands)[Verb]["fields"], "group">), group },
+  };
+}
+
+const addDisk = sending("iscsi.disk-add");
+const lun = optional(integer("default: the lowest that is free", { minimum: 0, maximum: LUN_MAX }));
+
+/** Each chooses the server, sends one command, waits until the server has applied it, and undoes what it rejects. */
+export const iscsiProcedures = {
+  "iscsi target add": procedure({
+    ...ofTarget,
+    ...sending("iscsi.target-add"),
+    api: "POST /iscsi-targets",
+    description: "Add a target to a role that was created with the template iscsi-target",
+  }),
+  "iscsi target set": procedure({ ...ofTarget, ...sending("iscsi.target-set"), api: "PATCH /iscsi-targets/:target" }),
+  "iscsi target remove": procedure({
+    ...ofTarget,
+    ...sending("iscsi.target-remove"),
+    api: "DELETE /iscsi-targets/:target",
+  }),
+  "iscsi disk add": procedure({
+    ...ofDisk,
+    api: "POST /iscsi-disks",
+    description: "Add a virtual disk to a target. If its file exists on the role's disk, its data is kept",
+    fields: { ...addDisk.fields, lun },
+  }),
+  "iscsi disk grow": procedure({
+    ...ofDisk,
+    ...sending("iscsi.disk-grow"),
+    api: "POST /iscsi-disks/:disk/grow",
+    description: "Enlarge a virtual disk while it is in use",
+  }),
+  "iscsi disk remove": procedure({ ...ofDisk, ...sending("iscsi.disk-remove"), api: "DELETE /iscsi-disks/:disk" }),
+};

@@ -1,0 +1,38 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after } from "node:test";
+import type { FieldsOf } from "../../../src/automation/requests.ts";
+import type { Values } from "../../../src/console/actions/action.ts";
+import type { ProcedureName } from "../../../src/model/procedures/index.ts";
+import type { Site } from "./site.ts";
+
+/** The form of the rows in procedure-rows.ts. */
+
+/** One request in its three spellings. It is sent to a new cluster (site.ts) each time. */
+export interface Row<Input = object> {
+  readonly before?: (site: Site) => Promise<unknown>;
+  /** What follows the procedure's name on the command line. */
+  readonly line: string;
+  /** The object that is selected in the console, and the texts of the form by the names of their options. */
+  readonly form: readonly [subject: string | null, values: Values];
+  /** The fields of a script. */
+  readonly input: Input;
+  /** Present = it is rejected with this message, and must change nothing. */
+  readonly error?: RegExp;
+  /** What a rejected request must leave as it was. Default: the whole database, and the files of the nodes. */
+  readonly compares?: (site: Site) => string;
+  /** Absent = there is none. */
+  readonly warning?: RegExp;
+}
+
+export type Rows = { readonly [Name in ProcedureName]?: readonly Row<FieldsOf<Name>>[] };
+
+const directory = mkdtempSync(join(tmpdir(), "muster-procedures-"));
+after(() => rmSync(directory, { recursive: true }));
+
+/** @returns the path of a new file with this content */
+export function file(name: string, content: string): string {
+  writeFileSync(join(directory, name), content);
+  return join(directory, name);
+}
