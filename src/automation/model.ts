@@ -418,7 +418,7 @@ export interface SharedVolume {
   readonly Disk: Promise<Disk | null>;
   /** The roles that use it. */
   readonly UsedBy: Collection<ResourceGroup> & Indexed<ResourceGroup>;
-  /** Return the disk of a volume to Available Storage. The role of the volume must be offline. */
+  /** Unmount a volume, and return its disk to Available Storage. Its files are kept. */
   Delete(): Promise<void>;
 }
 

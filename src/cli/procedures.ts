@@ -24,12 +24,14 @@ import { settle } from "./settle.ts";
 export type Options = ChangeOptions & Readonly<Record<string, unknown>>;
 
 /** For a procedure whose fields are not all typed as they are sent, such as a password. */
-export interface Adaptation {
+export interface Adaptation<Outcome = ProcedureOutcome> {
   /** Adds options, or changes the generated ones. */
   readonly define?: (command: Program) => void;
   /** The fields that `fields` supplies. They get no option, and their argument is not read. */
   readonly replaces?: readonly string[];
   readonly fields?: (options: Options, args: readonly string[]) => object | Promise<object>;
+  /** Replaces {@link printResult}. It is called after the wait. */
+  print?(outcome: Outcome, options: ChangeOptions, client: ClusterClient): unknown;
 }
 
 const PLACEHOLDERS: Readonly<Record<string, string>> = {
@@ -43,7 +45,10 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
  * Adds the procedures below a noun that it does not have yet. `createProgram` does that last for all nouns, so a noun
  * calls it only to place them in its help, or to adapt them.
  */
-export function procedureCommands(parent: Program, adaptations: { [Name in ProcedureName]?: Adaptation } = {}): void {
+export function procedureCommands(
+  parent: Program,
+  adaptations: { [Name in ProcedureName]?: Adaptation<OutcomeOf<Name>> } = {},
+): void {
   const above: string[] = [];
   for (let one = parent; one.parent !== null; one = one.parent) above.unshift(one.name());
   const below = (noun: Program, word: string): Program | undefined => noun.commands.find((one) => one.name() === word);
@@ -89,7 +94,7 @@ function define(command: Program, name: ProcedureName, adaptation: Adaptation): 
     const isSetting = (field: string): boolean => ![...positional, "force", "role", "group"].includes(field);
     if (api.startsWith("PATCH") && !Object.keys(input).some((field) => isSetting(field) && input[field] !== undefined))
       throw invalid("options", `nothing to change was given. See: muster ${cliName(name)} --help`);
-    await runProcedure(await connect(given), name, input as never, given);
+    await runProcedure(await connect(given), name, input as never, given, adaptation.print);
   });
 }
 
@@ -130,6 +135,7 @@ export async function runProcedure<Name extends ProcedureName>(
   name: Name,
   input: InputOf<Name>,
   options: ChangeOptions,
+  print?: Adaptation["print"],
 ): Promise<OutcomeOf<Name>> {
   const { dryRun = false, wait = true } = options;
   const limitMs = timeoutMs(options);
@@ -139,12 +145,15 @@ export async function runProcedure<Name extends ProcedureName>(
   );
   const { warnings, message, next = [], pending, unconfirmed } = outcome;
   if (unconfirmed !== undefined && wait) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
-  printResult(outcome, options);
+  const isWaiting = pending !== undefined && wait;
+  if (print === undefined) printResult(outcome, options);
+  else if (!isWaiting) await print(outcome, options, client);
   for (const warning of warnings) talk(warning);
   if (message !== undefined) talk(message);
-  if (pending !== undefined && wait) {
+  if (isWaiting) {
     const result = await settle(client, pending, monotonicMs() + limitMs, options.json === true ? undefined : talk);
     if (result !== "") talk(`${result}.`);
+    await print?.(outcome, options, client);
   }
   for (const advice of next) talk(advice);
   if (dryRun) talk("Nothing was changed.");
@@ -152,7 +161,7 @@ export async function runProcedure<Name extends ProcedureName>(
 }
 
 /** What goes to the standard output. */
-function printResult(outcome: ProcedureOutcome, options: ChangeOptions): void {
+export function printResult(outcome: ProcedureOutcome, options: ChangeOptions): void {
   const { name, steps, plan, object } = outcome;
   if (options.json === true) return json(plan ?? object ?? outcome);
   if (options.output === "name") return data(name);

@@ -21,6 +21,7 @@ import {
 } from "./outcome.ts";
 import type { Asked, Outcome, RoleSeen } from "./outcome.ts";
 import type { Asker } from "./queries.ts";
+import { findVolume, mountsOf } from "./volumes.ts";
 
 /**
  * The one way to wait until a command has had its effect. The command line and JavaScript run it over the API; the
@@ -49,6 +50,7 @@ export interface WaitOptions {
 }
 
 const POLL_MS = 40;
+const MOUNTS_EVERY_MS = 200;
 const PROGRESS_EVERY_MS = 10_000;
 const FAILURES_EVERY_MS = 1_000;
 /** A hold begins on each node by itself, a moment later. */
@@ -95,7 +97,7 @@ export async function settle(client: Reader, sent: Pending, options: WaitOptions
     await failures?.report(kind !== "pending");
     if (kind === "done") {
       if (sent.settled === "onHold") await sleepMs(HOLD_BEGINS_MS);
-      return text;
+      return sent.volume === undefined ? text : untilMounted(client, sent.volume, begunMs + limitMs, signal);
     }
     if (kind === "failed")
       throw new MusterError(noun === "role" ? "MUSTER_GROUP_FAILED" : "MUSTER_RESOURCE_FAILED", { name, reason: text });
@@ -114,6 +116,15 @@ export async function settle(client: Reader, sent: Pending, options: WaitOptions
     // Read the state once more, with all details for the report.
     isLate = performance.now() - begunMs >= limitMs || signal?.aborted === true;
     if (!isLate) await sleepMs(POLL_MS);
+  }
+}
+
+/** Waits until each node that is up has mounted the volume or knows why it cannot, or until the time has passed. */
+async function untilMounted(client: Asker, name: string, untilMs: number, signal?: AbortSignal): Promise<string> {
+  for (; ; await sleepMs(MOUNTS_EVERY_MS)) {
+    const volume = await findVolume(client, name);
+    const isLate = performance.now() >= untilMs || signal?.aborted === true;
+    if (isLate || !volume.nodes.some(({ isPending }) => isPending)) return mountsOf(volume);
   }
 }
 

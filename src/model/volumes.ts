@@ -97,6 +97,8 @@ export interface VolumeNodeView {
   readonly node: string;
   readonly state: VolumeState;
   readonly reason: string;
+  /** It is not active there, but expected to become so without help. */
+  readonly isPending: boolean;
 }
 
 /** A volume, as people see it. */

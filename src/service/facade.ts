@@ -1,7 +1,6 @@
 import type { ClusterState } from "../core/index.ts";
 import type { Requester } from "../model/audit.ts";
 import type { DryRun, Hypothesis, Plan } from "../model/explanations.ts";
-import type { FenceTest } from "../model/fence-test.ts";
 import type { SessionFilter, ShareSession } from "../model/file-servers.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { Risks } from "../model/health.ts";
@@ -105,8 +104,6 @@ export interface ServiceFacade {
   checkReadiness(nodeNames: readonly string[], limitMs: number): Promise<void>;
   /** The SMB sessions of a file server that match, closed if asked. @throws MusterError */
   shareSessions(role: string, filter: SessionFilter, closes: boolean): Promise<readonly ShareSession[]>;
-  /** Tests the fence of an offline cluster disk between the nodes. @throws MusterError */
-  testFence(name: string, dryRun: boolean): Promise<FenceTest>;
   /** Validates the cluster, and has the earlier reports of this node. */
   validation(): Promise<{
     run(request: ValidationRequest): Promise<ValidationReport>;

@@ -14,10 +14,9 @@ import { tryFence } from "../storage/fence-trial.ts";
 import type { TrialNodes } from "../storage/fence-trial.ts";
 import type { ServiceFacade } from "./facade.ts";
 import { ANSWER_LIMITS_MS } from "./peers/rpc.ts";
-import type { Rpc } from "./peers/rpc.ts";
 import { commitToLedger } from "./storage/ledger.ts";
 
-type Service = Pick<ServiceFacade, "state" | "command" | "read" | "configuration" | "checkReadiness">;
+type Service = Pick<ServiceFacade, "state" | "command" | "read" | "configuration" | "checkReadiness" | "rpc">;
 
 const LIMIT_MS = 30_000;
 /** Why the fence of a driver cannot be tested between two nodes that are up. */
@@ -31,7 +30,7 @@ const UNTESTABLE: Readonly<Partial<Record<DiskDriverName, string>>> = {
  *
  * @throws MusterError MUSTER_INVALID_ARGUMENT if the disk cannot be tested now
  */
-export async function testFence(service: Service, rpc: Rpc, wanted: string, dryRun: boolean): Promise<FenceTest> {
+export async function testFence(service: Service, wanted: string, dryRun: boolean): Promise<FenceTest> {
   await service.read(LIMIT_MS);
   const { name, driver } = findDisk(service.state(), wanted);
   const disk = diskSpecOf(describeResource(service.state(), name).privateProperties);
@@ -56,7 +55,7 @@ export async function testFence(service: Service, rpc: Rpc, wanted: string, dryR
       return { clusterId, nodeName, diskName: quoteWord(name), generation, consent: {} };
     },
     run: async (node, step) =>
-      (await rpc.ask(node, "fenceStep", step)) ?? { kind: "failed", reason: "it does not answer" },
+      (await service.rpc.ask(node, "fenceStep", step)) ?? { kind: "failed", reason: "it does not answer" },
   };
   const trials: FenceTrial[] = [];
   for (const [index, fenced] of reachedBy.entries()) {

@@ -55,7 +55,6 @@ import { DatabaseWatch } from "./events/database-watch.ts";
 import { ServiceHistory } from "./events/history.ts";
 import { OutputOfNodes } from "./events/output-of-nodes.ts";
 import type { LinkView, ServiceFacade, ServiceStatus } from "./facade.ts";
-import { testFence } from "./fence-test.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { Incarnations } from "./incarnations.ts";
 import { linksOf, whyWaiting } from "./information.ts";
@@ -383,8 +382,6 @@ export class ClusterService implements ServiceFacade {
 
   readonly shareSessions: ServiceFacade["shareSessions"] = async (...words) =>
     (await import("./share-sessions.ts")).shareSessions(this.state(), this.rpc, ...words);
-
-  readonly testFence: ServiceFacade["testFence"] = (name, dryRun) => testFence(this, this.rpc, name, dryRun);
 
   validation(): Promise<ClusterValidation> {
     const risks = () => this.#incarnations.current?.subsystems.losses.byKind ?? null;

@@ -28,6 +28,7 @@ import { validate } from "../validation/validate.ts";
 import type { HostSettings } from "./directory/cluster-files.ts";
 import { leasePortOf } from "./engines/lease-channels.ts";
 import type { ServiceFacade } from "./facade.ts";
+import { testFence } from "./fence-test.ts";
 import { takeDown } from "./take-down.ts";
 
 const READ_LIMIT_MS = 5_000;
@@ -147,7 +148,7 @@ export class ClusterValidation {
     const spare = disks.filter(({ role, state }) => role === AVAILABLE_STORAGE && state === "Offline");
     const tests = new Map<string, Fact<FenceTest>>();
     for (const { name } of spare.slice(0, SPARE_DISKS_MAX))
-      tests.set(name, await attempt(() => this.#service.testFence(name, false)));
+      tests.set(name, await attempt(() => testFence(this.#service, name, false)));
     return disks.map(({ name }) => ({ name, test: tests.get(name) ?? null }));
   }
 

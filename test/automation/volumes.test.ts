@@ -34,9 +34,8 @@ test("a script removes a shared volume, and makes another one of its disk", asyn
   await facade.addVolume();
   const volumes = (await Cluster.Open(url, { token: TOKEN })).SharedVolumes;
   const disk = (await volumes["data"]!.Disk)!;
-  await assert.rejects(volumes.DeleteItem("data"), /is set to online/);
-  await (await volumes["data"]!.Group).Offline(0);
-  facade.followVolumes();
+  const following = setInterval(() => facade.followVolumes(), 20);
+  context.after(() => clearInterval(following));
   await volumes.DeleteItem("data");
   assert.deepEqual([await volumes.Count, await (await disk.Group).Name], [0, "Available Storage"]);
   const added = await volumes.CreateItem("archive", disk);

@@ -668,8 +668,7 @@ class SharedVolume(Thing):
         return Collection(self, ResourceGroup, "role list", reads="usedBy")
 
     def Delete(self):
-        """Return the disk of a volume to Available Storage. The role of the volume must be
-        offline."""
+        """Unmount a volume, and return its disk to Available Storage. Its files are kept."""
         self._run("volume remove", {})
 
 

@@ -3,6 +3,7 @@ import type { Handlers } from "./handlers.ts";
 import { iscsiHandlers } from "./iscsi.ts";
 import { shareHandlers } from "./shares.ts";
 import { vmHandlers } from "./vms/index.ts";
+import { volumeHandlers } from "./volumes.ts";
 
 /** The code of every procedure in model/procedures. The compiler reports one that is missing. */
 export const handlers: Handlers = {
@@ -10,4 +11,5 @@ export const handlers: Handlers = {
   ...diskHandlers,
   ...shareHandlers,
   ...iscsiHandlers,
+  ...volumeHandlers,
 };

@@ -2,7 +2,6 @@ import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { scanDevices } from "../devices.ts";
 import { responses } from "../schemas/common.ts";
-import { fenceTestRoute } from "./fence-test.ts";
 import { rbdRoutes } from "./rbd.ts";
 
 /** These start programs and read devices on every node, so they are not for users who may only read. */
@@ -20,6 +19,5 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
     },
     () => scanDevices(facade),
   );
-  fenceTestRoute(server, facade);
   rbdRoutes(server, facade);
 }

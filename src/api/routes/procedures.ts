@@ -17,7 +17,7 @@ const BODY_BYTES_MAX = 1024 ** 2;
 const FLAG = { type: "string", enum: ["true", "false"] };
 const NUMBER = { type: "string", pattern: "^[0-9]{1,15}$" };
 
-/** A route for every procedure. They name paths of the nodes and start programs there, so they need full access. */
+/** A route for every procedure. Most name paths of the nodes and start programs there, so they need full access. */
 export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void {
   for (const name of PROCEDURE_NAMES) {
     const declaration: Procedure = procedures[name];
@@ -26,7 +26,7 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
     server.route({
       method,
       url,
-      config: { needs: "Full" },
+      config: { needs: declaration.needs ?? "Full" },
       bodyLimit: BODY_BYTES_MAX,
       preValidation: (request, _reply, done) => {
         if (inBody.length > 0) request.body ??= {};

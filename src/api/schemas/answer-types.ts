@@ -8,7 +8,6 @@ import type { DomainOutcome } from "../../model/domain.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
 import type { Failover } from "../../model/failovers.ts";
-import type { FenceTest } from "../../model/fence-test.ts";
 import type { ShareSession } from "../../model/file-servers.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, OutputLine, PastView } from "../../model/history.ts";
@@ -47,7 +46,6 @@ interface OtherAnswers {
   nodeTypes: readonly NodeTypes[];
   devices: readonly DisksOfNode[];
   rbdImages: readonly ImageOfNode[];
-  fenceTest: FenceTest;
   shareSessions: readonly ShareSession[];
   domainOutcome: DomainOutcome;
   vmSnapshots: readonly MachineSnapshot[];

@@ -2,15 +2,15 @@ import type { Command as Program } from "commander";
 import { driversOf, unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
 import { describeContent } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
+import type { FenceTestOutcome } from "../../model/procedures/disks.ts";
 import { writeSize } from "../../model/sizes.ts";
 import { asking, print } from "../common.ts";
-import type { CommonOptions } from "../common.ts";
+import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
-import { list, table, talk } from "../output.ts";
+import { data, json, list, table, talk } from "../output.ts";
 import { procedureCommands } from "../procedures.ts";
 import { scan, showDisk } from "./disk-copies.ts";
-import { fenceTestCommand } from "./fence-test.ts";
 
 export function diskCommands(program: Program): void {
   const disk = program.command("disk").description("cluster disks: data that follows its role");
@@ -22,8 +22,7 @@ export function diskCommands(program: Program): void {
   asking(disk.command("show").argument("<name>").description("show a disk, with its copies and operations")).action(
     showDisk,
   );
-  procedureCommands(disk);
-  fenceTestCommand(disk);
+  procedureCommands(disk, { "disk fence-test": { print: printFenceTest } });
   declaredCommands(disk);
 }
 
@@ -67,4 +66,12 @@ async function listAvailable(options: CommonOptions): Promise<void> {
     () => disks.map(({ id }) => id),
   );
   for (const { node } of nodes.filter((one) => one.disks === null)) talk(`${node} does not answer.`);
+}
+
+/** Exits with 1 unless the fence is proven. */
+function printFenceTest(test: FenceTestOutcome, options: ChangeOptions): void {
+  const rows = test.trials.map(({ fenced, by, outcome, detail }) => [fenced, by, outcome, detail]);
+  if (options.json === true) json(test);
+  else if (rows.length > 0) data(table(["NODE", "FENCED BY", "ITS WRITE", "DETAIL"], rows));
+  if (options.dryRun !== true && !test.isProven) process.exitCode = 1;
 }

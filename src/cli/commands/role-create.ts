@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { addressOfRole, adviceOn, createRole, disksOfRole, portOfRole } from "../../client/new-role.ts";
 import { applyTemplate, TEMPLATE_NAMES } from "../../client/role-templates.ts";
+import { findVolume } from "../../client/volumes.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { Command, FieldsOf } from "../../model/commands/index.ts";
 import { isPair, namedCommands } from "../../model/commands/words.ts";
@@ -25,7 +26,6 @@ import type { Sent } from "../settle.ts";
 import { fixUnits, leaveToCluster } from "../unit-fix.ts";
 import { planDomainJoin } from "./domain.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
-import { findVolume } from "./volumes.ts";
 
 interface CreateOptions extends ChangeOptions, PartOptions {
   readonly preferredOwners?: string;

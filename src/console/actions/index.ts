@@ -11,12 +11,11 @@ import { createRoleAction } from "./new-role.ts";
 import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
 import { closeSessions, serverForms } from "./servers.ts";
-import { diskForms, storageActions } from "./storage.ts";
+import { diskForms, volumeForms } from "./storage.ts";
 
 /** The command line has code of its own for these, too. Each replaces a declared command of the same name. */
 const composed: readonly Action[] = [
   createRoleAction,
-  ...storageActions,
   closeSessions,
   exportVmAction,
   ...clusterActions,
@@ -56,7 +55,7 @@ const declared = [...namedCommands.values()]
   .map((found) => declaredAction(found, ADAPTATIONS[found.named.name]));
 
 /** Only procedures whose forms offer choices, or need other labels, are listed here. */
-const FORMS: ProcedureForms = { ...vmForms, ...diskForms, ...serverForms };
+const FORMS: ProcedureForms = { ...vmForms, ...diskForms, ...serverForms, ...volumeForms };
 
 const ofProcedures = PROCEDURE_NAMES.map((name) => procedureAction(name, FORMS[name]));
 

@@ -4,7 +4,7 @@ import { argumentsOf, enteredFields } from "../../model/procedures/declaration.t
 import type { Procedure, ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import { optionName, readTexts } from "../../model/procedures/field.ts";
 import { procedures } from "../../model/procedures/index.ts";
-import type { ProcedureName } from "../../model/procedures/index.ts";
+import type { OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
 import { sendProcedure } from "../../model/procedures/request.ts";
 import type { Action, Api, Filled, Input, Outcome, Request } from "./action.ts";
 import { namesOf } from "./filling.ts";
@@ -15,14 +15,18 @@ import type { Kind } from "./kinds.ts";
 /** Actions that are made from the declaration of a procedure. A new procedure or field needs no code here. */
 
 /** What a form can have besides its declaration. By default its preview is slow, because it calls the nodes. */
-export interface ProcedureForm extends Partial<Pick<Action, "label" | "isFrequent" | "isDestructive" | "isSlow">> {
+export interface ProcedureForm<Answer = ProcedureOutcome> extends Partial<
+  Pick<Action, "label" | "isFrequent" | "isDestructive" | "isSlow">
+> {
   /** Changes the generated inputs, for example to offer choices. */
   readonly inputs?: (inputs: readonly Input[], request: Request) => Promise<readonly Input[]> | readonly Input[];
   /** The values of fields that are not entered as they are sent. */
   readonly fields?: (request: Filled) => Promise<object> | object;
+  /** Shows the fields that its answer has besides the common ones. */
+  show?(answer: Answer): Outcome;
 }
 
-export type ProcedureForms = { readonly [Name in ProcedureName]?: ProcedureForm };
+export type ProcedureForms = { readonly [Name in ProcedureName]?: ProcedureForm<OutcomeOf<Name>> };
 
 /** The action is offered on the page of the longest noun that its name begins with. */
 export function procedureAction(name: ProcedureName, form: ProcedureForm = {}): Action {
@@ -61,9 +65,15 @@ export function procedureAction(name: ProcedureName, form: ProcedureForm = {}): 
       const outcome: ProcedureOutcome = await sendProcedure(api.call, name, input as never, { dryRun: isDryRun });
       const { message, plan, steps, warnings, next = [], unconfirmed } = outcome;
       if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
-      if (isDryRun) return { text: message, plan, lines: [...steps, ...next], warnings };
+      const shown = form.show?.(outcome);
+      if (isDryRun) return { text: message, plan, lines: [...steps, ...next], warnings, ...shown };
       const after: Outcome = isCreating ? { href: pathOf(kind, outcome.name) } : { isGone: isRemoving };
-      return { text: message ?? (steps.length === 0 ? undefined : `Done: ${steps.join(". ")}.`), warnings, ...after };
+      return {
+        text: message ?? (steps.length === 0 ? undefined : `Done: ${steps.join(". ")}.`),
+        warnings,
+        ...after,
+        ...shown,
+      };
     },
   };
 }

@@ -8,6 +8,7 @@ import { compareText, foldName } from "../state/order.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { findUser } from "../state/users.ts";
+import { volumeNamed } from "../state/volumes.ts";
 
 /** Access control. Every interface checks permissions here. */
 
@@ -27,6 +28,7 @@ export interface Wish {
   /** Names or ids of the objects that it affects. */
   readonly group?: string;
   readonly resource?: string;
+  readonly volume?: string;
 }
 
 /** The user with these credentials; null = none. Explicit credentials take precedence over the login name. */
@@ -63,7 +65,8 @@ export function checkAccess(state: ClusterState, user: UserRecord, wish: Wish): 
   });
 }
 
-function roleMeant(state: ClusterState, { group, resource }: Wish): GroupRecord | null {
+function roleMeant(state: ClusterState, { group, resource, volume }: Wish): GroupRecord | null {
+  if (volume !== undefined) return volumeNamed(state, volume)?.group ?? null;
   if (group !== undefined) return findGroup(state, group);
   return resource === undefined ? null : findGroup(state, findResource(state, resource).group);
 }

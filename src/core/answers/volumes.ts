@@ -11,7 +11,14 @@ import { roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
-import { isNodeInView, runningServer, sharedVolumes, usersOfVolume, volumeStateOn } from "../state/volumes.ts";
+import {
+  isMountAwaited,
+  isNodeInView,
+  runningServer,
+  sharedVolumes,
+  usersOfVolume,
+  volumeStateOn,
+} from "../state/volumes.ts";
 import { volumeAccessOf, volumeNamed } from "../state/volumes.ts";
 import type { SharedVolume } from "../state/volumes.ts";
 import { byName, describeGroup, nodeName } from "./describe.ts";
@@ -34,10 +41,12 @@ function describeVolume(state: ClusterState, volume: SharedVolume, path: DataPat
   const { groups, resources } = state.tables;
   const server = state.sight === null ? runningServer(state, volume) : null;
   const nodes = state.nodeIds().map((node): VolumeNodeView => {
-    if (state.sight !== null) return { node: nodeName(state, node), state: "Unavailable", reason: OUT_OF_VIEW };
+    if (state.sight !== null)
+      return { node: nodeName(state, node), state: "Unavailable", reason: OUT_OF_VIEW, isPending: false };
     const [now, why] = volumeStateOn(state, volume, node);
     const reason = now === "Active" ? "It is mounted and answers." : `${why[0]!.toUpperCase()}${why.slice(1)}.`;
-    return { node: nodeName(state, node), state: now, reason };
+    const isPending = now === "Paused" || (now === "Unavailable" && isMountAwaited(state, volume, node));
+    return { node: nodeName(state, node), state: now, reason, isPending };
   });
   const best = (["Active", "Paused"] as const).find((one) => nodes.some((node) => node.state === one)) ?? "Unavailable";
   const active = nodes.filter((node) => node.state === "Active").length;

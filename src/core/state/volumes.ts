@@ -85,6 +85,12 @@ export function answersOn(state: ClusterState, name: string, node: NodeId): bool
   return isNodeInView(state, node) && mountOn(state, name, node)?.answeredBy != null;
 }
 
+/** Whether a node that is up still has to mount a volume that is wanted, and nothing is known to prevent that. */
+export function isMountAwaited(state: ClusterState, volume: SharedVolume, node: NodeId): boolean {
+  const problem = mountOn(state, volume.name, node)?.problem ?? runningServer(state, volume)?.report?.problem ?? null;
+  return volume.isWanted && isNodeInView(state, node) && problem === null;
+}
+
 /** @returns with the reason as a clause; "" if it is active */
 export function volumeStateOn(state: ClusterState, volume: SharedVolume, node: NodeId): readonly [VolumeState, string] {
   const [mount, server] = [mountOn(state, volume.name, node), runningServer(state, volume)];

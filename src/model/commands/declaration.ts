@@ -24,6 +24,8 @@ export interface Pending {
   readonly node: string | null;
   /** The nodes of the role before a move. */
   readonly before: readonly string[];
+  /** Afterwards, wait until the nodes have mounted this shared volume. */
+  readonly volume?: string;
   /** The command's position in the log. Failures after it are reported; null = none are. */
   readonly at: { readonly epoch: number; readonly index: number } | null;
 }

@@ -21,6 +21,8 @@ export interface Procedure {
   readonly inQuery?: readonly string[];
   /** The command line offers --no-wait, because the outcome can have `pending` or `unconfirmed`. */
   readonly waits?: true;
+  /** Operators may run it on their own roles; the path names the object. Default: it needs full access. */
+  readonly needs?: "Operate";
   /** Printed below the help. */
   readonly help?: string;
   /** For the compiler alone, see {@link answer}. */

@@ -1,5 +1,6 @@
 import { as, choice, flag, name, optional } from "../commands/field.ts";
 import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../disks.ts";
+import type { FenceTest } from "../fence-test.ts";
 import { IMAGE_BYTES } from "../rbd.ts";
 import { answer, procedure } from "./declaration.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
@@ -9,6 +10,8 @@ export interface GrownDisk extends ProcedureOutcome {
   /** The size that the file system fills now. */
   readonly sizeBytes: number;
 }
+
+export interface FenceTestOutcome extends ProcedureOutcome, FenceTest {}
 
 const resource = name("the disk");
 const newName = name("its name in the cluster");
@@ -72,6 +75,12 @@ export const diskProcedures = {
       from: optional(shownAs("node", name("the node whose copy is given up; default: the node of the new copy"))),
       force: optional(flag("use the new device even if it holds data, which is lost")),
     },
+  }),
+  "disk fence-test": procedure({
+    api: "POST /disks/:resource/fence-test",
+    description: "Prove on an offline disk that the storage refuses the writes of a fenced node. It changes no data",
+    fields: { resource },
+    answers: answer<FenceTestOutcome>(),
   }),
   "disk remove": procedure({
     api: "DELETE /disks/:resource",

@@ -4,6 +4,7 @@ import { diskProcedures } from "./disks.ts";
 import { iscsiProcedures } from "./iscsi.ts";
 import { shareProcedures } from "./shares.ts";
 import { vmProcedures } from "./vms.ts";
+import { volumeProcedures } from "./volumes.ts";
 
 /** Every procedure, by its name on the command line. */
 export const procedures = {
@@ -11,6 +12,7 @@ export const procedures = {
   ...diskProcedures,
   ...shareProcedures,
   ...iscsiProcedures,
+  ...volumeProcedures,
 };
 
 export type ProcedureName = keyof typeof procedures;

@@ -49,13 +49,6 @@ export class FacadeOfCore implements ServiceFacade {
   lease = async (): Promise<null> => null;
   planRestore: ServiceFacade["planRestore"] = (state, commands) =>
     planRestore(state, commands, { registration: async () => null, admit: async () => undefined, examine: () => null });
-  testFence: ServiceFacade["testFence"] = async (name) => ({
-    name,
-    driver: "plain",
-    isProven: false,
-    trials: [],
-    summary: "",
-  });
   validationReports = new Reports("/dev/null/never-kept");
   /** It has no machines to examine, so the report has only the checks that need none. */
   validation: ServiceFacade["validation"] = async () => {

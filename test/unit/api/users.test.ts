@@ -20,6 +20,9 @@ const OPERATIONS = new Set([
   "resourceStop",
   "resourceRestart",
   "resourceHold",
+  "volumeMove",
+  "volumeMaintenance",
+  "volumeResume",
 ]);
 /** They change nothing, although they have a body. */
 const QUESTIONS = new Set(["whatIf", "clusterDiff", "sessionBegin", "sessionEnd", "sessionLink", "sessionPass"]);
@@ -95,7 +98,8 @@ describe("rights", () => {
   test("every operation asks who it is, and what that one may do", async () => {
     await makeRoles();
     const reader = await made("reader", "Read");
-    const operator = await made("operator", "Operate", { roles: ["web"] });
+    for (const cephfs of ["web", "other"]) await facade.command({ verb: "volume.add", cephfs });
+    const operator = await made("operator", "Operate", { roles: ["web", "web volume"] });
     const all = await made("all", "Full");
     const { paths } = (await ask(OWN, "GET", "/openapi.json")).body as {
       readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;

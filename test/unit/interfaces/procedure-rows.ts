@@ -1,5 +1,5 @@
 import { file } from "./rows.ts";
-import type { Rows } from "./rows.ts";
+import type { Row, Rows } from "./rows.ts";
 import { serverRows } from "./server-rows.ts";
 import { GIB } from "./site.ts";
 import type { Site } from "./site.ts";
@@ -116,6 +116,11 @@ const withMountedDisk = async (site: Site) => {
   await site.client.run("resource start", { resource: "data" });
 };
 
+const withOfflineDisk = async (site: Site) => {
+  await withDisk(site);
+  await site.client.run("resource stop", { resource: "data" });
+};
+
 const diskRows: Rows = {
   "disk add": [
     {
@@ -169,10 +174,63 @@ const diskRows: Rows = {
       error: /name the copy that is given up/,
     },
   ],
+  "disk fence-test": [
+    { before: withOfflineDisk, line: "data", form: ["data", {}], input: { resource: "data" } },
+    {
+      before: withMountedDisk,
+      line: "data",
+      form: ["data", {}],
+      input: { resource: "data" },
+      error: /must be offline/,
+    },
+  ],
   "disk remove": [
     { before: withDisk, line: "data", form: ["data", {}], input: { resource: "data" } },
     { before: withMountedDisk, line: "data", form: ["data", {}], input: { resource: "data" }, error: /'data'/ },
   ],
 };
 
-export const rows: Rows = { ...vmRows, ...diskRows, ...serverRows };
+const withVolume = async (site: Site) => {
+  await withDisk(site);
+  await site.client.procedure("volume add", { disk: "data" });
+};
+const withSuspendedVolume = async (site: Site) => {
+  await withVolume(site);
+  await site.client.procedure("volume maintenance", { volume: "data" });
+};
+const withUsedVolume = async (site: Site) => {
+  await withVolume(site);
+  await site.client.procedure("vm create", { name: "web", volume: "data", sizeBytes: GIB });
+};
+const volumeRow = (before: Row["before"], volume: string, error?: RegExp) => ({
+  before,
+  line: volume,
+  form: [volume, {}] as const,
+  input: { volume },
+  error,
+});
+
+const volumeRows: Rows = {
+  "volume add": [
+    {
+      before: withDisk,
+      line: "DATA --name one",
+      form: [null, { disk: "data", name: "one" }],
+      input: { disk: "data", name: "one" },
+    },
+    { line: "--name one", form: [null, { name: "one" }], input: { name: "one" }, error: /give either/ },
+  ],
+  "volume move": [
+    { before: withVolume, line: "data --to n3", form: ["data", { to: "n3" }], input: { volume: "data", node: "n3" } },
+    volumeRow(withVolume, "DATA", /'DATA'/),
+  ],
+  "volume maintenance": [volumeRow(withVolume, "data"), volumeRow(withVolume, "logs", /'logs'/)],
+  "volume resume": [volumeRow(withSuspendedVolume, "data"), volumeRow(withVolume, "logs", /'logs'/)],
+  "volume grow": [
+    volumeRow(withVolume, "data"),
+    volumeRow(({ client }) => client.procedure("volume add", { cephfs: "tank" }), "tank", /grows with Ceph/),
+  ],
+  "volume remove": [volumeRow(withVolume, "data"), volumeRow(withUsedVolume, "data", /'web'/)],
+};
+
+export const rows: Rows = { ...vmRows, ...diskRows, ...serverRows, ...volumeRows };

@@ -3,6 +3,7 @@ import { createApi } from "../../../src/api/server.ts";
 import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
+import { describeVolumes } from "../../../src/core/index.ts";
 import type { MachineOrder, MachineSnapshot } from "../../../src/model/machine-requests.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { confirmChanges } from "../api/servers.ts";
@@ -27,6 +28,12 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
   ];
   answers.rescanDisk = () => ({ sizeBytes: 2 * GIB });
   answers.growDisk = (node) => (calls.push(`growDisk on ${node}`), { problem: null });
+  let holder = "";
+  answers.fenceStep = (node, { action }) => {
+    calls.push(`${action} on ${node}`);
+    if (action === "take") holder = node;
+    return action === "write" && node !== holder ? { kind: "refused", reason: "reserved" } : { kind: "done" };
+  };
   answers.rbdImage = (node, order) => {
     if (order.action !== "inspect" && !order.dryRun) calls.push(`${order.action} ${order.id} on ${node}`);
     return { problem: null, warnings: [], disk: { ...EMPTY, drivers: ["rbd"], id: order.id, device: "" } };
@@ -43,14 +50,17 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
   };
 }
 
+/** The commands after which nodes mount or unmount volumes. */
+const FOLLOWED = /^(group\.(online|offline|move)|resource\.offline|volume\.add)$/;
+
 /** The nodes react within each command. Ids are made from the log position, so nothing may depend on a timer. */
 function reactAtOnce(facade: FacadeOfCore): void {
   const send = facade.command.bind(facade);
   facade.command = async (command, ...rest) => {
     if (command.verb === "audit.record") return { error: null, note: null, at: { epoch: 1, index: 0 } };
     const outcome = await send(command, ...rest);
-    if (command.verb === "group.online") facade.followVolumes();
     if (/^(share|iscsi)\.|^resource.set$/.test(command.verb)) await confirmChanges(facade);
+    if (FOLLOWED.test(command.verb)) facade.followVolumes();
     return outcome;
   };
 }
@@ -82,8 +92,9 @@ export function openSite() {
     calls,
     client: new ClusterClient({ url, token: TOKEN }),
     forms: new Forms(facade, server),
-    /** All that a request can change: the database, and the files of the nodes. */
-    summary: (): string => `${facade.durable()}\n${calls.join("\n")}`,
+    /** All that a request can change: the database, the coordinators of volumes, and the files of the nodes. */
+    summary: (): string =>
+      [facade.durable(), ...describeVolumes(facade.state()).map(({ coordinator }) => coordinator), ...calls].join("\n"),
     /** @returns what it prints @throws MusterError */
     muster(words: readonly string[]): Promise<string> {
       Object.assign(process.env, { MUSTER_CONNECT: url, MUSTER_TOKEN: TOKEN });

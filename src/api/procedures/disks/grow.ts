@@ -1,6 +1,6 @@
 import { describeDisks, describeNodes } from "../../../core/index.ts";
 import type { ClusterState } from "../../../core/index.ts";
-import { diskOf } from "../../../model/disks.ts";
+import { diskOf, isReplicated } from "../../../model/disks.ts";
 import type { DiskView, FileSystem } from "../../../model/disks.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { InputOf, OutcomeOf } from "../../../model/procedures/index.ts";
@@ -42,7 +42,7 @@ export async function growDisk(work: Work, input: InputOf<"disk grow">): Promise
     if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
     if (dryRun) return grown(newBytes);
   }
-  const sizeBytes = await (spec.driver === "drbd" ? sizeOfCopies : sizeOfShared)({ state, rpc, disk, refuse });
+  const sizeBytes = await (isReplicated(spec) ? sizeOfCopies : sizeOfShared)({ state, rpc, disk, refuse });
   const order = { disk: spec, mountPoint, fileSystem: disk.fileSystem as FileSystem };
   const answer = dryRun ? { problem: null } : await rpc.ask(ownerNode, "growDisk", order);
   if (answer === null) throw refuse(`${ownerNode} does not answer`);

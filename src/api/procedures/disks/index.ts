@@ -4,6 +4,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { diskProcedures } from "../../../model/procedures/disks.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
+import { testFence } from "../../../service/fence-test.ts";
 import type { Handlers } from "../handlers.ts";
 import type { Work } from "../work.ts";
 import { addDisk, createDisk, scan } from "./add.ts";
@@ -14,6 +15,10 @@ export const diskHandlers: Handlers<keyof typeof diskProcedures> = {
   "disk create": createDisk,
   "disk grow": growDisk,
   "disk replace": replaceCopy,
+  "disk fence-test": async (work, { resource }) => {
+    const test = await testFence(work.facade, resource, work.dryRun);
+    return { ...work.outcome(test.name, { message: test.summary }), ...test };
+  },
   "disk remove": removeDisk,
 };
 

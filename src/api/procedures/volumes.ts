@@ -1,0 +1,86 @@
+import { findDisk } from "../../client/disk-choice.ts";
+import { expectedOf } from "../../client/settle.ts";
+import { findVolume } from "../../client/volumes.ts";
+import type { Pending } from "../../model/commands/declaration.ts";
+import { invalid } from "../../model/errors.ts";
+import type { Command } from "../../model/inputs.ts";
+import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
+import type { InputOf } from "../../model/procedures/index.ts";
+import type { volumeProcedures } from "../../model/procedures/volumes.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { growDisk } from "./disks/grow.ts";
+import type { Handlers } from "./handlers.ts";
+import type { Work } from "./work.ts";
+
+/** A volume is a role, so most of these send a command about that role or its server. */
+export const volumeHandlers: Handlers<keyof typeof volumeProcedures> = {
+  "volume add": addVolume,
+  "volume move": async (work, { volume, node }) => {
+    const { role } = await findVolume(work.reader, volume);
+    const message = `The coordinator of volume '${volume}' is moving.`;
+    return send(work, volume, { verb: "group.move", group: role, ...(node !== undefined && { node }) }, message, {
+      volume,
+    });
+  },
+  "volume maintenance": async (work, { volume }) => {
+    const { server } = await findVolume(work.reader, volume);
+    const message = `Volume '${volume}' is being unmounted. To mount it again: muster volume resume ${volume}`;
+    return send(work, volume, { verb: "resource.offline", resource: server }, message, {});
+  },
+  "volume resume": async (work, { volume }) => {
+    const { role } = await findVolume(work.reader, volume);
+    return send(work, volume, { verb: "group.online", group: role }, `Volume '${volume}' is being mounted.`, {
+      volume,
+    });
+  },
+  "volume grow": async (work, { volume, sizeBytes }) => {
+    const { disk } = await findVolume(work.reader, volume);
+    if (disk === null) throw invalid("volume", `'${volume}' is not on a cluster disk. It grows with Ceph`);
+    return growDisk(work, { resource: disk, sizeBytes });
+  },
+  "volume remove": removeVolume,
+};
+
+/** Sends the only command of a procedure. @param wait what the client waits for, besides the effect of the command */
+async function send(
+  work: Work,
+  name: string,
+  command: Command,
+  message: string,
+  wait: Partial<Pending>,
+): Promise<ProcedureOutcome> {
+  const expected = await expectedOf(work.reader, command);
+  const { at, note, plan } = await work.command(command);
+  if (work.dryRun) return work.outcome(name, { plan });
+  return work.outcome(name, { message: note ?? message, pending: { ...expected!, ...wait, at } });
+}
+
+async function addVolume(work: Work, input: InputOf<"volume add">): Promise<ProcedureOutcome> {
+  const disk = input.disk === undefined ? undefined : (await findDisk(work.reader, input.disk)).name;
+  const name = input.name ?? disk ?? input.cephfs;
+  if (name === undefined) throw invalid("disk", "give either a cluster disk or a file system of Ceph (--cephfs)");
+  const start = {
+    settled: "online",
+    noun: "role",
+    name: `${name} volume`,
+    node: null,
+    before: [],
+    volume: name,
+  } as const;
+  return send(work, name, { verb: "volume.add", ...input, disk, name }, `Added volume '${name}'.`, start);
+}
+
+async function removeVolume(work: Work, { volume: name }: InputOf<"volume remove">): Promise<ProcedureOutcome> {
+  const volume = await findVolume(work.reader, name);
+  const stop: Command = { verb: "group.offline", group: volume.role };
+  const removal: Command = { verb: "volume.remove", volume: name };
+  // A removal that would be refused must not stop the volume.
+  const plan = await work.rehearse([stop, removal]);
+  if (work.dryRun) return work.outcome(name, { plan });
+  work.remains(`The volume may be offline. To mount it again: muster volume resume ${name}`);
+  await work.complete(stop);
+  await work.command(removal);
+  const rest =
+    volume.disk === null ? "" : ` Its files are still on the disk: muster disk show ${quoteWord(volume.disk)}`;
+  return work.outcome(name, { message: `Removed volume '${name}'.${rest}`, object: volume });
+}

@@ -1,0 +1,52 @@
+import { as, name, optional } from "../commands/field.ts";
+import { volumeCommands } from "../commands/volumes.ts";
+import { answer, procedure } from "./declaration.ts";
+import type { GrownDisk } from "./disks.ts";
+import { imageSize } from "./disks.ts";
+import { shownAs } from "./field.ts";
+
+const added = volumeCommands["volume.add"].fields;
+const volume = name("the volume");
+
+/** POST /volumes and DELETE /volumes/:volume belong to the commands that these procedures send. */
+export const volumeProcedures = {
+  "volume add": procedure({
+    api: "POST /volume-additions",
+    description: "Mount a cluster disk or a CephFS on all nodes, at /ClusterStorage/NAME. Its files are kept",
+    arguments: [],
+    fields: { ...added, network: shownAs("names", added.network), cephConf: shownAs("path", added.cephConf) },
+    waits: true,
+  }),
+  "volume move": procedure({
+    api: "POST /volumes/:volume/move",
+    description: "Move the coordinator of a volume. Its I/O pauses for a moment",
+    fields: { volume, node: optional(as("to", shownAs("node", name("default: the best other node")))) },
+    needs: "Operate",
+    waits: true,
+  }),
+  "volume maintenance": procedure({
+    api: "POST /volumes/:volume/maintenance",
+    description: "Stop the roles that use a volume, and unmount it on all nodes",
+    fields: { volume },
+    needs: "Operate",
+    waits: true,
+  }),
+  "volume resume": procedure({
+    api: "POST /volumes/:volume/resume",
+    description: "Take a volume out of maintenance, and start its roles again",
+    fields: { volume },
+    needs: "Operate",
+    waits: true,
+  }),
+  "volume grow": procedure({
+    api: "POST /volumes/:volume/grow",
+    description: "Use the space that was added to the disk of a volume. It stays mounted",
+    fields: { volume, sizeBytes: imageSize("only for a Ceph image: enlarge it to this size first, such as 20G") },
+    answers: answer<GrownDisk>(),
+  }),
+  "volume remove": procedure({
+    api: "POST /volumes/:volume/removal",
+    description: "Unmount a volume, and return its disk to Available Storage. Its files are kept",
+    fields: { volume },
+  }),
+};
