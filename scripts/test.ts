@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { attempt, retryIfAllowed } from "./testing/attempts.ts";
 import type { AttemptOptions, Result } from "./testing/attempts.ts";
 import { endedSeconds } from "./testing/leftovers.ts";
@@ -5,20 +6,26 @@ import { install } from "./testing/packages.ts";
 import { CI_SUITES } from "./testing/sample.ts";
 import { QUICK, SUITES } from "./testing/suites.ts";
 import type { Suite } from "./testing/suites.ts";
-import { summarize } from "./testing/summary.ts";
+import { lineOf, summarize, TABLE_HEADING } from "./testing/summary.ts";
 
 /**
  * `npm test`: the quick suites. `npm run test:ci`: these and a fixed sample of the others. `npm run test:all`:
  * everything. `npm test -- unit lab`: the whole suites whose names begin so; with `test:ci`, their samples.
+ * `npm test` prints a line for each suite and the failures. `--verbose`, `test:ci` and `test:all` print everything.
  *
  * Installs the Debian packages that suites need when it runs as root. A suite that cannot run is named; that is a
  * failure for `test:ci`, for `test:all`, and with CI set.
  */
 
+/** One more than two cores, because the tests of the service mostly wait. */
+const POOL_SIZE = Math.max(3, availableParallelism());
+
 const words = process.argv.slice(2);
 const [isSample, isAll] = [words.includes("--ci"), words.includes("--all")];
-const names = words.filter((word) => word !== "--ci" && word !== "--all");
-const available = isSample ? CI_SUITES : isAll || names.length > 0 ? SUITES : QUICK;
+const names = words.filter((word) => !["--ci", "--all", "--verbose"].includes(word));
+const isQuick = !isSample && !isAll && names.length === 0;
+const isQuiet = !isSample && !isAll && !words.includes("--verbose");
+const available = isSample ? CI_SUITES : isQuick ? QUICK.map(shortened) : SUITES;
 const unknown = names.find((word) => !available.some(({ name }) => name.startsWith(word)));
 if (unknown !== undefined) {
   process.stderr.write(`There is no suite '${unknown}'. Suites: ${available.map(({ name }) => name).join(", ")}\n`);
@@ -28,24 +35,36 @@ if (unknown !== undefined) {
 const interrupted = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupted.abort());
 const options: AttemptOptions = {
-  environment: isSample ? { TEST_SAMPLE: "1" } : { TEST_SAMPLE: "0", NLB_LONG: "1" },
+  environment: {
+    TEST_QUICK: isQuick ? "1" : "0",
+    ...(isSample ? { TEST_SAMPLE: "1" } : { TEST_SAMPLE: "0", NLB_LONG: "1" }),
+  },
+  isQuiet,
   signal: interrupted.signal,
   print: (text) => void process.stdout.write(text),
 };
 
 const suites = choose();
-options.print(`${suites.map(({ name, covers }) => `${name.padEnd(30)}${covers}\n`).join("")}\n`);
+if (!isQuiet) options.print(`${suites.map(({ name, covers }) => `${name.padEnd(30)}${covers}\n`).join("")}\n`);
 if (isAll && names.length === 0) options.print("This runs everything, and takes more than two hours on two cores.\n");
 install([...new Set(suites.flatMap((suite) => suite.needs ?? []))]);
 const installedSeconds = process.uptime();
 endedSeconds(); // what the installation took is no suite's
-const { text, hasPassed } = summarize(await playAll(), isSample || isAll || (process.env["CI"] ?? "") !== "");
+if (isQuiet) options.print(`${TABLE_HEADING}\n`);
+const mustAllRun = isSample || isAll || (process.env["CI"] ?? "") !== "";
+const { text, hasPassed } = summarize(await playAll(), mustAllRun, !isQuiet);
 options.print(text);
+if (isQuick) options.print("This ran a part of the generated cases and seeds. To run all: npm run test:ci\n");
 options.print(
   `${interrupted.signal.aborted ? "Interrupted after " : ""}${process.uptime().toFixed(0)} s in all, ` +
     `${installedSeconds.toFixed(0)} s of them to install packages\n`,
 );
 process.exitCode = hasPassed && !interrupted.signal.aborted ? 0 : 1;
+
+/** In `npm test` no long suite waits, so those that compute take their turn in the pool. */
+function shortened({ isComputing, ...suite }: Suite): Suite {
+  return { ...suite, command: suite.quickCommand ?? suite.command, isPooled: suite.isPooled ?? isComputing };
+}
 
 function choose(): readonly Suite[] {
   const isWanted = ({ name }: Suite): boolean => names.length === 0 || names.some((word) => name.startsWith(word));
@@ -58,8 +77,9 @@ async function playAll(): Promise<readonly Result[]> {
   const computing = play(suites.filter(({ isComputing }) => isComputing === true));
   const others = suites.filter(({ isComputing, isAlone }) => isComputing !== true && isAlone !== true);
   const isLast = ({ name, isBesideLab }: Suite): boolean => name === "lab" || isBesideLab === true;
-  const quick = await play(others.filter((suite) => QUICK.includes(suite)));
-  const between = others.filter((suite) => !QUICK.includes(suite) && !isLast(suite));
+  const isOfQuick = (suite: Suite): boolean => QUICK.some(({ name }) => name === suite.name);
+  const quick = await runQuick(others.filter(isOfQuick));
+  const between = others.filter((suite) => !isOfQuick(suite) && !isLast(suite));
   const middle = await Promise.all([
     play(between.filter(({ isSecondLane }) => isSecondLane !== true)),
     play(between.filter(({ isSecondLane }) => isSecondLane === true)),
@@ -74,8 +94,30 @@ async function playAll(): Promise<readonly Result[]> {
   return all;
 }
 
-async function play(lane: readonly Suite[]): Promise<readonly Result[]> {
+/** After the build, the pool runs beside the suites with real clusters. Longer runs keep the two apart. */
+async function runQuick(quick: readonly Suite[]): Promise<readonly Result[]> {
+  const built = await play(quick.filter(({ name }) => name === "build"));
+  const pool = play(
+    quick.filter(({ isPooled }) => isPooled === true),
+    POOL_SIZE,
+  );
+  if (!isQuick) await pool;
+  const clusters = await play(quick.filter(({ name, isPooled }) => name !== "build" && isPooled !== true));
+  return [...built, ...(await pool), ...clusters];
+}
+
+/** Runs the suites in their order, `width` at a time. */
+async function play(lane: readonly Suite[], width = 1): Promise<readonly Result[]> {
   const results: Result[] = [];
-  for (const suite of lane) if (!interrupted.signal.aborted) results.push(await attempt(suite, options));
+  const waiting = lane.values();
+  const work = async (): Promise<void> => {
+    for (const suite of waiting) {
+      if (interrupted.signal.aborted) return;
+      const result = await attempt(suite, options);
+      if (isQuiet) options.print(`${lineOf(result)}\n`);
+      results.push(result);
+    }
+  };
+  await Promise.all(Array.from({ length: width }, work));
   return results;
 }

@@ -1,7 +1,7 @@
 import { join, relative } from "node:path";
 import { RETRY_MARKER, VIOLATION_MARKER } from "../../test/support/safety.ts";
 import { isThere } from "./packages.ts";
-import type { FailedTest } from "./progress.ts";
+import type { FailedTest, SkippedTest } from "./progress.ts";
 import { ROOT, runSuite } from "./run-suite.ts";
 import type { Suite } from "./suites.ts";
 
@@ -32,6 +32,8 @@ export interface AttemptOptions {
   readonly environment: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
   readonly print: (text: string) => void;
+  /** Prints nothing of a suite that passes, and no titles of the passing tests of one that fails. */
+  readonly isQuiet?: boolean;
 }
 
 export interface Result {
@@ -42,6 +44,7 @@ export interface Result {
   /** Why it did not run, or the output of each attempt that failed. */
   readonly reason: string;
   readonly failedTests: readonly FailedTest[];
+  readonly skippedTests: readonly SkippedTest[];
   /** One line for each safety violation. If there is one, the suite has failed. */
   readonly violations: readonly string[];
   /** One line for each test that needed a second attempt. */
@@ -49,16 +52,17 @@ export interface Result {
 }
 
 /** Runs a suite once, unless a program that it needs is missing. */
-export async function attempt(suite: Suite, { environment, signal, print }: AttemptOptions): Promise<Result> {
+export async function attempt(suite: Suite, options: AttemptOptions): Promise<Result> {
+  const { environment, signal, print, isQuiet = false } = options;
   const missing = (suite.needs ?? []).filter((program) => !isThere(program));
   if (missing.length > 0) {
-    const nothing = { seconds: 0, processorSeconds: 0, failedTests: [], violations: [], retried: [] };
+    const nothing = { seconds: 0, processorSeconds: 0, failedTests: [], skippedTests: [], violations: [], retried: [] };
     return { ...nothing, suite, outcome: "not run", reason: `needs ${missing.join(", ")}` };
   }
   const startedMs = performance.now();
-  const isBeside = suite.isComputing === true || suite.isBesideLab === true || suite.isSecondLane === true;
-  if (!isBeside) print(`\n=== ${suite.name}\n`);
-  const { hasPassed, output, processorSeconds, failedTests } = await runSuite({
+  const isBeside = (suite.isComputing ?? suite.isPooled ?? suite.isBesideLab ?? suite.isSecondLane) === true;
+  if (!isBeside && !isQuiet) print(`\n=== ${suite.name}\n`);
+  const { hasPassed, output, processorSeconds, failedTests, skippedTests } = await runSuite({
     command: suite.isComputing === true ? [...IN_BACKGROUND, ...suite.command] : suite.command,
     environment: {
       ...environment,
@@ -68,16 +72,18 @@ export async function attempt(suite: Suite, { environment, signal, print }: Atte
     stillSecondsMax: STILL_SECONDS_MAX,
     processorSecondsMax: suite.processorSecondsMax,
     signal,
-    print: isBeside ? undefined : print,
+    print: isBeside || isQuiet ? undefined : print,
   });
   const seconds = (performance.now() - startedMs) / 1_000;
   const violations = linesAfter(VIOLATION_MARKER, output);
   const outcome = hasPassed && violations.length === 0 ? "passed" : "failed";
-  if (isBeside) print(`\n=== ${suite.name}, beside the others\n${output}`);
-  print(`=== ${suite.name}: ${outcome === "passed" ? "passed" : "FAILED"} in ${seconds.toFixed(1)} s\n`);
+  if (!isQuiet) {
+    if (isBeside) print(`\n=== ${suite.name}, beside the others\n${output}`);
+    print(`=== ${suite.name}: ${outcome === "passed" ? "passed" : "FAILED"} in ${seconds.toFixed(1)} s\n`);
+  } else if (outcome === "failed") print(`\n=== ${suite.name}\n${withoutPassing(output)}\n`);
   const reason = outcome === "passed" ? "" : reasonOf(output);
   const retried = linesAfter(RETRY_MARKER, output);
-  return { suite, seconds, processorSeconds, outcome, reason, failedTests, violations, retried };
+  return { suite, seconds, processorSeconds, outcome, reason, failedTests, skippedTests, violations, retried };
 }
 
 /**
@@ -99,11 +105,17 @@ export async function retryIfAllowed(first: Result, options: AttemptOptions): Pr
   return {
     ...second,
     suite,
+    skippedTests: first.skippedTests,
     seconds: first.seconds + second.seconds,
     processorSeconds: first.processorSeconds + second.processorSeconds,
     reason: hasPassed ? first.reason : `${first.reason}\n--- the second attempt\n${second.reason}`,
     retried: [...first.retried, ...(hasPassed ? names : []), ...second.retried],
   };
+}
+
+/** What tests printed, and the titles of those that failed. The summary has the details of the failures. */
+function withoutPassing(output: string): string {
+  return output.replace(/^✖ failing tests:.*/ms, "").replaceAll(/^ *[✔▶ℹ﹣] .*\n/gm, "");
 }
 
 /** The rest of each line that has the marker, without duplicates. */

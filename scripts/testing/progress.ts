@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
+import { resolve } from "node:path";
 import type { TestEvent } from "node:test/reporters";
 
 /** A node:test reporter that records the running tests in a file, so that they are known after a suite was killed. */
@@ -12,17 +13,23 @@ interface Note {
   readonly hasFailed?: boolean;
   /** It failed by itself, not because a subtest did. */
   readonly isOwnFailure?: boolean;
+  /** Why it was skipped. */
+  readonly skip?: string;
 }
 
 export default async function* report(events: AsyncIterable<TestEvent>): AsyncGenerator<string> {
   for await (const { type, data } of events) {
     if (type !== "test:dequeue" && type !== "test:complete") continue;
     const what = type === "test:dequeue" ? "begins" : "ends";
-    const { file = "", name, nesting: depth } = data;
+    const { name, nesting: depth } = data;
+    // one-process.ts makes a suite of each file, with the path as its name.
+    const file = depth === 0 && /^\S+\.ts$/.test(name) ? resolve(name) : (data.file ?? "");
+    const skipped = type === "test:complete" ? data.skip : undefined;
+    const skip = skipped === true ? "no reason is given" : skipped || undefined;
     const hasFailed = type === "test:complete" && !data.details.passed;
     const error = hasFailed ? (data.details.error as { failureType?: string } | undefined) : undefined;
     const isOwnFailure = hasFailed && error?.failureType !== "subtestsFailed";
-    yield `${JSON.stringify({ what, file, name, depth, hasFailed, isOwnFailure } satisfies Note)}\n`;
+    yield `${JSON.stringify({ what, file, name, depth, hasFailed, isOwnFailure, skip } satisfies Note)}\n`;
   }
 }
 
@@ -56,6 +63,14 @@ export function failedTests(path: string): readonly FailedTest[] {
   const isCause = (note: Note): boolean =>
     note.isOwnFailure === true || !failed.some(({ file, isOwnFailure }) => file === note.file && isOwnFailure === true);
   return failed.filter(isCause).map(({ file, name }) => ({ file, name }));
+}
+
+export interface SkippedTest extends FailedTest {
+  readonly reason: string;
+}
+
+export function skippedTests(path: string): readonly SkippedTest[] {
+  return readNotes(path).flatMap(({ file, name, skip }) => (skip === undefined ? [] : [{ file, name, reason: skip }]));
 }
 
 function remove(names: string[], name: string): void {

@@ -1,16 +1,19 @@
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { endedSeconds, endProcesses, findOrphans, processesOf, removeOrphans, SUITE_VARIABLE } from "./leftovers.ts";
-import { failedTests, notesLength, runningTests } from "./progress.ts";
-import type { FailedTest } from "./progress.ts";
+import type { Orphans } from "./leftovers.ts";
+import { failedTests, notesLength, runningTests, skippedTests } from "./progress.ts";
+import type { FailedTest, SkippedTest } from "./progress.ts";
 
 /** Runs one suite to its end, or to its limit, and leaves nothing of it. */
 
 export const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+/** Runs the test files that follow it in one process. */
+export const ONE_PROCESS = "scripts/testing/one-process.ts";
 
 export interface SuiteRun {
   readonly command: readonly string[];
@@ -33,10 +36,13 @@ export interface SuiteResult {
   readonly processorSeconds: number;
   /** Of node:test; none when the suite was stopped. */
   readonly failedTests: readonly FailedTest[];
+  readonly skippedTests: readonly SkippedTest[];
 }
 
 const LOOK_MS = 1_000;
+const MEASURE_MS_MAX = 15_000;
 const GRACE_SECONDS = 10;
+const ORPHAN_GRACE_MS = 5_000;
 let count = 0;
 
 export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
@@ -55,21 +61,30 @@ export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
   const reason = await Promise.race([program.ended, limit(run, mark, progress, program.ended)]);
   const isEnded = typeof reason === "string";
   if (isEnded) say(`\nKilled: ${reason}. Running then:\n${linesOf(runningTests(notes))}`);
+  // A suite that was killed could not clean up.
   const left = isEnded ? [] : await leftProcesses(mark, run.graceSeconds ?? GRACE_SECONDS);
   await endProcesses(mark);
   const processorSeconds = await program.processorSeconds;
-  const { namespaces, labs } = await findOrphans();
-  const made = [
-    ...namespaces.filter((name) => !before.namespaces.includes(name)),
-    ...labs.filter((name) => !before.labs.includes(name)),
-  ];
-  await removeOrphans({ namespaces, labs });
+  const made = isEnded ? [] : await newOrphans(before);
+  await removeOrphans(await findOrphans());
+  const skipped = skippedTests(notes);
   const failed = isEnded ? [] : failedTests(notes);
   rmSync(directory, { recursive: true, force: true });
-  // A suite that was killed could not clean up.
-  const leftovers = isEnded ? [] : [...left, ...made];
+  const leftovers = [...left, ...made];
   if (leftovers.length > 0) say(`\nIt left behind:\n${linesOf(leftovers)}`);
-  return { hasPassed: reason === 0 && leftovers.length === 0, output, processorSeconds, failedTests: failed };
+  // Tests of the command line reset the exit code, which may belong to an earlier file in their process.
+  const hasPassed = reason === 0 && failed.length === 0 && leftovers.length === 0;
+  return { hasPassed, output, processorSeconds, failedTests: failed, skippedTests: skipped };
+}
+
+/** Waits a moment for them to disappear: the runner's own tests make and remove orphans beside other suites. */
+async function newOrphans(before: Orphans): Promise<readonly string[]> {
+  const known = new Set([...before.namespaces, ...before.labs]);
+  for (const deadlineMs = performance.now() + ORPHAN_GRACE_MS; ; await sleep(100)) {
+    const { namespaces, labs } = await findOrphans();
+    const made = [...namespaces, ...labs].filter((name) => !known.has(name));
+    if (made.length === 0 || performance.now() > deadlineMs) return made;
+  }
 }
 
 function linesOf(texts: readonly string[]): string {
@@ -94,8 +109,7 @@ function start(
     `--test-reporter=${reporters[at]}`,
     `--test-reporter-destination=${reporters[at + 1]}`,
   ]);
-  const isTest = words.indexOf("--test");
-  if (isTest >= 0) words.splice(isTest + 1, 0, ...options);
+  if (words.includes("--test") || words.includes(ONE_PROCESS)) words.unshift(...options);
   // The runner's own tests run it inside node:test. Hide that from the nested run.
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined, ...environment, [SUITE_VARIABLE]: mark };
   const child = spawn(program, words, { cwd: ROOT, env, stdio: ["ignore", "pipe", "pipe"] });
@@ -143,12 +157,18 @@ async function limit(
   let hasEnded = false;
   void ended.then(() => (hasEnded = true));
   const progressed = new Progress(stillSecondsMax * 1_000, performance.now());
+  let [used, measureAtMs] = [0, 0];
   while (!hasEnded) {
     await sleep(LOOK_MS);
     if (signal?.aborted === true) return "it was interrupted";
     let now = progress();
     if (processorSecondsMax !== undefined) {
-      const used = processesOf(mark).reduce((sum, { processorSeconds }) => sum + processorSeconds, 0);
+      // Reading all of /proc is expensive, so a suite is not measured again before it could reach its limit.
+      if (performance.now() >= measureAtMs) {
+        used = processesOf(mark).reduce((sum, { processorSeconds }) => sum + processorSeconds, 0);
+        const leftMs = ((processorSecondsMax - used) * 1_000) / availableParallelism();
+        measureAtMs = performance.now() + Math.min(leftMs, MEASURE_MS_MAX);
+      }
       if (used > processorSecondsMax) return `it may take ${processorSecondsMax} s of processor time`;
       now += Math.floor(used);
     }

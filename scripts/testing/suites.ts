@@ -1,6 +1,6 @@
 import { globSync } from "node:fs";
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { ROOT } from "./run-suite.ts";
+import { ONE_PROCESS, ROOT } from "./run-suite.ts";
 
 /** The suites, with the most informative failures first. */
 
@@ -9,12 +9,16 @@ export interface Suite {
   /** Printed at the start of a run. */
   readonly covers: string;
   readonly command: readonly string[];
+  /** Replaces the command in a plain `npm test`. */
+  readonly quickCommand?: readonly string[];
   /** Programs it cannot do without. */
   readonly needs?: readonly string[];
   /** Of all its processes together; for suites that only compute, which a busy machine must not fail. */
   readonly processorSecondsMax?: number;
   /** It runs beside all others from the beginning, with the processor time that they leave. */
   readonly isComputing?: true;
+  /** It does not race the clock, so it runs at the same time as other suites with this mark. */
+  readonly isPooled?: true;
   /** It runs beside the lab, whose hosts mostly wait: it is short, needs no network, and leaves dist/ alone. */
   readonly isBesideLab?: true;
   /** It is long and often waits, so it runs beside the suites between the quick ones and the lab. */
@@ -35,6 +39,19 @@ function nodeTest(concurrency: number, ...patterns: string[]): string[] {
     ? files
     : files.filter((file) => !QUICK_FILES.includes(file));
   return ["node", "--disable-warning=ExperimentalWarning", "--test", `--test-concurrency=${concurrency}`, ...others];
+}
+
+/** Files that limit the time of their process, or change it permanently. */
+const OWN_PROCESS = [
+  "test/unit/core/scale.test.ts",
+  "test/unit/core/networks.test.ts",
+  "test/unit/quorum/survival.test.ts",
+];
+
+/** All files in one process, which loads the sources once. */
+function oneProcess(...patterns: string[]): string[] {
+  const files = globSync(patterns, { cwd: ROOT }).filter((file) => !OWN_PROCESS.includes(file));
+  return ["node", "--disable-warning=ExperimentalWarning", ONE_PROCESS, ...files.sort()];
 }
 
 export const MACHINES = ["corosync", "ip", "nft", "openssl", "ping"];
@@ -110,64 +127,99 @@ const MATRIX_SAMPLE = ["owner/power-off", "coordinator/pause", "bridge/recreate"
 );
 const SIMULATION = "test/simulation";
 
-/** `npm test`. */
+/** @returns a command that runs so many seeds of each simulator */
+function simulations(cluster: number, lease: number, nlb: number): string[] {
+  const seeds = { main: cluster, "lease/main": lease, "nlb/main": nlb };
+  const commands = Object.entries(seeds).map(([file, count]) => `node ${SIMULATION}/${file}.ts --seeds ${count}`);
+  return ["sh", "-ec", commands.join("; ")];
+}
+
+const UNIT = { processorSecondsMax: 600, isBuilt: true, isPooled: true } as const;
+
+/** `npm test`. The pooled suites start in this order, so the long ones come first. */
 export const QUICK: readonly Suite[] = [
-  { name: "types", covers: "the compiler", command: ["npm", "run", "--silent", "check"] },
+  {
+    name: "build",
+    covers: "the published package, which later suites start",
+    command: ["node", "scripts/build.ts"],
+    quickCommand: ["node", "scripts/build.ts", "--quick"],
+  },
+  {
+    name: "unit: service",
+    covers: "the parts of the service, of storage and of virtual machines",
+    command: oneProcess(
+      "test/unit/{service,history,host,security,bench,checkpoints,platform,qemu,storage,support,validation}/*.test.ts",
+      "test/unit/witness/witness.test.ts",
+    ),
+    ...UNIT,
+  },
+  {
+    name: "unit: command line",
+    covers: "the command line; its agreement with forms and scripts",
+    command: oneProcess("test/unit/{cli,interfaces}/*.test.ts"),
+    ...UNIT,
+  },
+  {
+    name: "unit: API",
+    covers: "API, client, console forms, CIM",
+    command: oneProcess("test/unit/{api,client,console,providers}/*.test.ts"),
+    ...UNIT,
+  },
+  { name: "types", covers: "the compiler", command: ["npm", "run", "--silent", "check"], isPooled: true },
   {
     name: "lint",
     covers: "oxlint, the direction of imports, purity, banned words",
     command: ["npm", "run", "--silent", "lint"],
+    isPooled: true,
+  },
+  {
+    name: "unit: decisions",
+    covers: "core, quorum, log, lease, load balancing; the log of the previous release",
+    command: oneProcess(
+      "test/unit/{quorum,core,log,lease,nlb,model}/*.test.ts",
+      "test/{conformance,matrix,recorded}/*.test.ts",
+    ),
+    ...UNIT,
+  },
+  {
+    name: "unit: own process",
+    covers: "the files that cannot share a process",
+    command: nodeTest(1, ...OWN_PROCESS),
+    ...UNIT,
+  },
+  {
+    name: "automation",
+    covers: "scripts in JavaScript and Python, as docs/how-to/automation.md has them",
+    command: oneProcess("test/automation/*.test.ts"),
+    needs: ["python3"],
+    processorSecondsMax: 300,
+    isPooled: true,
   },
   {
     name: "docs",
     covers: "the reference follows the code; links and paths exist",
     command: ["node", "scripts/generate-docs.ts", "--check"],
-  },
-  { name: "build", covers: "the published package, which later suites start", command: ["node", "scripts/build.ts"] },
-  {
-    name: "unit",
-    covers: "decisions, quorum, log, lease, service, API, command; the log of the previous release",
-    command: nodeTest(
-      2,
-      "test/unit/{quorum,core,history,log,lease,nlb,service,api,client,cli,host,model,security,bench}/*.test.ts",
-      "test/unit/{console,interfaces}/*.test.ts",
-      "test/unit/providers/*.test.ts",
-      "test/unit/{checkpoints,platform,qemu,storage,support,validation}/*.test.ts",
-      "test/unit/witness/witness.test.ts",
-      "test/{conformance,matrix,recorded}/*.test.ts",
-    ),
-    processorSecondsMax: 900,
-    isBuilt: true,
-  },
-  {
-    name: "automation",
-    covers: "scripts in JavaScript and Python, as docs/how-to/automation.md has them",
-    command: nodeTest(2, "test/automation/*.test.ts"),
-    needs: ["python3"],
-    processorSecondsMax: 300,
+    isPooled: true,
   },
   {
     name: "stories",
     covers: "inputs and golden logs of the core",
     command: nodeTest(2, "test/stories/*.test.ts"),
     processorSecondsMax: 120,
+    isPooled: true,
   },
   {
     name: "scenarios",
     covers: "fixed scenarios in the simulators; the hunt itself",
-    command: nodeTest(1, `${SIMULATION}/**/*.test.ts`),
+    command: oneProcess(`${SIMULATION}/**/*.test.ts`),
     processorSecondsMax: 300,
     isComputing: true,
   },
   {
     name: "short simulations",
     covers: "some seeds of whole clusters, of the lease and of load balancing",
-    command: [
-      "sh",
-      "-ec",
-      `node ${SIMULATION}/main.ts --seeds 20; node ${SIMULATION}/lease/main.ts --seeds 50; node ` +
-        `${SIMULATION}/nlb/main.ts --seeds 200`,
-    ],
+    command: simulations(20, 50, 200),
+    quickCommand: simulations(8, 20, 80),
     processorSecondsMax: 300,
     isComputing: true,
   },
@@ -175,6 +227,7 @@ export const QUICK: readonly Suite[] = [
     name: "runner",
     covers: "the test runner: hangs, leftovers, second attempts, safety violations",
     command: nodeTest(1, "test/runner/*.test.ts"),
+    quickCommand: oneProcess("test/runner/{suites,words}.test.ts"),
     needs: ["ip"],
   },
   {

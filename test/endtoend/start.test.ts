@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readlinkSync } from "node:fs";
 import { after, afterEach, test } from "node:test";
 import type { ClusterView } from "../../src/model/views.ts";
+import { LONG } from "../support/sample.ts";
 import { Launcher } from "./support/launcher.ts";
 import type { NodeAnswer } from "./support/launcher.ts";
 import { commandLine, isAlive, kill } from "./support/processes.ts";
@@ -81,7 +82,7 @@ test("npm start forms three nodes and serves; Ctrl-C stops everything", async ()
   await sandbox.assertNothingLeft();
 });
 
-test("SIGKILL of the launcher: all end by themselves; the next start clears what is left", async () => {
+test("SIGKILL of the launcher: all end by themselves; the next start clears what is left", LONG, async () => {
   const launcher = await Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", String(PORT)] });
   const { processId } = await until("the role answers", serves);
   assert.ok(sandbox.processes().length > 7);
@@ -101,7 +102,7 @@ test("SIGKILL of the launcher: all end by themselves; the next start clears what
   await sandbox.assertNothingLeft();
 });
 
-test("SIGTERM, and a second cluster beside the first", async () => {
+test("SIGTERM, and a second cluster beside the first", LONG, async () => {
   const [first, second] = await Promise.all([
     Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", String(PORT)] }),
     Launcher.start(sandbox, {

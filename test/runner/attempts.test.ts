@@ -55,3 +55,24 @@ describe("second attempts", { concurrency: true }, () => {
     assert.match(text, /second attempt:\n {2}some: the owner is cut off: no answer\n/);
   });
 });
+
+describe("a quiet run", { concurrency: true }, () => {
+  async function printedBy(file: string): Promise<string> {
+    let printed = "";
+    const print = (text: string): void => void (printed += text);
+    const options = { environment: {}, signal: new AbortController().signal, print, isQuiet: true };
+    const result = await attempt({ name: "some", covers: "", command: ["node", "--test", file] }, options);
+    return printed + summarize([result], false, false).text;
+  }
+
+  test("prints the failures, and no passing titles", async () => {
+    const printed = await printedBy("test/runner/fails.ts");
+    assert.match(printed, /✖ fails/);
+    assert.doesNotMatch(printed, /passes/);
+  });
+
+  test("names the tests that were left out, with the reason", async () => {
+    const printed = await printedBy("test/runner/changes-process.ts");
+    assert.match(printed, /^\nLeft out \(needs root\):\n {2}test\/runner\/changes-process\.ts › is skipped\n/);
+  });
+});

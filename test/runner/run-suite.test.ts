@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { hasEnded } from "../../scripts/testing/leftovers.ts";
-import { Progress, ROOT, runSuite } from "../../scripts/testing/run-suite.ts";
+import { ONE_PROCESS, Progress, ROOT, runSuite } from "../../scripts/testing/run-suite.ts";
 import { until } from "../support/until.ts";
 import { CANNOT } from "../unit/network/test-network.ts";
 
@@ -74,6 +74,45 @@ describe("a suite", { concurrency: true }, () => {
     });
     assert.equal(hasPassed, false);
     assert.match(output, /It left behind:\n {2}process \d+: sleep 100000\n/);
+  });
+});
+
+describe("files that share a process", { concurrency: true }, () => {
+  const pathOf = (name: string): string => `test/runner/${name}.ts`;
+  const run = (...names: string[]) =>
+    runSuite({
+      command: ["node", ONE_PROCESS, ...names.map(pathOf)],
+      stillSecondsMax: STILL_SECONDS_MAX,
+      processorSecondsMax: 4,
+    });
+
+  test("have their own hooks, helpers and environment, and name their skipped tests", async () => {
+    const { hasPassed, output, skippedTests } = await run("changes-process", "clean-process");
+    assert.equal(hasPassed, true, output);
+    assert.match(output, /✔ finds a clean process/);
+    assert.deepEqual(skippedTests, [
+      { file: join(ROOT, pathOf("changes-process")), name: "is skipped", reason: "needs root" },
+    ]);
+  });
+
+  test("fail if one has failed or cannot be loaded, whatever the later ones do", async () => {
+    const { hasPassed, failedTests } = await run("fails", "missing", "changes-process");
+    assert.equal(hasPassed, false);
+    assert.deepEqual(
+      failedTests.map(({ name }) => name),
+      ["fails", pathOf("missing")],
+    );
+  });
+
+  test("fail if one exits, even with code 0", async () => {
+    const { hasPassed, output } = await run("exits", "passes");
+    assert.equal(hasPassed, false);
+    assert.match(output, /exited during test\/runner\/exits\.ts/);
+  });
+
+  test("name the one that was running when they were killed", async () => {
+    const { output } = await run("passes", "computes");
+    assert.match(output, /Running then:\n {2}\S+computes\.ts/);
   });
 });
 

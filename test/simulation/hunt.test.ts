@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { ROOT } from "../../scripts/testing/run-suite.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
+import { LONG } from "../support/sample.ts";
 import { hunt } from "./hunter.ts";
 
 const table = new URL("faulty-simulators.ts", import.meta.url);
@@ -38,7 +39,7 @@ test("a seed that never finishes has failed", async () => {
   assert.deepEqual(failures, [{ simulator: "endless", seed: 7, error: "did not finish within 300 ms" }]);
 });
 
-test("the command runs every simulator and counts the seeds", () => {
+test("the command runs every simulator and counts the seeds", LONG, () => {
   const { status, stdout, stderr } = command("--minutes", "0.00001", "--from", "1", "--jobs", "1", "--json");
   assert.equal(status, 0, stderr);
   const one = { seeds: 1, failed: 0 };

@@ -1,6 +1,23 @@
 /** `npm run test:ci` sets this. Without it a test file runs all its scenarios. */
 export const IS_SAMPLE = process.env["TEST_SAMPLE"] === "1";
 
+/** A plain `npm test` sets this. CI, `npm test -- SUITE` and a single file run everything. */
+const IS_QUICK = process.env["TEST_QUICK"] === "1";
+const QUICK_DIVISOR = 5;
+
+/** The options of a test that is too expensive for `npm test`. */
+export const LONG = { skip: IS_QUICK && "long; run: npm run test:ci" };
+
+/** How many generated cases to run: `count`, or a fifth of it in `npm test`. */
+export function caseCount(count: number): number {
+  return IS_QUICK ? Math.ceil(count / QUICK_DIVISOR) : count;
+}
+
+/** All generated cases, or every fifth in `npm test`. */
+export function casesOf<Case>(all: readonly Case[]): readonly Case[] {
+  return IS_QUICK ? all.filter((_, index) => index % QUICK_DIVISOR === 0) : all;
+}
+
 export interface Sampled {
   /** CI runs it. Choose for coverage and time, never so that a check passes. */
   readonly isSampled?: true;

@@ -9,10 +9,11 @@ import { fileURLToPath } from "node:url";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { readProcesses } from "../../../src/platform/process-table.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
+import { LONG } from "../../support/sample.ts";
 
 const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));
 
-describe("resource test: a resource is tried without a cluster", () => {
+describe("resource test: a resource is tried without a cluster", LONG, () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-resource-test-"));
   after(() => rmSync(directory, { recursive: true, force: true }));
 

@@ -12,6 +12,7 @@ import { bagsOf, namedCommands, optionFields, optionOf, subjectOf } from "../../
 import type { NamedCommand } from "../../../src/model/commands/words.ts";
 import { ErrorCatalogue, MusterError } from "../../../src/model/errors.ts";
 import type { ErrorCode } from "../../../src/model/errors.ts";
+import { casesOf } from "../../support/sample.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { serveLocally } from "../api/local-api.ts";
 
@@ -298,19 +299,13 @@ describe("the error names the problem, and what to do", () => {
   }
 
   test("unknown options and wrong choices of every command there is", () =>
-    collect(
-      [...programs].flatMap(([path, command]) => wrongOptions(path, command)),
-      problemOf,
-    ));
+    collect(casesOf([...programs].flatMap(([path, command]) => wrongOptions(path, command))), problemOf));
 
   test("times and numbers that are none", () =>
-    collect(
-      [...programs].flatMap(([path, command]) => wrongNumbers(path, command)),
-      problemOf,
-    ));
+    collect(casesOf([...programs].flatMap(([path, command]) => wrongNumbers(path, command))), problemOf));
 
   test("unknown names, values and properties of every declared command", () =>
-    collect([...namedCommands.values()].flatMap(wrongDeclared), problemOf));
+    collect(casesOf([...namedCommands.values()].flatMap(wrongDeclared)), problemOf));
 
   test("unknown names of everything that can be shown", () =>
     collect(

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { Command, Score } from "../../../src/model/inputs.ts";
+import { caseCount } from "../../support/sample.ts";
 import { SEED } from "../../support/seed.ts";
 import { Dice, Driver } from "./driver.ts";
 
@@ -10,7 +11,7 @@ import { Dice, Driver } from "./driver.ts";
  * failures and scores. Orders are answered late and in any order. `FOLLOWING_WORLDS=10000` runs more.
  */
 
-const WORLDS = Number(process.env["FOLLOWING_WORLDS"] ?? 30);
+const WORLDS = Number(process.env["FOLLOWING_WORLDS"] ?? caseCount(30));
 const NODES = ["node1", "node2", "node3", "node4"];
 const FOLLOWS: Readonly<Record<string, string>> = { db: "fs", app: "db", batch: "fs" };
 const ROLES = ["fs", ...Object.keys(FOLLOWS)];

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { LossOutcome } from "../../../src/core/index.ts";
+import { caseCount } from "../../support/sample.ts";
 import { SEED } from "../../support/seed.ts";
 import { Dice } from "./driver.ts";
 import type { Driver } from "./driver.ts";
@@ -12,7 +13,7 @@ import { build, worldOf } from "./placement-worlds.ts";
  * one at risk does not, and roles move where "why" predicted. `SEED` selects other worlds.
  */
 
-const WORLDS = 350;
+const WORLDS = caseCount(350);
 
 /** A cluster in which something may be out of the ordinary already. */
 function begin(dice: Dice): Driver {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { caseCount } from "../../support/sample.ts";
 import { SEED } from "../../support/seed.ts";
 import { Dice } from "./driver.ts";
 import type { Driver } from "./driver.ts";
@@ -12,7 +13,7 @@ import type { Role, World } from "./placement-worlds.ts";
  * that need one, all have one afterwards. `PLACEMENT_WORLDS=1000000` runs more, `SEED` others.
  */
 
-const WORLDS = Number(process.env["PLACEMENT_WORLDS"] ?? 1_300);
+const WORLDS = Number(process.env["PLACEMENT_WORLDS"] ?? caseCount(1_300));
 
 type Places = ReadonlyMap<string, string>;
 

@@ -6,6 +6,7 @@ import type { StepResult } from "../../../src/core/index.ts";
 import { violationsOf } from "../../../src/core/placement/affinity.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import * as fc from "../../support/fast-check.ts";
+import { caseCount } from "../../support/sample.ts";
 import { Driver } from "./driver.ts";
 
 /**
@@ -15,7 +16,7 @@ import { Driver } from "./driver.ts";
 
 const NODES = 4;
 const GROUPS = ["g0", "g1", "g2", "g3", "g4"];
-const RUNS = Number(process.env["PLACEMENT_RUNS"] ?? 60);
+const RUNS = Number(process.env["PLACEMENT_RUNS"] ?? caseCount(60));
 
 type Act =
   | { readonly kind: "command"; readonly command: Command }

@@ -4,6 +4,7 @@ import * as core from "../../../src/core/index.ts";
 import type { Hypothesis, Plan } from "../../../src/model/explanations.ts";
 import { failsWith } from "../../support/errors.ts";
 import * as fc from "../../support/fast-check.ts";
+import { caseCount } from "../../support/sample.ts";
 import { Driver } from "./driver.ts";
 
 /** "What if?" answers with what then happens: the same code decides, and resources always obey. */
@@ -174,7 +175,7 @@ describe("what if", () => {
           }
         },
       ),
-      { numRuns: 150, seed: Number(process.env["SEED"] ?? 11) },
+      { numRuns: caseCount(150), seed: Number(process.env["SEED"] ?? 11) },
     );
   });
 });

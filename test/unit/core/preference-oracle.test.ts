@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { caseCount } from "../../support/sample.ts";
 import { SEED } from "../../support/seed.ts";
 import { Dice, Driver } from "./driver.ts";
 
@@ -9,7 +10,7 @@ import { Dice, Driver } from "./driver.ts";
  * every path that places them. "Best" is computed as in docs/concepts/failover.md, without code of the core.
  */
 
-const WORLDS = Number(process.env["PLACEMENT_WORLDS"] ?? 80);
+const WORLDS = Number(process.env["PLACEMENT_WORLDS"] ?? caseCount(80));
 
 interface Member {
   readonly name: string;

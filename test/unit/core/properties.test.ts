@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { ClusterState, StepResult } from "../../../src/core/index.ts";
+import { caseCount } from "../../support/sample.ts";
 import { World } from "./world.ts";
 
-const SEEDS = Number(process.env["SEEDS"] ?? 40);
+const SEEDS = Number(process.env["SEEDS"] ?? caseCount(40));
 const FROM = Number(process.env["FROM"] ?? 1);
 const TURNS = 600;
 
