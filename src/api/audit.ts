@@ -164,7 +164,10 @@ class AuditReporter {
     const role = commands.map((one) => this.#describe(one, true).role).findLast((one) => one !== null) ?? null;
     if (why === null || this.#mayReportRefusal(change.who))
       this.#facade.history.events.own("Asked", askedText(change), { group: role });
-    this.#add({ ...change, role, count: 1, refusedIds });
+    // The entry of its only command may read the same.
+    const isRepeated =
+      why === null && commands.length === 1 && this.#describe(commands[0]!, false).what === change.what;
+    if (!isRepeated) this.#add({ ...change, role, count: 1, refusedIds });
   }
 
   /** Records an action before it is carried out, because this node may not survive it. @throws MusterError */

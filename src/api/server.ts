@@ -46,7 +46,6 @@ import { shareSessionRoutes } from "./routes/share-sessions.ts";
 import { supportRoutes } from "./routes/support.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { unitRoutes } from "./routes/units.ts";
-import { userRoutes } from "./routes/users.ts";
 import { validationRoutes } from "./routes/validation.ts";
 import { whatIfRoutes } from "./routes/what-if.ts";
 import { ClusterDocumentSchema } from "./schemas/document.ts";
@@ -130,7 +129,6 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       joiningRoutes(routes as ApiServer, facade);
       domainRoutes(routes as ApiServer, facade);
       keyRoutes(routes as ApiServer, facade);
-      userRoutes(routes as ApiServer, facade);
       alertRoutes(routes as ApiServer, facade);
       documentRoutes(routes as ApiServer, facade);
       backupRoutes(routes as ApiServer, facade);

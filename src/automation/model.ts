@@ -117,8 +117,9 @@ export interface Cluster extends Everything {
   readonly NetInterfaces: Collection<NetInterface> & Indexed<NetInterface>;
   /**
    * Give the cluster a computer account in Active Directory, or repair that account. `domain`: its name in DNS. `user`:
-   * who may create or use the account. `password`: it is not stored. `name`: of the account; default: that of the
-   * cluster. `ou`: the container for a new computer object.
+   * someone who may create the computer object, or has full control of a prestaged one. `password`: it is not stored.
+   * `name`: of the account, at most 15 characters; default: the name of the cluster. `ou`: where a new computer object
+   * goes, as OU=Servers,DC=example,DC=org.
    */
   JoinDomain(
     domain: FieldsOf<"cluster join-domain">["domain"],
@@ -127,9 +128,12 @@ export interface Cluster extends Everything {
     name?: FieldsOf<"cluster join-domain">["name"],
     ou?: FieldsOf<"cluster join-domain">["ou"],
   ): Promise<DomainOutcome>;
-  /** Remove the cluster's name from DNS and forget its computer account. `force`: do not contact the domain. */
+  /**
+   * Remove the cluster's name from DNS, and forget its computer account. `force`: do not contact the domain: the
+   * account and the DNS record stay as they are.
+   */
   LeaveDomain(force?: FieldsOf<"cluster leave-domain">["force"]): Promise<DomainOutcome>;
-  /** Change the password of the cluster's computer account now. */
+  /** Change the password of the cluster's computer account now. This happens every 30 days anyway. */
   ChangeDomainPassword(): Promise<DomainOutcome>;
   /** Validate the cluster, and return the report. `fix`: make the repairs that findings name. */
   Validate(fix?: FieldsOf<"cluster validate">["fix"]): Promise<ValidationReport>;
@@ -262,11 +266,14 @@ export interface ResourceGroup {
   /** Delete a role and its resources. `force`: even if it is online. */
   Delete(force?: FieldsOf<"role delete">["force"]): Promise<void>;
   /**
-   * Give its file server a computer account in the cluster's domain, and restart the server. `ou`: the container for a
-   * new computer object.
+   * Give a file server a computer account in the cluster's domain, or repair it. This restarts the server. `ou`: where
+   * a new computer object goes, as OU=Servers,DC=example,DC=org.
    */
   JoinDomain(ou?: FieldsOf<"role join-domain">["ou"]): Promise<DomainOutcome>;
-  /** Disable the computer account of its file server, and restart the server. `force`: do not contact the domain. */
+  /**
+   * Disable the computer account of a file server, and remove its name from DNS. This restarts the server. `force`: do
+   * not contact the domain: the account and the DNS record stay as they are.
+   */
   LeaveDomain(force?: FieldsOf<"role leave-domain">["force"]): Promise<DomainOutcome>;
 }
 

@@ -35,10 +35,7 @@ const sessions = {
   share: optional(line("only this share")),
   file: optional(line("only clients that have this file open; the end of its path is enough")),
 };
-const group = name("the role of a file server");
 const ofVm = { group: name("the virtual machine") };
-const ou = optional(line("the container for a new computer object"));
-const force = optional(flag("do not contact the domain"));
 
 export const requests = {
   "share user add": { ...addUser, words: addUser.description, fields: { role: server, user, password, groups } },
@@ -64,39 +61,6 @@ export const requests = {
     api: "POST /validations",
     words: "Validate the cluster, and return the report",
     fields: { fix: optional(flag("make the repairs that findings name")) },
-  },
-  "cluster join-domain": {
-    api: "POST /domain/join",
-    words: "Give the cluster a computer account in Active Directory, or repair that account",
-    fields: {
-      domain: line("its name in DNS"),
-      user: line("who may create or use the account"),
-      password: line("it is not stored"),
-      name: optional(line("of the account; default: that of the cluster")),
-      ou,
-    },
-  },
-  "cluster leave-domain": {
-    api: "POST /domain/leave",
-    words: "Remove the cluster's name from DNS and forget its computer account",
-    fields: { force },
-    inQuery: ["force"],
-  },
-  "cluster change-domain-password": {
-    api: "POST /domain/change-password",
-    words: "Change the password of the cluster's computer account now",
-    fields: {},
-  },
-  "role join-domain": {
-    api: "POST /groups/:group/join-domain",
-    words: "Give its file server a computer account in the cluster's domain, and restart the server",
-    fields: { group, ou },
-  },
-  "role leave-domain": {
-    api: "POST /groups/:group/leave-domain",
-    words: "Disable the computer account of its file server, and restart the server",
-    fields: { group, force },
-    inQuery: ["force"],
   },
 } satisfies Readonly<Record<string, Request>>;
 

@@ -163,7 +163,8 @@ export async function runProcedure<Name extends ProcedureName>(
 /** What goes to the standard output. */
 export function printResult(outcome: ProcedureOutcome, options: ChangeOptions): void {
   const { name, steps, plan, object } = outcome;
-  if (options.json === true) return json(plan ?? object ?? outcome);
+  // The procedures of the domain have a field `object` of their own, which is a name.
+  if (options.json === true) return json(plan ?? (typeof object === "object" ? object : outcome));
   if (options.output === "name") return data(name);
   for (const step of steps) data(`${options.dryRun === true ? "To do" : "Done"}: ${step}`);
   if (plan !== undefined) data(planText(plan));

@@ -12,10 +12,3 @@ export interface UserView {
   readonly certificate: string | null;
   readonly login: string | null;
 }
-
-/** A new token of a user, or for a joining host. */
-export interface IssuedToken {
-  /** It is shown only once. */
-  readonly token: string;
-  readonly expiresAtWallMs: number;
-}

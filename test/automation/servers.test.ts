@@ -81,7 +81,8 @@ test("in JavaScript", async (context) => {
   await assert.rejects(cluster.JoinDomain("no domain", "admin", "x"), /not the DNS name of a domain/);
   await assert.rejects(cluster.ResourceGroups["web"]!.JoinDomain(), /web/);
   await assert.rejects(cluster.Run("cluster leave-domain", { dryRun: true } as never), /no such field/);
-  assert.deepEqual(await cluster.LeaveDomain(true), { object: "", warnings: [] });
+  const { object, warnings } = await cluster.LeaveDomain(true);
+  assert.deepEqual([object, warnings], ["", []]);
   assert.equal(await cluster.Domain, null);
   check();
 });
@@ -132,7 +133,8 @@ assert cluster.Domain["domain"] == "ad.example.org"
 refused("not the DNS name of a domain", lambda: cluster.JoinDomain("no domain", "admin", "x"))
 refused("web", cluster.ResourceGroups["web"].JoinDomain)
 refused("no such field", lambda: cluster.Run("cluster leave-domain", dryRun=True))
-assert cluster.LeaveDomain(True) == {"object": "", "warnings": []}
+left = cluster.LeaveDomain(True)
+assert (left["object"], left["warnings"]) == ("", [])
 assert cluster.Domain is None
 `;
 

@@ -147,21 +147,23 @@ class Cluster(Root):
 
     def JoinDomain(self, domain, user, password, name=None, ou=None):
         """Give the cluster a computer account in Active Directory, or repair that account.
-        `domain`: its name in DNS. `user`: who may create or use the account. `password`: it is
-        not stored. `name`: of the account; default: that of the cluster. `ou`: the container for
-        a new computer object."""
+        `domain`: its name in DNS. `user`: someone who may create the computer object, or has
+        full control of a prestaged one. `password`: it is not stored. `name`: of the account, at
+        most 15 characters; default: the name of the cluster. `ou`: where a new computer object
+        goes, as OU=Servers,DC=example,DC=org."""
         return self._run(
             "cluster join-domain",
             {"domain": domain, "user": user, "password": password, "name": name, "ou": ou},
         )
 
     def LeaveDomain(self, force=None):
-        """Remove the cluster's name from DNS and forget its computer account. `force`: do not
-        contact the domain."""
+        """Remove the cluster's name from DNS, and forget its computer account. `force`: do not
+        contact the domain: the account and the DNS record stay as they are."""
         return self._run("cluster leave-domain", {"force": force})
 
     def ChangeDomainPassword(self):
-        """Change the password of the cluster's computer account now."""
+        """Change the password of the cluster's computer account now. This happens every 30 days
+        anyway."""
         return self._run("cluster change-domain-password", {})
 
     def Validate(self, fix=None):
@@ -360,13 +362,15 @@ class ResourceGroup(Thing):
         self._run("role delete", {"force": force})
 
     def JoinDomain(self, ou=None):
-        """Give its file server a computer account in the cluster's domain, and restart the
-        server. `ou`: the container for a new computer object."""
+        """Give a file server a computer account in the cluster's domain, or repair it. This
+        restarts the server. `ou`: where a new computer object goes, as
+        OU=Servers,DC=example,DC=org."""
         return self._run("role join-domain", {"ou": ou})
 
     def LeaveDomain(self, force=None):
-        """Disable the computer account of its file server, and restart the server. `force`: do
-        not contact the domain."""
+        """Disable the computer account of a file server, and remove its name from DNS. This
+        restarts the server. `force`: do not contact the domain: the account and the DNS record
+        stay as they are."""
         return self._run("role leave-domain", {"force": force})
 
 

@@ -1,7 +1,9 @@
 import { diskHandlers } from "./disks/index.ts";
+import { domainHandlers } from "./domain.ts";
 import type { Handlers } from "./handlers.ts";
 import { iscsiHandlers } from "./iscsi.ts";
 import { shareHandlers } from "./shares.ts";
+import { tokenHandlers } from "./tokens.ts";
 import { vmHandlers } from "./vms/index.ts";
 import { volumeHandlers } from "./volumes.ts";
 
@@ -12,4 +14,6 @@ export const handlers: Handlers = {
   ...shareHandlers,
   ...iscsiHandlers,
   ...volumeHandlers,
+  ...domainHandlers,
+  ...tokenHandlers,
 };

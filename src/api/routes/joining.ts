@@ -3,9 +3,7 @@ import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { responses } from "../schemas/common.ts";
-import { IssueTokenSchema, JoinRequestSchema, ReadySchema } from "../schemas/joining.ts";
-
-const HOUR_MS = 3_600_000;
+import { JoinRequestSchema, ReadySchema } from "../schemas/joining.ts";
 
 /** Routes for a joining machine. It has no API token yet, and presents the join token instead. */
 export const JOIN_PATH = "/v1/join";
@@ -31,20 +29,6 @@ export function joiningRoutes(server: ApiServer, facade: ServiceFacade): void {
         });
       return { node: facade.nodeName, epoch: status.epoch };
     },
-  );
-
-  server.post(
-    "/join-tokens",
-    {
-      schema: {
-        operationId: "nodeToken",
-        tags: ["node"],
-        summary: "Create a token with which one machine may join",
-        body: IssueTokenSchema,
-        response: responses("token"),
-      },
-    },
-    async (request) => facade.joining.issue(request.body.validMs ?? HOUR_MS),
   );
 
   server.post(

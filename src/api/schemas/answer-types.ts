@@ -16,7 +16,6 @@ import type { MachineSnapshot } from "../../model/machine-requests.ts";
 import type { OverviewView } from "../../model/overview.ts";
 import type { OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
 import type { ImageAnswer } from "../../model/rbd.ts";
-import type { IssuedToken } from "../../model/users.ts";
 import type { ValidationReport, ValidationSummary } from "../../model/validation.ts";
 import type { NodeTypes } from "../../model/views.ts";
 import type { JoinAnswer } from "../../service/peers/joining.ts";
@@ -40,7 +39,6 @@ interface OtherAnswers {
   validationReport: ValidationReport;
   validationSummaries: readonly ValidationSummary[];
   join: JoinAnswer;
-  token: IssuedToken;
   alertTrials: readonly AlertTrial[];
   unitFixes: readonly UnitFix[];
   nodeTypes: readonly NodeTypes[];

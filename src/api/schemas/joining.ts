@@ -4,18 +4,7 @@ import { LINKS_MAX } from "../../model/identifiers.ts";
 
 /** Schemas for joining a cluster. */
 
-const MINUTE_MS = 60_000;
-const WEEK_MS = 7 * 24 * 60 * MINUTE_MS;
-
 export const ReadySchema = Type.Object({ node: Type.String(), epoch: Type.Number() });
-export const IssueTokenSchema = Type.Object(
-  {
-    validMs: Type.Optional(
-      Type.Integer({ minimum: MINUTE_MS, maximum: WEEK_MS, description: "How long it is valid; default one hour." }),
-    ),
-  },
-  closed,
-);
 export const JoinRequestSchema = Type.Object(
   {
     id: Type.String({ maxLength: 32 }),

@@ -6,30 +6,22 @@ import { isFileServer } from "../../model/file-servers.ts";
 import { newRole } from "../../model/new-role.ts";
 import type { NewRole } from "../../model/new-role.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
-import { monotonicMs } from "../../platform/clock.ts";
-import { asking, changing, print, timeoutMs } from "../common.ts";
+import { asking, print, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { json, list, moment, table, talk } from "../output.ts";
 import { existingPassword } from "../password.ts";
-import { settle } from "../settle.ts";
+import type { Options } from "../procedures.ts";
+import { procedureCommands } from "../procedures.ts";
 
 /** Active Directory: docs/how-to/active-directory.md. */
 
 /** For the domain's part of `role create`, whose --timeout is for the start. The node bounds each step itself. */
 const PATIENT = { timeout: "5m" };
-const OU = ["--ou <dn>", "where a new computer object goes, as OU=Servers,DC=example,DC=org"] as const;
-const FORCE = ["--force", "do not contact the domain: the account and the DNS record stay as they are"] as const;
 
 interface DomainOptions extends ChangeOptions {
   readonly ou?: string;
   readonly force?: boolean;
-}
-
-interface JoinOptions extends DomainOptions {
-  readonly user: string;
-  readonly passwordFile?: string;
-  readonly name?: string;
 }
 
 export function clusterDomainCommands(cluster: Program): void {
@@ -39,44 +31,19 @@ export function clusterDomainCommands(cluster: Program): void {
       const view = await (await connect(options)).ask("cluster domain");
       print(options, view, () => domainText(view));
     });
-  changing(cluster.command("join-domain").argument("<domain>", "its name in DNS"))
-    .description("give the cluster a computer account in Active Directory, or repair that account")
-    .option("--user <name>", "who may create or use the account; the password is not stored", "Administrator")
-    .option("--password-file <path>", "read the password from this file, - for standard input; default: prompt")
-    .option("--name <name>", "of the account, at most 15 characters; default: the name of the cluster")
-    .option(...OU)
-    .action(async (domain: string, options: JoinOptions) => {
-      const { user, name, ou } = options;
-      const client = await connect(options);
-      const password = await existingPassword(options.passwordFile, user);
-      const outcome = await request(client, "/domain/join", options, { domain, user, password, name, ou });
-      report(options, outcome, `The cluster ${options.dryRun === true ? "would join" : "joined"} ${domain}`);
-    });
-  changing(cluster.command("leave-domain"))
-    .description("remove the cluster's name from DNS and forget its computer account")
-    .option(...FORCE)
-    .action(async (options: DomainOptions) => {
-      const outcome = await request(await connect(options), "/domain/leave", options);
-      report(options, outcome, `The cluster ${options.dryRun === true ? "would leave" : "left"} the domain`);
-      if (options.dryRun !== true) talk("Its computer object stays until a domain administrator deletes it.");
-    });
-  changing(cluster.command("change-domain-password"))
-    .description("change the password of the cluster's computer account now; this happens every 30 days anyway")
-    .action(async (options: DomainOptions) => {
-      const outcome = await request(await connect(options), "/domain/change-password", options);
-      report(options, outcome, `The password ${options.dryRun === true ? "would be" : "was"} changed`);
-    });
-}
-
-export function roleDomainCommands(role: Program): void {
-  changing(role.command("join-domain").argument("<role>", "a file server"))
-    .description("give a file server a computer account in the cluster's domain, or repair it; restarts the server")
-    .option(...OU)
-    .action((name: string, options: DomainOptions) => changeRole(name, "join", options));
-  changing(role.command("leave-domain").argument("<role>", "a file server"))
-    .description("disable the computer account of a file server and remove its name from DNS; restarts the server")
-    .option(...FORCE)
-    .action((name: string, options: DomainOptions) => changeRole(name, "leave", options));
+  procedureCommands(cluster, {
+    "cluster join-domain": {
+      replaces: ["user", "password"],
+      define: (command) =>
+        command
+          .option("--user <name>", "who may create or use the account; the password is not stored", "Administrator")
+          .option("--password-file <path>", "read the password from this file, - for standard input; default: prompt"),
+      fields: async (options) => {
+        const { user, passwordFile } = options as Options & { readonly user: string; readonly passwordFile?: string };
+        return { user, password: await existingPassword(passwordFile, user) };
+      },
+    },
+  });
 }
 
 /**
@@ -110,19 +77,6 @@ export async function planDomainJoin(
       throw error;
     }
   };
-}
-
-async function changeRole(name: string, verb: "join" | "leave", options: DomainOptions): Promise<void> {
-  const limitMs = timeoutMs(options);
-  const client = await connect(options);
-  const outcome = await request(client, rolePath(name, verb), options, { ou: options.ou });
-  if (outcome.restart !== undefined) {
-    const { resource, at } = outcome.restart;
-    const sent = { settled: "online", noun: "resource", name: resource, node: null, before: [], at } as const;
-    await settle(client, sent, monotonicMs() + limitMs, options.json === true ? undefined : talk);
-  }
-  const done = options.dryRun === true ? `would ${verb}` : verb === "join" ? "joined" : "left";
-  report(options, outcome, `Role '${name}' ${done} the domain`);
 }
 
 function rolePath(role: string, verb: "join" | "leave"): string {

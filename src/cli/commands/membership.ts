@@ -5,7 +5,6 @@ import { joinCluster } from "../../host/join.ts";
 import type { JoinOptions } from "../../host/join.ts";
 import { ownMembership, startService, stopService } from "../../host/service-control.ts";
 import { ownName } from "../../host/settings.ts";
-import { readDuration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import { asking, printPlan } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
@@ -13,11 +12,13 @@ import { connect } from "../connect.ts";
 import { addressesOf, becomingMember, changingMachine, leftOutNotes } from "../machine-options.ts";
 import type { MachineChangeOptions, MemberOptions } from "../machine-options.ts";
 import { showMachinePlan } from "../machine-plan.ts";
-import { data, json, talk } from "../output.ts";
+import { json, talk } from "../output.ts";
 import { joinOverSsh, reaching } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
 import { directoryOf, requireRoot } from "../own-machine.ts";
+import { procedureCommands } from "../procedures.ts";
 import { readSecret } from "../secrets.ts";
+import { printingToken } from "../tokens.ts";
 import { planClean, planJoin } from "./host-plans.ts";
 
 const STOP_LIMIT_MS = 1_500_000;
@@ -29,17 +30,12 @@ interface AddOptions extends CommonOptions, SshOptions {
 
 /** How machines become nodes, and how they stop being ones. */
 export function membershipCommands(node: Program): void {
-  asking(node.command("token").description("create a single-use token for joining the cluster"))
-    .option("--valid <time>", "how long it is valid: 30m, 2h", "60m")
-    .action(async (options: CommonOptions & { readonly valid: string }) => {
-      const issued = await issueToken(options, options.valid);
-      if (options.json) json(issued);
-      else data(issued.token);
-      talk(
-        `Valid once, until ${new Date(issued.expiresAtWallMs).toISOString()}. On the machine that joins, run: ` +
-          "muster node join TOKEN",
-      );
-    });
+  procedureCommands(node, {
+    "node token": printingToken(
+      (until) =>
+        `Valid once, until ${new Date(until).toISOString()}. On the machine that joins, run: muster node join TOKEN`,
+    ),
+  });
   becomingMember(
     node
       .command("join")
@@ -62,19 +58,6 @@ export function membershipCommands(node: Program): void {
   changingMachine(node.command("reset").description("delete this machine's membership; its service must be stopped"))
     .option("--force", "even if the node has not been removed from the cluster")
     .action(reset);
-}
-
-async function issueToken(
-  options: CommonOptions,
-  valid = "60m",
-): Promise<{ readonly token: string; readonly expiresAtWallMs: number }> {
-  const validMs = readDuration(valid);
-  if (validMs === null)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
-      field: "--valid",
-      problem: "a duration with a unit, such as 30m or 2h",
-    });
-  return (await connect(options)).send("POST", "/v1/join-tokens", { body: { validMs } });
 }
 
 async function join(word: string, options: MemberOptions): Promise<void> {
@@ -118,7 +101,7 @@ async function add(host: string, options: AddOptions): Promise<void> {
       options,
     );
   }
-  const { token } = await issueToken(options);
+  const { token } = await (await connect(options)).procedure("node token", {});
   joinOverSsh({ host, token, words: ["node", "join", "-"], byHand: "muster node join TOKEN" }, options);
 }
 

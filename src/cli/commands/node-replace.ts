@@ -151,7 +151,7 @@ async function vacate(client: ClusterClient, node: string, limitMs: number): Pro
   talk(note ?? `Removed the old machine of ${node} from the cluster.`);
   await followRotation(client, limitMs, `Repeat this command to finish the replacement of ${node}.`);
   talk(AFTER_ROTATION);
-  return (await client.send<{ readonly token: string }>("POST", "/v1/join-tokens", { body: {} })).token;
+  return (await client.procedure("node token", {})).token;
 }
 
 /** Through `disk.replace`, on a node that is up. @throws MusterError if a device cannot be used */

@@ -11,7 +11,6 @@ import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
 import { list, table } from "../output.ts";
 import { crashTestCommand } from "./crash-test.ts";
-import { roleDomainCommands } from "./domain.ts";
 import { createCommand } from "./role-create.ts";
 import { logCommand } from "./role-log.ts";
 
@@ -36,7 +35,6 @@ export function roleCommands(program: Program): void {
   declaredCommands(role, ["create"]);
   logCommand(role);
   crashTestCommand(role);
-  roleDomainCommands(role);
 }
 
 /** The private properties that `role show` prints first, with their labels. */

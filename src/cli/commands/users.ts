@@ -1,13 +1,10 @@
 import type { Command as Program } from "commander";
-import { readDuration } from "../../model/durations.ts";
-import { MusterError } from "../../model/errors.ts";
 import type { UserView } from "../../model/users.ts";
-import { asking } from "../common.ts";
-import type { CommonOptions } from "../common.ts";
-import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { listCommand, showCommand } from "../looking.ts";
-import { data, json, list, moment, talk } from "../output.ts";
+import { list, moment } from "../output.ts";
+import { procedureCommands } from "../procedures.ts";
+import { printingToken } from "../tokens.ts";
 
 /** `muster user`: manages access for users other than root on a node. */
 export function userCommands(program: Program): void {
@@ -29,35 +26,12 @@ export function userCommands(program: Program): void {
     ].join("\n"),
   );
   declaredCommands(user);
-  asking(
-    user
-      .command("token")
-      .argument("<user>", "its name or id")
-      .description("create a token for a user, and revoke the previous one"),
-  )
-    .option("--valid <time>", "how long it is valid: 12h, 90d", "90d")
-    .action(makeToken);
-}
-
-async function makeToken(name: string, options: CommonOptions & { readonly valid: string }): Promise<void> {
-  const validMs = readDuration(options.valid);
-  if (validMs === null)
-    throw new MusterError("MUSTER_INVALID_ARGUMENT", {
-      field: "--valid",
-      problem: "a duration with a unit, such as 12h or 90d",
-    });
-  const client = await connect(options);
-  const made = await client.send<{ readonly token: string; readonly expiresAtWallMs: number }>(
-    "POST",
-    `/v1/users/${encodeURIComponent(name)}/token`,
-    { body: { validMs } },
-  );
-  if (options.json === true) json(made);
-  else data(made.token);
-  talk(
-    `Valid until ${moment(made.expiresAtWallMs, false)}. It is shown this once. On the user's machine: ` +
-      "export MUSTER_TOKEN=TOKEN",
-  );
+  procedureCommands(user, {
+    "user token": printingToken(
+      (until) =>
+        `Valid until ${moment(until, false)}. It is shown this once. On the user's machine: export MUSTER_TOKEN=TOKEN`,
+    ),
+  });
 }
 
 function mayDo({ access, roles }: UserView): string {

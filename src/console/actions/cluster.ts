@@ -16,13 +16,10 @@ import type { NodeTypes } from "../../model/views.ts";
 import type { Action, Filled, Input, Outcome, Request } from "./action.ts";
 import { flag, input, MORE, nodeNames, propertyInputs, select } from "./inputs.ts";
 import { kinds } from "./kinds.ts";
+import type { ProcedureForms } from "./procedures.ts";
 import { encoded, send, SLOW } from "./steps.ts";
 
 /** Actions on the cluster as a whole that are not one declared command. */
-
-interface Token {
-  readonly token: string;
-}
 
 export const validFor = (current: string): Input =>
   input("valid", "Such as 30m, 12h or 90d.", { label: "Valid for", field: "validMs", current });
@@ -34,22 +31,25 @@ export function validMsOf({ given: { valid } }: Filled): number | undefined {
   return validMs;
 }
 
-const nodeActions: readonly Action[] = [
-  {
-    name: "node token",
+export const tokenForms: ProcedureForms = {
+  "node token": {
     label: "Add node",
-    about: "Create a token with which one machine can join. Install the same version of Muster there first",
-    kind: "node",
-    subjects: "none",
     isFrequent: true,
+    isSlow: false,
     inputs: () => [validFor("1h")],
-    async perform(request) {
-      const body = { validMs: validMsOf(request) };
-      if (request.isDryRun) return { text: "You get a command to run on the new machine." };
-      const { token } = await request.api.call<Token>("POST", "/join-tokens", { body });
-      return { text: "Run this on the new machine as root:", toCopy: `muster node join ${token}` };
-    },
+    show: ({ token }) =>
+      token === "" ? {} : { text: "Run this on the new machine as root:", toCopy: `muster node join ${token}` },
   },
+  "user token": {
+    label: "Create token",
+    isFrequent: true,
+    isSlow: false,
+    inputs: () => [validFor("90d")],
+    show: ({ token }) => (token === "" ? {} : { text: "Copy the token now. It cannot be shown again.", toCopy: token }),
+  },
+};
+
+const nodeActions: readonly Action[] = [
   {
     name: "node check",
     label: "Check readiness",
@@ -116,21 +116,6 @@ const nodeActions: readonly Action[] = [
 ];
 
 const accessActions: readonly Action[] = [
-  {
-    name: "user token",
-    label: "Create token",
-    about: "Create the token with which the user logs in",
-    kind: "user",
-    subjects: "one",
-    isFrequent: true,
-    inputs: () => [validFor("90d")],
-    async perform(request) {
-      const body = { validMs: validMsOf(request) };
-      if (request.isDryRun) return { text: "An earlier token of this user is revoked, with its sessions." };
-      const { token } = await request.api.call<Token>("POST", `/users/${encoded(request.subject)}/token`, { body });
-      return { text: "Copy the token now. It cannot be shown again.", toCopy: token };
-    },
-  },
   {
     name: "alert test",
     label: "Send test",

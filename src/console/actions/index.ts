@@ -2,10 +2,10 @@ import { namedCommands } from "../../model/commands/words.ts";
 import { PROCEDURE_NAMES } from "../../model/procedures/index.ts";
 import type { Action, Input, Request } from "./action.ts";
 import { balancingActions } from "./balancing.ts";
-import { clusterActions } from "./cluster.ts";
+import { clusterActions, tokenForms } from "./cluster.ts";
 import { declaredAction } from "./declared.ts";
 import type { Adaptation } from "./declared.ts";
-import { domainActions } from "./domain.ts";
+import { domainForms } from "./domain.ts";
 import { exportVmAction, vmForms } from "./machines.ts";
 import { createRoleAction } from "./new-role.ts";
 import { procedureAction } from "./procedures.ts";
@@ -19,7 +19,6 @@ const composed: readonly Action[] = [
   closeSessions,
   exportVmAction,
   ...clusterActions,
-  ...domainActions,
   ...balancingActions,
 ];
 
@@ -55,7 +54,14 @@ const declared = [...namedCommands.values()]
   .map((found) => declaredAction(found, ADAPTATIONS[found.named.name]));
 
 /** Only procedures whose forms offer choices, or need other labels, are listed here. */
-const FORMS: ProcedureForms = { ...vmForms, ...diskForms, ...serverForms, ...volumeForms };
+const FORMS: ProcedureForms = {
+  ...vmForms,
+  ...diskForms,
+  ...serverForms,
+  ...volumeForms,
+  ...domainForms,
+  ...tokenForms,
+};
 
 const ofProcedures = PROCEDURE_NAMES.map((name) => procedureAction(name, FORMS[name]));
 

@@ -18,6 +18,8 @@ import type { Kind } from "./kinds.ts";
 export interface ProcedureForm<Answer = ProcedureOutcome> extends Partial<
   Pick<Action, "label" | "isFrequent" | "isDestructive" | "isSlow">
 > {
+  /** The page that offers it, if not that of its noun. It then has no subject. */
+  readonly page?: Kind;
   /** Changes the generated inputs, for example to offer choices. */
   readonly inputs?: (inputs: readonly Input[], request: Request) => Promise<readonly Input[]> | readonly Input[];
   /** The values of fields that are not entered as they are sent. */
@@ -32,12 +34,12 @@ export type ProcedureForms = { readonly [Name in ProcedureName]?: ProcedureForm<
 export function procedureAction(name: ProcedureName, form: ProcedureForm = {}): Action {
   const declaration: Procedure = procedures[name];
   const nouns = (Object.keys(kinds) as Kind[]).filter((one) => name.startsWith(`${one} `));
-  const kind = nouns.sort((one, other) => other.length - one.length)[0] ?? "cluster";
+  const kind = form.page ?? nouns.sort((one, other) => other.length - one.length)[0] ?? "cluster";
   const verb = name.replace(`${kind} `, "");
   const isCreating = /^(create|add|import)$/.test(verb);
   const isRemoving = /^(delete|remove)$/.test(verb);
   const positional = argumentsOf(declaration);
-  const subject = isCreating ? undefined : positional[0];
+  const subject = isCreating || form.page !== undefined ? undefined : positional[0];
   const entered = enteredFields(declaration).filter(([field]) => field !== subject);
   const own = sentenceCase(verb === "set" ? "edit" : verb.replaceAll("-", " "));
   const noun = kinds[kind].title.replace(/^[A-Z]/, (letter) => letter.toLowerCase());

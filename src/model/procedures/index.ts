@@ -1,8 +1,10 @@
 import type { ValuesOf } from "../commands/field.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { diskProcedures } from "./disks.ts";
+import { domainProcedures } from "./domain.ts";
 import { iscsiProcedures } from "./iscsi.ts";
 import { shareProcedures } from "./shares.ts";
+import { tokenProcedures } from "./tokens.ts";
 import { vmProcedures } from "./vms.ts";
 import { volumeProcedures } from "./volumes.ts";
 
@@ -13,6 +15,8 @@ export const procedures = {
   ...shareProcedures,
   ...iscsiProcedures,
   ...volumeProcedures,
+  ...domainProcedures,
+  ...tokenProcedures,
 };
 
 export type ProcedureName = keyof typeof procedures;

@@ -1,3 +1,4 @@
+import { domainRows } from "./domain-rows.ts";
 import { file } from "./rows.ts";
 import type { Row, Rows } from "./rows.ts";
 import { serverRows } from "./server-rows.ts";
@@ -233,4 +234,4 @@ const volumeRows: Rows = {
   "volume remove": [volumeRow(withVolume, "data"), volumeRow(withUsedVolume, "data", /'web'/)],
 };
 
-export const rows: Rows = { ...vmRows, ...diskRows, ...serverRows, ...volumeRows };
+export const rows: Rows = { ...vmRows, ...diskRows, ...serverRows, ...volumeRows, ...domainRows };

@@ -27,9 +27,14 @@ const form: Interface = async ({ forms }, name, { form: [subject, values] }) =>
 const commandLine: Interface = async (site, name, { line }) =>
   (await site.muster([...name.split(" "), ...parseCommandLine(line)])).split("\n");
 
-/** Identifiers that are random. */
+/** Identifiers and secrets that are random, and times. */
 const comparable = (durable: string): string =>
-  durable.replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "UUID").replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC");
+  durable
+    .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "UUID")
+    .replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC")
+    .replace(/\b[\da-f]{64}\b/g, "HASH")
+    .replace(/sealed:[^"\\]+/g, "SECRET")
+    .replace(/(WallMs\\*":)\d+/g, "$1TIME");
 
 async function send(through: Interface, name: ProcedureName, row: Row) {
   const site = openSite();

@@ -28,7 +28,7 @@ export interface Row<Input = object> {
 
 export type Rows = { readonly [Name in ProcedureName]?: readonly Row<FieldsOf<Name>>[] };
 
-const directory = mkdtempSync(join(tmpdir(), "muster-procedures-"));
+export const directory = mkdtempSync(join(tmpdir(), "muster-procedures-"));
 after(() => rmSync(directory, { recursive: true }));
 
 /** @returns the path of a new file with this content */
