@@ -149,9 +149,17 @@ async function reboot({ site, host }: Target): Promise<Repair> {
   return NOTHING;
 }
 
+/** `WatchdogSec=30s`, of which up to half has passed since the last keep-alive. */
+const WATCHDOG_EXPIRES_MS = 15_000;
+
 async function pause({ site, host }: Target): Promise<Repair> {
+  const sinceMs = Date.now();
   await site.pause(host);
-  return () => site.resume(host);
+  return () => {
+    // systemd counts a pause against the watchdog of the service, and restarts it (docs/safety.md, "Stalls").
+    if (site.lab.hasSystemd && Date.now() - sinceMs > WATCHDOG_EXPIRES_MS) expectExit(site.lab.host(host));
+    return site.resume(host);
+  };
 }
 
 async function cut({ site, host }: Target, selection: CutSelection): Promise<Repair> {
