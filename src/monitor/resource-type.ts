@@ -124,6 +124,8 @@ export interface ResourceContext {
   readonly changeDiskLedger: (disk: string, change: DriverChange) => Promise<LedgerAnswer>;
   /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */
   readonly isOnHold: boolean;
+  /** false = the node's lease has expired, as after a pause, and another node may be running the resource now. */
+  readonly hasLease: boolean;
   /**
    * "wait" = its storage, or that of a provider, does not answer, and failed checks do not count. "leave" = it has set
    * `storageStalled`, and must fail because only other nodes reach the storage. null = neither.

@@ -9,11 +9,12 @@ import { Family, KernelSocket, SocketType, adapterIndex } from "./sockets.ts";
  * and then, for those who were away, and against late frames of a former holder.
  *
  * An advertisement leaves through a socket that is bound to the address, so it passes the gate, or not. ARP frames
- * leave below it: a process that was paused may send one late. The gate still blocks everything else, and the holder's
- * next announcement puts it right.
+ * leave below it, so the lease is checked first. Otherwise the overdue timer of a node that was paused would direct
+ * clients away from the new holder until its next announcement.
  */
 const BURST_MS: readonly number[] = [0, 100, 300, 1_000, 3_000];
 const REFRESH_MS = 60_000;
+const LEASE_CHECK_MS = 100;
 const PROTOCOL_ICMPV6 = 58;
 const LEVEL_IPV6 = 41;
 const IPV6_MULTICAST_IF = 17;
@@ -26,6 +27,8 @@ export interface Announced {
   readonly adapter: string;
   readonly hardwareAddress: string;
   readonly address: string;
+  /** While it is false, announcements are postponed. */
+  readonly hasLease: () => boolean;
 }
 
 export class Announcer {
@@ -61,6 +64,7 @@ export class Announcer {
   }
 
   #next(): void {
+    if (!this.#announced.hasLease()) return void (this.#timer = setTimeout(() => this.#next(), LEASE_CHECK_MS));
     this.#announce();
     const elapsedMs = BURST_MS[this.#sent] ?? 0;
     this.#sent += 1;

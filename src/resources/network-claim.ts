@@ -136,7 +136,8 @@ export class NetworkClaim {
     const { address, adapter } = this.#wanted;
     if (this.#hardwareAddress === "") return;
     this.#announcer?.stop();
-    this.#announcer = new Announcer({ adapter, hardwareAddress: this.#hardwareAddress, address }, (problem) =>
+    const hasLease = (): boolean => this.#context.hasLease;
+    this.#announcer = new Announcer({ adapter, hardwareAddress: this.#hardwareAddress, address, hasLease }, (problem) =>
       this.#context.log(`${address} could not be announced: ${problem}`),
     );
   }

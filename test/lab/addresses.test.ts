@@ -5,6 +5,7 @@ import { describe, test } from "node:test";
 import { standardNetworks } from "../../src/lab/plan.ts";
 import type { ClusterEvent } from "../../src/model/events.ts";
 import type { NetworkInterfaceView, NetworkView, ResourceView } from "../../src/model/views.ts";
+import { sleepMs } from "../../src/platform/clock.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { addContainers } from "./support/containers.ts";
 import { withLab } from "./support/with-lab.ts";
@@ -12,6 +13,8 @@ import { withLab } from "./support/with-lab.ts";
 /** What has which address: machines and roles do not take any from each other. */
 
 const LOGS = ["/var/lib/muster/nodes/*/service.log"];
+/** The new holder has sent its first announcements, and sends the next one after a minute. */
+const BURST_OVER_MS = 4_000;
 const ROLE = "10.77.0.50";
 
 describe("addresses of machines and of roles", () => {
@@ -75,6 +78,31 @@ describe("addresses of machines and of roles", () => {
       await lab.host("n2").run(["ip", "address", "delete", `${ROLE}/24`, "dev", "eth0"]);
       await cluster.muster("n1", "role", "restart", "web");
       await cluster.untilOnline("n1", "web");
+    });
+  });
+
+  test("a node that resumes after a pause does not announce the address that it has lost", async () => {
+    await withLab({ hosts: 3, networks: standardNetworks(1), logs: LOGS }, async (lab) => {
+      const cluster = new LabCluster(lab);
+      await cluster.muster("n1", "cluster", "create", "office");
+      for (const name of ["n2", "n3"]) await cluster.join("n1", name);
+      await cluster.untilUp("n1", 3);
+      await cluster.muster("n1", "group", "create", "web");
+      const resource = ["resource", "create", "address", "--role", "web", "--type", "IP Address"];
+      await cluster.muster("n1", ...resource, `Address=${ROLE}`);
+      await cluster.api("n2").send("POST", "/v1/groups/web/online", { body: { node: "n1" } });
+      await cluster.untilOnline("n2", "web", { on: "n1" });
+      // The last announcement of its first burst is still due.
+      await lab.pause("n1", { machine: true, clockRuns: true });
+      await cluster.untilOnline("n2", "web", { notOn: "n1" });
+      await sleepMs(BURST_OVER_MS);
+      const neighbour = async (): Promise<string | undefined> =>
+        /lladdr (\S+)/.exec((await lab.client.run(["ip", "neighbour", "show", ROLE])).stdout)?.[1];
+      assert.equal((await lab.client.run(["ping", "-n", "-c", "1", "-W", "5", ROLE])).code, 0);
+      const holder = await neighbour();
+      await lab.resume("n1");
+      await cluster.untilUp("n2", 3);
+      assert.equal(await neighbour(), holder);
     });
   });
 });

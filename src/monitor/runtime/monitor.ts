@@ -271,6 +271,7 @@ export class Monitor {
       addresses,
       notes: calls.of(order.resource),
       isOnHold: () => this.#held === "all" || this.#held.has(order.resource.id),
+      hasLease: () => !options.isGated || !this.#freezeWatch.isFrozen,
       // A program that waits for a disk cannot be stopped.
       storageVerdict: () => (this.#ended ? null : (this.#verdicts[order.resource.id] ?? null)),
       refusal: (hasBegun) =>

@@ -28,6 +28,7 @@ export interface ContextOptions {
   readonly diskConsent: DiskConsent;
   readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
   readonly isOnHold: () => boolean;
+  readonly hasLease: () => boolean;
   readonly storageVerdict: () => ResourceContext["storageVerdict"];
   /** The type reports a new status. */
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
@@ -86,6 +87,9 @@ export function resourceContext(
     },
     get isOnHold() {
       return isOnHold();
+    },
+    get hasLease() {
+      return options.hasLease();
     },
     get storageVerdict() {
       return options.storageVerdict();

@@ -96,6 +96,7 @@ describe("a resource that is slow to stop", () => {
           addresses: new OwnedAddresses(false, () => undefined),
           notes: { make: (_entry, call) => call(), over: () => undefined },
           isOnHold: () => false,
+          hasLease: () => true,
           storageVerdict: () => null,
           incoming: null,
           memo: null,
