@@ -38,7 +38,7 @@ for (const [path, text] of Object.entries(reference)) publish(`docs/reference/${
 // With --check, an obsolete page is reported because the sidebar lacks it.
 for (const path of globSync("{commands,properties}/*.md", { cwd: join(root, "docs/reference") }))
   if (!isCheck && !(path in reference)) rmSync(join(root, "docs/reference", path));
-publishPart("docs/architecture.md", "layers", layersTable());
+publishPart("docs/reference/layers.md", "layers", layersTable());
 publishPart("docs/how-to/maintenance.md", "ways of taking a node out", takingOutTable());
 publishPart("docs/how-to/troubleshooting.md", "status messages", momentsTable());
 publishPart("docs/how-to/management-tools.md", "classes", classesTable());

@@ -312,9 +312,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   "service/storage": {
     uses: ["model", "platform", "qemu", "core", "network", "storage", "file-server", "security", "node"],
-    about:
-      "keeps this node's copies of replicated disks, its mounts of volumes and its port filter, " +
-      "and does its part of operations",
+    about: "keeps this node's copies of replicated disks, its mounts of volumes and its port filter",
+  },
+  "service/operations": {
+    uses: ["model", "platform", "core", "storage", "node", "service/storage"],
+    about: "this node's part of operations: their progress, and the jobs that procedures give it",
   },
   "service/domain": {
     uses: ["model", "platform", "core", "domain", "security"],

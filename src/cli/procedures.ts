@@ -11,11 +11,12 @@ import type { Procedure, ProcedureOutcome } from "../model/procedures/declaratio
 import { optionName, readTexts } from "../model/procedures/field.ts";
 import { PROCEDURE_NAMES, procedures } from "../model/procedures/index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
-import { monotonicMs } from "../platform/clock.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { changing, planText, timeoutMs, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
 import { tellWhenInterrupted } from "./interruption.ts";
+import { progressText } from "./operation-text.ts";
 import { data, json, talk } from "./output.ts";
 import { settle } from "./settle.ts";
 
@@ -34,6 +35,7 @@ export interface Adaptation<Outcome = ProcedureOutcome> {
   print?(outcome: Outcome, options: ChangeOptions, client: ClusterClient): unknown;
 }
 
+const PROGRESS_MS = 5_000;
 const PLACEHOLDERS: Readonly<Record<string, string>> = {
   text: "name",
   list: "names",
@@ -139,10 +141,14 @@ export async function runProcedure<Name extends ProcedureName>(
 ): Promise<OutcomeOf<Name>> {
   const { dryRun = false, wait = true } = options;
   const limitMs = timeoutMs(options);
-  const interrupted = dryRun ? "Nothing was changed." : "Stopped waiting. The cluster continues. See: muster status";
+  const interrupted = dryRun
+    ? "Nothing was changed."
+    : "Stopped waiting. The cluster continues. See: muster operation list";
+  const answered = new AbortController();
+  if (!dryRun && options.json !== true) void printProgress(client, input, answered.signal);
   const outcome: ProcedureOutcome = await tellWhenInterrupted(interrupted, () =>
     client.procedure(name, input, { dryRun, wait, timeoutMs: limitMs }),
-  );
+  ).finally(() => answered.abort());
   const { warnings, message, next = [], pending, unconfirmed } = outcome;
   if (unconfirmed !== undefined && wait) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
   const isWaiting = pending !== undefined && wait;
@@ -158,6 +164,20 @@ export async function runProcedure<Name extends ProcedureName>(
   for (const advice of next) talk(advice);
   if (dryRun) talk("Nothing was changed.");
   return outcome as OutcomeOf<Name>;
+}
+
+/** Prints the progress of the running procedures whose title names an object of this input. */
+async function printProgress(client: ClusterClient, input: object, answered: AbortSignal): Promise<void> {
+  const names = Object.values(input).map((value) => `'${String(value)}'`.toLowerCase());
+  const printed = new Set<string>();
+  for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
+    for (const operation of await client.ask("operation list").catch(() => [])) {
+      const { id, kind, status, title } = operation;
+      const isOwn = kind === "procedure" && names.some((name) => title.toLowerCase().includes(name));
+      const line = `Operation ${id} (${title}): ${progressText(operation)}`;
+      if (isOwn && status === "running" && !answered.aborted && !printed.has(line)) talk(line);
+      if (isOwn) printed.add(line);
+    }
 }
 
 /** What goes to the standard output. */

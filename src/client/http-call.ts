@@ -5,6 +5,9 @@ import type { TLSSocket } from "node:tls";
 import { connectPinned } from "../security/pinned.ts";
 import type { Endpoint } from "./endpoint.ts";
 
+/** A procedure can take hours, so its time limit does not detect a node that has lost power. */
+const KEEPALIVE_MS = 15_000;
+
 /** A request of which the answer is read as it comes, or that goes to another machine. */
 export interface HttpCall {
   readonly method: string;
@@ -33,6 +36,7 @@ export async function callHttp(endpoint: Endpoint, call: HttpCall): Promise<Inco
       return (url.protocol === "https:" ? httpsRequest : httpRequest)(url, common, resolve);
     };
     const request = open().on("error", reject);
+    request.setSocketKeepAlive(true, KEEPALIVE_MS);
     request.on("upgrade", (response, upgraded, head) => {
       upgraded.unshift(head);
       resolve(response);

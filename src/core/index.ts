@@ -134,6 +134,7 @@ export { versionsOf } from "./state/checkpoint-versions.ts";
 export { originalId } from "./state/instances.ts";
 export { describeDisks } from "./answers/disks.ts";
 export { describeOperation, describeOperations } from "./answers/operations.ts";
+export { incarnationOf } from "./operations/procedures.ts";
 export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";
 export { nodesOfRun, runningUpdate, updateSettings } from "./state/updates.ts";
 export { describeLatestUpdate, describeUpdateRun, describeUpdateRuns } from "./updating/describe.ts";

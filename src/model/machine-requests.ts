@@ -92,6 +92,8 @@ export interface MachineOrders {
 }
 
 export type MachineOrderName = keyof MachineOrders;
+/** The problem of an order that was cancelled, and has left nothing. */
+export const CANCELLED = "it was cancelled";
 /** These may copy a whole disk. */
 export const LONG_ORDERS: readonly MachineOrderName[] = ["create", "remove", "snapshot", "resize"];
 export type MachineOrder<Name extends MachineOrderName> = Parameters<MachineOrders[Name]>[0];

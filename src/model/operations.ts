@@ -16,6 +16,8 @@ export const operationKinds = {
   /** Cluster-Aware Updating, and its preview. They have records of their own (updates.ts). */
   "update.run": { isCancellable: true },
   "update.scan": { isCancellable: true },
+  /** Any procedure that takes long or has several steps (api/procedures/operation.ts). It decides for itself. */
+  procedure: { isCancellable: false },
 } as const;
 
 export type DiskOperationKind = keyof typeof diskOperationKinds;
@@ -27,7 +29,12 @@ export const OPERATION_OUTCOMES = ["succeeded", "failed", "cancelled"] as const;
 export type OperationOutcome = (typeof OPERATION_OUTCOMES)[number];
 export const OPERATION_STATUSES = ["running", ...OPERATION_OUTCOMES] as const;
 
+/** Below this functional level, procedures run without an operation. */
+export const PROCEDURE_OPERATIONS_LEVEL = 6;
 export const OPERATIONS_RUNNING_MAX = 512;
+/** Bounds one step of an operation, such as the copy of a whole disk. */
+export const OPERATION_STEP_LIMIT_MS = 86_400_000;
+export const RECOVERY_LENGTH_MAX = 8_192;
 export const OPERATIONS_KEPT = 200;
 export const OPERATION_RESULT_MAX = 1_000;
 
@@ -41,6 +48,7 @@ export interface OperationRecord {
   readonly node: string | null;
   /** For a migration: which one of its machine it is. */
   readonly attempt?: number;
+  readonly procedure?: ProcedureRun;
   /** A description of the operation, without a full stop. */
   readonly title: string;
   readonly status: (typeof OPERATION_STATUSES)[number];
@@ -49,6 +57,38 @@ export interface OperationRecord {
   readonly finishedAtWallMs: number | null;
   /** Whole sentences; empty while it is running. */
   readonly result: string;
+}
+
+/** What a procedure declares before its first change. */
+export interface ProcedurePlan {
+  /** In the imperative, without a full stop. A later success with the same title resolves an interruption. */
+  readonly title: string;
+  /** The shell command that finishes or removes its work after an interruption. */
+  readonly recovery: string;
+  /** The name of a role or resource. While it does not exist, an interruption has left nothing. */
+  readonly subject?: string | undefined;
+  /** The name of the resource that its last step creates. When that exists, its work is complete. */
+  readonly creates?: string | undefined;
+  /** For a last step that changes that resource instead: a text that one of its private properties contains then. */
+  readonly withValue?: string | undefined;
+  /** Its steps can be undone. */
+  readonly isCancellable?: boolean | undefined;
+}
+
+/** What the operation of a procedure records besides. */
+export interface ProcedureRun extends Omit<ProcedurePlan, "title"> {
+  /** Random. The node finds its operation by it, also after the command has timed out. */
+  readonly token: string;
+  /** The operation is interrupted when this incarnation of its node leaves the view. */
+  readonly incarnation: number;
+  /** It keeps running until its node has undone the steps so far. */
+  readonly isCancelRequested?: true;
+  /** It failed without undoing its steps. The health of the cluster shows that until it is resolved. */
+  readonly isInterrupted?: true;
+}
+
+export function isCancellable({ kind, procedure }: OperationRecord): boolean {
+  return procedure === undefined ? operationKinds[kind].isCancellable : procedure.isCancellable === true;
 }
 
 export interface DiskOperation extends OperationRecord {
@@ -69,12 +109,37 @@ export interface OperationProgress {
   readonly leftMs: number | null;
 }
 
-export interface OperationView extends Omit<OperationRecord, "resource" | "attempt"> {
+export interface OperationView extends Omit<OperationRecord, "resource" | "attempt" | "procedure"> {
   /** Its name; null = there is none, or it was deleted. */
   readonly resource: string | null;
   readonly isCancellable: boolean;
   /** The reason for waiting, as a clause; null = none is known. */
   readonly waitsFor: string | null;
+  /** Only if it may have left its work half done: the command that finishes or removes that. */
+  readonly recovery?: string;
   /** null = not known, or it has finished. */
   readonly progress: OperationProgress | null;
 }
+
+/** What long work on a node gets from the operation that it belongs to. */
+export interface JobControl {
+  /** The operation was cancelled, or its node is gone. The work stops as soon as it safely can, and cleans up. */
+  readonly signal: AbortSignal;
+  /** @param fraction from 0 to 1 */
+  readonly progress: (fraction: number) => void;
+}
+
+/** Starts or follows a job: work on a node that can take longer than any RPC. */
+export interface JobRequest<Order> {
+  /** Random, chosen by the caller. */
+  readonly id: string;
+  /** Repeated until the node has answered once. */
+  readonly start?: Order;
+  readonly cancel?: boolean;
+}
+
+export type JobAnswer<Result> =
+  | { readonly kind: "running"; readonly fraction: number | null }
+  | { readonly kind: "done"; readonly result: Result }
+  /** The node's service has been restarted since the job began. */
+  | { readonly kind: "unknown" };

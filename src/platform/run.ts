@@ -160,16 +160,16 @@ export async function runScript(
 /**
  * Runs a tool of the system, as {@link runProgram} does.
  *
- * @param outputMax more characters of its output are dropped
+ * @param options output above `outputMax` is dropped
  * @throws Error if the program is not installed
  */
 export async function runTool(
   program: string,
   words: readonly string[],
   limitMs: number,
-  outputMax = OUTPUT_MAX,
+  options: RunOptions = {},
 ): Promise<ToolResult> {
-  return launch(program, words, "ignore", { outputMax })("", limitMs);
+  return launch(program, words, "ignore", options)("", limitMs);
 }
 
 /** Sends a program all its input, and waits as {@link runTool} does. Later calls send nothing. */
@@ -198,6 +198,7 @@ function launch(
     const { code, killedFor, output, errors } = await finish(input, limitMs).catch((error: Error) => {
       throw new Error(`${program} cannot be started: ${error.message}`);
     });
+    if (killedFor === "abort") return { code, output, errors: "it was stopped" };
     if (killedFor !== null) return { code, output, errors: `it did not exit within ${limitMs / 1_000} s` };
     return {
       code,

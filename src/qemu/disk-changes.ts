@@ -1,9 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { Duplex } from "node:stream";
+import { CANCELLED } from "../model/machine-requests.ts";
 import type { MachineDisks, MachineOrder, MachineSnapshot } from "../model/machine-requests.ts";
 import { machineSockets, rbdDiskOf } from "../model/machines.ts";
 import type { MachineDisk } from "../model/machines.ts";
+import type { JobControl } from "../model/operations.ts";
 import { writeSize } from "../model/sizes.ts";
 import { withinMs } from "../platform/clock.ts";
 import { diskToolArguments } from "./arguments.ts";
@@ -76,8 +78,16 @@ export async function listSnapshots(machine: MachineDisks): Promise<MachineSnaps
   return [...found.values()].sort((one, other) => one.atMs - other.atMs);
 }
 
+/** QEMU must not be interrupted while it changes an image, so a cancelled snapshot is finished and then deleted. */
+export async function changeSnapshot(order: MachineOrder<"snapshot">, { signal }: JobControl): Promise<void> {
+  await changeAllDisks(order);
+  if (order.action !== "create" || !signal.aborted) return;
+  await changeAllDisks({ ...order, action: "delete" });
+  throw new Error(CANCELLED);
+}
+
 /** All disks of a running machine get their snapshot at the same instant. */
-export async function changeSnapshot(order: MachineOrder<"snapshot">): Promise<void> {
+async function changeAllDisks(order: MachineOrder<"snapshot">): Promise<void> {
   const { uuid, isRunning, disks, action, name } = order;
   if (isRunning && action === "revert") throw new Error("a running machine cannot be reverted");
   if (isRunning && action === "create") {

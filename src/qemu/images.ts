@@ -1,14 +1,19 @@
 import { createReadStream } from "node:fs";
-import { chown, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { chown, mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { CANCELLED } from "../model/machine-requests.ts";
 import type { MachineFiles, MachineOrder, NewImage } from "../model/machine-requests.ts";
 import { rbdDiskOf, savedStatePath, uefiVariablesPath } from "../model/machines.ts";
 import type { MachineDisk } from "../model/machines.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
+import type { JobControl } from "../model/operations.ts";
 import { writeSize } from "../model/sizes.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { isInstalled, runTool } from "../platform/run.ts";
+import type { RunOptions } from "../platform/run.ts";
 import { requirePrograms, run as runCeph } from "../storage/ceph/programs.ts";
+import { CopyProgress } from "./copy-progress.ts";
 import { HEADER_BYTES, readImageHeader } from "./image-header.ts";
 import type { ImageHeader } from "./image-header.ts";
 import { Pins } from "./pins.ts";
@@ -22,7 +27,7 @@ import { Pins } from "./pins.ts";
 
 const SHORT_MS = 45_000;
 /** For copying a whole disk. */
-export const LONG_MS = 800_000;
+export const LONG_MS = OPERATION_STEP_LIMIT_MS;
 const PACKAGES = new Map([
   ["qemu-img", "qemu-utils"],
   ["genisoimage", "genisoimage"],
@@ -35,17 +40,26 @@ function requireProgram(program: string): void {
 }
 
 /** Runs a program. @returns its output */
-export async function run([program, ...words]: readonly string[], limitMs = SHORT_MS): Promise<string> {
+export async function run(
+  [program, ...words]: readonly string[],
+  limitMs = SHORT_MS,
+  options?: RunOptions,
+): Promise<string> {
   requireProgram(program!);
-  const { code, output, errors } = await runTool(program!, words, limitMs);
+  const { code, output, errors } = await runTool(program!, words, limitMs, options);
   if (code !== 0) throw new Error(errors || `${program} exited with ${code}`);
   return output;
 }
 
 /** Runs `rbd` with the disk's Ceph user. @returns its output */
-export function runRbd(disk: MachineDisk, words: readonly string[], limitMs = SHORT_MS): Promise<string> {
+export function runRbd(
+  disk: MachineDisk,
+  words: readonly string[],
+  limitMs = SHORT_MS,
+  options?: RunOptions,
+): Promise<string> {
   requirePrograms();
-  return runCeph(rbdDiskOf(disk), "rbd", words, limitMs);
+  return runCeph(rbdDiskOf(disk), "rbd", words, limitMs, options);
 }
 
 async function exists(path: string): Promise<boolean> {
@@ -107,7 +121,10 @@ async function checkNew({ disk, content }: NewImage): Promise<void> {
 }
 
 /** Creates the directory and the images, or nothing. Nothing that exists is overwritten. */
-export async function createFiles({ directory, images, dryRun }: MachineOrder<"create">): Promise<void> {
+export async function createFiles(
+  { directory, images, dryRun }: MachineOrder<"create">,
+  control: JobControl,
+): Promise<void> {
   if (directory !== null && (await exists(directory)))
     throw new Error(`${directory} already exists. Rename it, or choose another name`);
   // So that a dry run refuses a link in the path too.
@@ -117,14 +134,14 @@ export async function createFiles({ directory, images, dryRun }: MachineOrder<"c
   if (directory !== null) await createIn(directory, (path) => run(["mkdir", "-m", "700", path]));
   const created: MachineDisk[] = [];
   try {
-    for (const image of images) await createImage(image, () => created.push(image.disk));
+    for (const image of images) await createImage(image, control, () => created.push(image.disk));
     if (directory !== null) await run(["sync", directory, `${directory}/..`]);
   } catch (error) {
     await removeFiles({ directory, disks: created }).catch((second: Error) => {
       const message = `${(error as Error).message}. What was created could not be removed: ${second.message}`;
       throw new Error(message, { cause: error });
     });
-    throw error;
+    throw control.signal.aborted ? new Error(CANCELLED, { cause: error }) : error;
   }
 }
 
@@ -138,7 +155,7 @@ function createIn(path: string, create: (path: string) => Promise<unknown>): Pro
 }
 
 /** @param onCreated called once the disk exists and is known to be ours, even if it is not complete */
-async function createImage({ disk, content }: NewImage, onCreated: () => void): Promise<void> {
+async function createImage({ disk, content }: NewImage, control: JobControl, onCreated: () => void): Promise<void> {
   const { kind, source, format } = disk;
   if (kind === "rbd" && content.kind === "empty") {
     await runRbd(disk, ["create", `--size=${content.sizeBytes}B`, rbdDiskOf(disk).path]);
@@ -147,25 +164,43 @@ async function createImage({ disk, content }: NewImage, onCreated: () => void): 
   const stage = await mkdtemp("/var/tmp/muster-image-");
   try {
     const staged = `${stage}/image`;
+    // Other images are small, and would make the progress jump.
+    const progress = new CopyProgress(content.kind === "copy" ? control : { ...control, progress: () => undefined }, 3);
     if (content.kind === "empty") await run(["qemu-img", "create", "-f", format, staged, String(content.sizeBytes)]);
     else if (content.kind === "seed") await writeSeed(content.files, `${stage}/seed`, staged);
-    else await convert(content.path, `${stage}/source`, staged, format);
+    else await convert(content.path, `${stage}/source`, staged, format, progress);
     if (content.kind === "copy" && content.sizeBytes !== null)
       await run(["qemu-img", "resize", "-f", format, staged, String(content.sizeBytes)]);
-    // A failed import removes its image.
-    if (kind === "rbd") await runRbd(disk, ["import", "--no-progress", staged, rbdDiskOf(disk).path], LONG_MS);
+    const { size } = await stat(staged);
+    if (kind === "rbd") await importImage(disk, staged, size, progress, onCreated);
     else
       await createIn(source, (path) => run(["sh", "-ec", 'umask 077; dd conv=excl status=none of="$1"', "sh", path]));
     onCreated();
     if (kind === "rbd") return;
     await withPins(async (pins) => {
       const { path } = await pins.file(source);
-      await run(["cp", staged, path], LONG_MS);
+      await progress.pass(size, (options) => run(["cp", staged, path], LONG_MS, options));
       await run(["sync", path], LONG_MS);
     }, 2 * LONG_MS);
   } finally {
     await rm(stage, { recursive: true, force: true });
   }
+}
+
+async function importImage(
+  disk: MachineDisk,
+  file: string,
+  size: number,
+  progress: CopyProgress,
+  onKilled: () => void,
+) {
+  await progress.pass(size, (options) =>
+    runRbd(disk, ["import", "--no-progress", file, rbdDiskOf(disk).path], LONG_MS, options).catch((error: unknown) => {
+      // An import that fails removes its image, but one that is killed cannot.
+      if (options.signal!.aborted) onKilled();
+      throw error;
+    }),
+  );
 }
 
 async function writeSeed(files: Readonly<Record<string, string>>, directory: string, target: string): Promise<void> {
@@ -176,10 +211,17 @@ async function writeSeed(files: Readonly<Record<string, string>>, directory: str
 }
 
 /** An untrusted image is checked as a private copy, and parsed by a process that has no rights but to the two files. */
-async function convert(path: string, copy: string, target: string, format: MachineDisk["format"]): Promise<void> {
+async function convert(
+  path: string,
+  copy: string,
+  target: string,
+  format: MachineDisk["format"],
+  progress: CopyProgress,
+): Promise<void> {
   await withPins(async (pins) => {
     const source = await pins.file(path, { mayBeLink: true });
-    await run(["cp", "--reflink=auto", "--no-preserve=mode", source.path, copy], LONG_MS);
+    const command = ["cp", "--reflink=auto", "--no-preserve=mode", source.path, copy];
+    await progress.pass(source.sizeBytes, (options) => run(command, LONG_MS, options));
   }, LONG_MS);
   const found = await privateHeaderOf(copy);
   await writeFile(target, "");
@@ -187,9 +229,12 @@ async function convert(path: string, copy: string, target: string, format: Machi
   const script =
     `exec setpriv --reuid=${NOBODY} --regid=${NOBODY} --clear-groups --no-new-privs ` +
     'qemu-img convert -f "$3" -O "$4" /proc/self/fd/3 /proc/self/fd/4 3<"$1" 4<>"$2"';
-  await run(["sh", "-ec", script, "sh", copy, target, found.format, format], LONG_MS).catch((error: Error) => {
-    throw new Error(`${path} cannot be converted: ${error.message}`);
-  });
+  const command = ["sh", "-ec", script, "sh", copy, target, found.format, format];
+  await progress
+    .pass((await stat(copy)).size, (options) => run(command, LONG_MS, options))
+    .catch((error: Error) => {
+      throw new Error(`${path} cannot be converted: ${error.message}`);
+    });
   if (format === "qcow2") await privateHeaderOf(target);
 }
 

@@ -1,5 +1,6 @@
 import type { MachineAnswer, MachineOrder, MachineOrderName, MachineResult } from "../model/machine-requests.ts";
 import { VIRTUAL_MACHINE } from "../model/machines.ts";
+import type { JobControl } from "../model/operations.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { qemuCapabilities } from "../qemu/capabilities.ts";
 import { changeSnapshot, listSnapshots, resizeDisk } from "../qemu/disk-changes.ts";
@@ -12,6 +13,7 @@ type Handlers = {
   readonly [Name in MachineOrderName]: (
     order: MachineOrder<Name>,
     monitor: Monitor,
+    control: JobControl,
   ) => Promise<MachineResult<Name> | void>;
 };
 
@@ -24,10 +26,10 @@ const handlers: Handlers = {
   examine: ({ values, following }, monitor) =>
     monitor.examine({ type: VIRTUAL_MACHINE, privateProperties: values, following }),
   checkDisks: ({ disks }) => checkDisks(disks),
-  create: createFiles,
+  create: (order, _monitor, control) => createFiles(order, control),
   remove: removeFiles,
   snapshots: listSnapshots,
-  snapshot: changeSnapshot,
+  snapshot: (order, _monitor, control) => changeSnapshot(order, control),
   resize: resizeDisk,
   leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
 };
@@ -36,9 +38,10 @@ const handlers: Handlers = {
 export async function answerMachineOrder<Name extends MachineOrderName>(
   { name, order }: NamedOrder<Name>,
   monitor: Monitor,
+  control: JobControl = { signal: new AbortController().signal, progress: () => undefined },
 ): Promise<MachineAnswer<Name>> {
   try {
-    return { result: ((await handlers[name](order, monitor)) ?? null) as MachineResult<Name> };
+    return { result: ((await handlers[name](order, monitor, control)) ?? null) as MachineResult<Name> };
   } catch (error) {
     return { problem: (error as Error).message };
   }

@@ -1,4 +1,5 @@
 import { describeNodes } from "../core/index.ts";
+import type { JobControl } from "../model/operations.ts";
 import type { Secrets } from "../security/secrets.ts";
 import { growFileSystem, rescanDisk } from "../storage/grow.ts";
 import type { Examiner } from "../validation/examiner.ts";
@@ -12,6 +13,7 @@ import { readOutput } from "./events/role-log.ts";
 import { fenceStepHere } from "./fence-test.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { informationOf } from "./information.ts";
+import { Jobs } from "./operations/jobs.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 import { askNode } from "./peers/rpc.ts";
 import type { NodeAnswered, Rpc, RpcArguments, RpcMethod, RpcResult } from "./peers/rpc.ts";
@@ -40,6 +42,8 @@ type Handlers = {
   ) => RpcResult<Method> | Promise<RpcResult<Method>>;
 };
 
+type VmAnswer = RpcResult<"machineQuery">;
+
 const CRASH_AFTER_MS = 100;
 
 /** Simulates a crash: nothing is written, and no node is notified. */
@@ -48,8 +52,8 @@ function crashSoon(): true {
   return true;
 }
 
-async function machineOrder({ monitor }: Incarnation, about: NamedOrder): Promise<RpcResult<"machineQuery">> {
-  return (await import("./machine-orders.ts")).answerMachineOrder(about as NamedOrder, monitor);
+async function vmOrder({ monitor }: Incarnation, about: NamedOrder, control?: JobControl): Promise<VmAnswer> {
+  return (await import("./machine-orders.ts")).answerMachineOrder(about, monitor, control);
 }
 
 /** This node's handlers for RPCs from other nodes. */
@@ -59,6 +63,7 @@ export class RpcHandlers implements Rpc {
   /** As this machine knows them while it has no state. */
   readonly #founders: readonly string[];
   readonly #answers: Handlers;
+  readonly #vmJobs = new Jobs<NamedOrder, VmAnswer>();
 
   constructor(options: RpcHandlerOptions) {
     const { nodeName, directory, configuration, secrets, incarnation: current, types, history, alerts } = options;
@@ -83,8 +88,9 @@ export class RpcHandlers implements Rpc {
       growDisk: async (_incarnation, order) => ({ problem: await growFileSystem(order) }),
       rbdImage: async (_incarnation, order) =>
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order),
-      machineQuery: machineOrder,
-      machineChange: machineOrder,
+      machineQuery: vmOrder,
+      machineChange: vmOrder,
+      vmJob: (incarnation, about) => this.#vmJobs.answer(about, (...job) => vmOrder(incarnation, ...job)),
       shareSessions: async (_incarnation, order) => (await import("./share-sessions.ts")).sessionsHere(order),
       fenceStep: ({ node }, step) => fenceStepHere(node, step),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about),

@@ -390,6 +390,10 @@ export class ClusterService implements ServiceFacade {
     ));
   }
 
+  reportProgress(operation: number, fraction: number): void {
+    this.#incarnations.current?.subsystems.operations.sample(operation, fraction, monotonicMs());
+  }
+
   readinessAgeMs(): number | null {
     return this.#incarnations.current?.subsystems.readiness.ageMs ?? null;
   }

@@ -278,6 +278,14 @@ function randomCommand(verb: Verb): fc.Arbitrary<object> {
     .map(([given, more]) => ({ ...more, ...given, verb }));
 }
 
+const PROCEDURE = {
+  verb: "procedure.begin",
+  title: "Do",
+  node: "node1",
+  incarnation: 1,
+  token: "t",
+  recovery: "muster status",
+};
 const MIRROR = { verb: "disk.create", name: "mirror", copies: ["node1:a", "node2:b"] };
 const VOLUME = [
   { verb: "disk.add", name: "shared", id: "shared", driver: "scsi" },
@@ -378,6 +386,12 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       ],
       [{ verb: "operation.begin", kind: "disk.sync", resource: "mirror", node: "node2" }],
       [{ verb: "operation.finish", id: 1, status: "failed", result: "No." }],
+      [PROCEDURE],
+      [
+        PROCEDURE,
+        { verb: "operation.finish", id: 1, status: "failed", result: "No.", isInterrupted: true },
+        { verb: "operation.dismiss", operation: "1" },
+      ],
       [
         { verb: "operation.begin", kind: "disk.verify", resource: "mirror", node: "node1" },
         { verb: "operation.cancel", operation: "1" },

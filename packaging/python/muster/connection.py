@@ -141,6 +141,7 @@ class Connection:
         try:
             with contextlib.closing(self._connect(timeout)) as connection:
                 connection.request(method, f"/v1{path}", None if body is None else json.dumps(body), headers)
+                _keep_alive(connection.sock)
                 with connection.getresponse() as response:
                     yield response
         except ssl.SSLCertVerificationError as problem:
@@ -168,6 +169,14 @@ class Connection:
         context.check_hostname = False
         context.load_verify_locations(cadata=self._authority)
         return context
+
+
+def _keep_alive(sock):
+    """A procedure can take hours, so its time limit does not detect a node that has lost power."""
+    if sock.family != socket.AF_UNIX and hasattr(socket, "TCP_KEEPIDLE"):
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 15)
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL, 2)
 
 
 def _read(text, status):

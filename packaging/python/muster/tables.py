@@ -88,6 +88,7 @@ COMMANDS = {
     "volume add": ["POST", "/volume-additions", [], {}],
     "volume remove": ["POST", "/volumes/{volume}/removal", ["volume"], {}],
     "operation cancel": ["POST", "/operations/{operation}/cancel", ["operation"], {}],
+    "operation dismiss": ["POST", "/operations/{operation}/dismiss", ["operation"], {}],
     "update scan": ["POST", "/updates/scans", [], {}],
     "update run": ["POST", "/updates/runs", [], {}],
     "update stop": ["POST", "/updates/stop", [], {}],
@@ -216,7 +217,7 @@ DIRECT = {
     "vm export": [["group"], []],
     "cluster validate": [["fix"], []],
 }
-WORK_LIMIT_S = 900
+WORK_LIMIT_S = 345600
 
 # Code: its message, and what to do next.
 ERRORS = {

@@ -30,6 +30,7 @@ export async function runProcedure<Name extends ProcedureName>(
     failure = remains.length === 0 ? error : new MusterError(error.code, details, { cause: error });
     throw failure;
   } finally {
+    await work.finishOperation(failure);
     if (!work.dryRun) request.server.audit.onProcedure(titleOf(name, input), input, work.trail, failure);
   }
 }

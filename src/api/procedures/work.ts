@@ -2,12 +2,14 @@ import { randomBytes } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import { expectedOf, settle } from "../../client/settle.ts";
 import type { Reader } from "../../client/settle.ts";
-import { describeNodes } from "../../core/index.ts";
+import { describeNodes, levelOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Pending } from "../../model/commands/declaration.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
+import { PROCEDURE_OPERATIONS_LEVEL } from "../../model/operations.ts";
+import type { JobAnswer, JobRequest, ProcedurePlan } from "../../model/operations.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
@@ -16,10 +18,14 @@ import { originOf } from "../audit.ts";
 import type { ProcedureTrail } from "../audit.ts";
 import { checkEffects, isAdministrator, runnerOf } from "../callers.ts";
 import { localReader } from "../waiting.ts";
+import { ProcedureOperation } from "./operation.ts";
 
 const COMMAND_MS = 15_000;
 const POLL_MS = 40;
 const WAIT_DEFAULT_MS = 300_000;
+/** A node with a job may be unreachable for this long. */
+const JOB_SILENCE_MS = 30_000;
+const JOB_RETRY_MS = 500;
 
 /** The options that every procedure takes. */
 interface Query {
@@ -47,6 +53,11 @@ export class Work {
   readonly #steps: string[] = [];
   readonly #warnings = new Set<string>();
   readonly #undos: (readonly [undo: Undo, ifItFails: string])[] = [];
+  #operation: ProcedureOperation | null = null;
+  /** A cancellation takes effect at the next step. */
+  #mayCancel = false;
+  /** Some work may be half done, although the procedure itself was not interrupted. */
+  #isIncomplete = false;
 
   constructor(facade: ServiceFacade, request: FastifyRequest) {
     const { dryRun, timeoutMs = WAIT_DEFAULT_MS, wait } = request.query as Query;
@@ -87,6 +98,65 @@ export class Work {
     return { name, steps: this.#steps, warnings: [...this.#warnings], ...more };
   }
 
+  /** false during an upgrade from a release that has neither these operations nor jobs. */
+  get hasOperations(): boolean {
+    return levelOf(this.state) >= PROCEDURE_OPERATIONS_LEVEL;
+  }
+
+  /**
+   * Makes this run an operation, which can be listed, awaited and possibly cancelled, and which `status` reports if
+   * this node dies. Call it after the checks and before the first of several changes. Only the first call counts, and a
+   * dry run records nothing.
+   */
+  async recordOperation(plan: ProcedurePlan): Promise<void> {
+    if (this.dryRun || this.#operation !== null || !this.hasOperations) return;
+    const operation = new ProcedureOperation(this.facade);
+    await operation.begin(plan);
+    this.#operation = operation;
+    this.#mayCancel = plan.isCancellable === true;
+  }
+
+  /** Records the outcome of the operation, if there is one. */
+  async finishOperation(failure: MusterError | null): Promise<void> {
+    const status = failure === null ? "succeeded" : failure.code === "MUSTER_CANCELLED" ? "cancelled" : "failed";
+    const result = failure?.message ?? [...this.#steps.map((step) => `${step}: done.`), ...this.#warnings].join(" ");
+    await this.#operation?.finish(status, result || "It is done.", failure !== null && this.#isIncomplete);
+  }
+
+  /** @throws MusterError MUSTER_CANCELLED, unless it is too late for that or the steps are being undone already */
+  throwIfCancelled(): void {
+    if (this.#isCancelled) throw new MusterError("MUSTER_CANCELLED", {});
+  }
+
+  get #isCancelled(): boolean {
+    return this.#mayCancel && this.#operation!.isCancelled;
+  }
+
+  /**
+   * Has a node do work of any length (service/operations/jobs.ts), and passes its progress and a cancellation on.
+   *
+   * @param ask sends the RPC of this kind of job
+   * @returns null if the node was lost or restarted; its work may then be half done
+   */
+  async job<Order, Result>(
+    order: Order,
+    ask: (request: JobRequest<Order>) => Promise<JobAnswer<Result> | null>,
+  ): Promise<Result | null> {
+    this.throwIfCancelled();
+    const id = randomBytes(9).toString("base64url");
+    let start: Order | undefined = order;
+    for (let heardMs = monotonicMs(); monotonicMs() - heardMs < JOB_SILENCE_MS;) {
+      const answer: JobAnswer<Result> | null = await ask({ id, start, cancel: this.#isCancelled });
+      if (answer?.kind === "done") return answer.result;
+      if (answer?.kind === "unknown") break;
+      if (answer === null) await sleepMs(JOB_RETRY_MS);
+      else [start, heardMs] = [undefined, monotonicMs()];
+      if (typeof answer?.fraction === "number") this.#operation?.progress(answer.fraction);
+    }
+    this.#isIncomplete = true;
+    return null;
+  }
+
   /** Waits until `state` is as new as the cluster. */
   refresh(): Promise<void> {
     return this.facade.read(COMMAND_MS);
@@ -95,6 +165,7 @@ export class Work {
   /** Sends a command in the caller's name. A dry run only checks it, and has its plan. @throws MusterError */
   async command(command: Command): Promise<Pick<Done, "note" | "at"> & { readonly plan?: Plan }> {
     const { facade, request, trail } = this;
+    this.throwIfCancelled();
     trail.commands.push(command);
     await checkEffects(facade, request, command, COMMAND_MS);
     if (this.dryRun) {
@@ -172,19 +243,22 @@ export class Work {
     this.undo(async () => text, text);
   }
 
-  /** Keeps the steps so far, also if a later one fails. */
+  /** Keeps the steps so far, also if a later one fails. From here on it is too late to cancel. */
   keep(): void {
+    this.#mayCancel = false;
     this.#undos.length = 0;
   }
 
   /** Runs what {@link undo} has registered. @returns sentences about what remains */
   async rollBack(): Promise<string[]> {
+    this.#mayCancel = false;
     const remains: string[] = [];
     for (const [undo, ifItFails] of this.#undos.splice(0).reverse()) {
       try {
         const text = await undo();
         if (typeof text === "string") remains.push(text);
       } catch {
+        this.#isIncomplete = true;
         return [...remains, ifItFails];
       }
     }

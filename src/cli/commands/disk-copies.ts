@@ -7,8 +7,8 @@ import type { OperationView } from "../../model/operations.ts";
 import { print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
+import { progressText } from "../operation-text.ts";
 import { list, table } from "../output.ts";
-import { progressText } from "./operations.ts";
 
 /** `disk show`, with the copies of a replicated disk. */
 

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { duration, readDuration } from "../../model/durations.ts";
+import { readDuration } from "../../model/durations.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { OperationView } from "../../model/operations.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
@@ -8,13 +8,16 @@ import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
+import { progressText } from "../operation-text.ts";
 import { moment, table, talk } from "../output.ts";
 
 const ASK_MS = 500;
 const REPORT_MS = 5_000;
 
 export function operationCommands(program: Program): void {
-  const operation = program.command("operation").description("long-running operations: disk syncs, checks and updates");
+  const operation = program
+    .command("operation")
+    .description("long-running operations: disk syncs, image copies, snapshots and updates");
   asking(operation.command("list").description("list running and recent operations")).action(listOperations);
   asking(operation.command("show").argument("<id>").description("one operation")).action(
     async (id: string, options: CommonOptions) =>
@@ -25,15 +28,6 @@ export function operationCommands(program: Program): void {
     .option("--timeout <time>", "maximum time to wait: 30s, 5m, 2h; default: no limit")
     .action(wait);
   declaredCommands(operation);
-}
-
-/** "41 %, 3 min left", what it waits for, or its result. */
-export function progressText({ status, progress, waitsFor, result }: OperationView): string {
-  if (status !== "running") return result;
-  if (waitsFor !== null) return `waits: ${waitsFor}`;
-  if (progress === null) return "no progress is reported yet";
-  const left = progress.leftMs === null ? "" : `, ${duration(Math.ceil(progress.leftMs / 1_000) * 1_000)} left`;
-  return `${Math.floor(100 * progress.fraction)} %${left}`;
 }
 
 function printTable(options: CommonOptions, value: unknown, all: readonly OperationView[]): void {

@@ -29,6 +29,7 @@ const LABELS: Readonly<Record<string, string>> = {
   "disk maintenance": "Start maintenance",
   "disk resume": "Stop maintenance",
   "operation cancel": "Cancel operation",
+  "operation dismiss": "Dismiss operation",
   "update scan": "Scan for updates",
   "update run": "Update now",
   "update stop": "Stop update run",

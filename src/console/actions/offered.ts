@@ -61,6 +61,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   "network link": ({ isLink }) => isLink !== true,
   "network unlink": ({ isLink }) => isLink !== false,
   "operation cancel": isIn("running"),
+  "operation dismiss": isIn("failed"),
   "witness remove": ({ exists }) => exists !== false,
   "cluster leave-domain": ({ exists }) => exists !== false,
   "cluster change-domain-password": ({ exists }) => exists !== false,

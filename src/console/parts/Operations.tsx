@@ -52,11 +52,11 @@ const columns: readonly Column<OperationView>[] = [
     name: "Cancel",
     value: () => "",
     isAction: true,
-    cell: ({ id, status, isCancellable }) =>
-      status === "running" &&
-      isCancellable && (
-        <ActionButton choice={{ name: "operation cancel", subjects: [String(id)] }} text="Cancel" look="small" />
-      ),
+    cell: ({ id, isCancellable, recovery }) => {
+      const [name, text] = isCancellable ? ["operation cancel", "Cancel"] : ["operation dismiss", "Dismiss"];
+      const isOffered = isCancellable || recovery !== undefined;
+      return isOffered && <ActionButton choice={{ name, subjects: [String(id)] }} text={text} look="small" />;
+    },
   },
 ];
 

@@ -6,6 +6,8 @@ import { hasTurn } from "../../model/updates.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
 import { quote } from "../context/words.ts";
 import { allNetworks } from "../networks/networks.ts";
+import { interruptedProcedures } from "../operations/procedures.ts";
+import { allOperations } from "../operations/steps.ts";
 import { hasInstances, instancesOf, primaryOf } from "../state/instances.ts";
 import { roleOnHold } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -86,6 +88,7 @@ export function brokenThings(
     ...(state.sight === null ? lossyLinks(state) : []),
     ...brokenWitness(state),
     ...unfinishedRotation(state),
+    ...interruptedProcedures(state, allOperations(state)),
     ...foundByNodes(state, nodes),
   ];
 }

@@ -1,5 +1,6 @@
-import { isDiskOperation, operationKinds } from "../../model/operations.ts";
+import { isCancellable, isDiskOperation } from "../../model/operations.ts";
 import type { OperationRecord, OperationView } from "../../model/operations.ts";
+import { recoveryOf } from "../operations/procedures.ts";
 import { allOperations, findOperation, nextOperationStep } from "../operations/steps.ts";
 import { migrationOfOperation } from "../state/migrations.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -18,12 +19,15 @@ function viewOf(state: ClusterState, operation: OperationRecord): OperationView 
   const isRunning = operation.status === "running";
   const step = isRunning && isDiskOperation(operation) ? nextOperationStep(state, operation) : null;
   const migration = isRunning && operation.kind === "vm.migrate" ? migrationOfOperation(state, operation) : undefined;
-  const { attempt: _, ...shown } = operation;
+  const { attempt: _, procedure, ...shown } = operation;
+  const isCancelling = isRunning && procedure?.isCancelRequested === true;
   return {
     ...shown,
     resource: state.tables.resources.get(operation.resource ?? "")?.name ?? null,
-    isCancellable: isRunning && operationKinds[operation.kind].isCancellable,
-    waitsFor: step?.kind === "wait" ? step.why : null,
+    isCancellable: isRunning && isCancellable(operation) && !isCancelling,
+    waitsFor:
+      step?.kind === "wait" ? step.why : isCancelling ? "it was cancelled, and its steps are being undone" : null,
+    ...(procedure?.isInterrupted && { recovery: recoveryOf(operation) }),
     progress: migration === undefined ? null : { fraction: (migration.sending?.percent ?? 0) / 100, leftMs: null },
   };
 }

@@ -1,6 +1,11 @@
 import { invalid, MusterError } from "../../model/errors.ts";
-import { DISK_OPERATION_KINDS, isDiskOperation, OPERATION_OUTCOMES, operationKinds } from "../../model/operations.ts";
-import { OPERATION_RESULT_MAX, OPERATIONS_KEPT, OPERATIONS_RUNNING_MAX } from "../../model/operations.ts";
+import { DISK_OPERATION_KINDS, isDiskOperation, OPERATION_OUTCOMES, isCancellable } from "../../model/operations.ts";
+import {
+  OPERATION_RESULT_MAX,
+  OPERATIONS_KEPT,
+  OPERATIONS_RUNNING_MAX,
+  RECOVERY_LENGTH_MAX,
+} from "../../model/operations.ts";
 import type { OperationOutcome, OperationRecord } from "../../model/operations.ts";
 import type { StepContext } from "../context/context.ts";
 import { allOperations, findOperation, operationTitle, runningOperations } from "../operations/steps.ts";
@@ -17,7 +22,9 @@ export const operationsHandlers = {
     beginOperation(configuring, command);
     return NO_REACTION;
   },
+  "procedure.begin": beginProcedure,
   "operation.finish": finishOperation,
+  "operation.dismiss": dismissOperation,
   "operation.cancel": cancelOperation,
 } satisfies Partial<Handlers>;
 
@@ -39,13 +46,15 @@ export function beginOperation(
 /** @throws MusterError MUSTER_LIMIT */
 export function addOperation(
   { state, stamp }: Configuring,
-  about: Pick<OperationRecord, "kind" | "resource" | "node" | "title" | "attempt">,
+  about: Pick<OperationRecord, "kind" | "resource" | "node" | "title" | "attempt" | "procedure">,
 ): OperationRecord {
-  if (runningOperations(state).length >= OPERATIONS_RUNNING_MAX)
-    throw new MusterError("MUSTER_LIMIT", { what: "The number of running operations", limit: OPERATIONS_RUNNING_MAX });
   const all = allOperations(state);
+  const isOpen = ({ status, procedure }: OperationRecord): boolean =>
+    status === "running" || procedure?.isInterrupted === true;
+  if (all.filter(isOpen).length >= OPERATIONS_RUNNING_MAX)
+    throw new MusterError("MUSTER_LIMIT", { what: "The number of running operations", limit: OPERATIONS_RUNNING_MAX });
   // The report of an update run needs its operation.
-  const over = all.filter(({ id, status }) => status !== "running" && !state.tables.updateRuns.has(String(id)));
+  const over = all.filter((one) => !isOpen(one) && !state.tables.updateRuns.has(String(one.id)));
   for (const { id } of over.slice(0, -OPERATIONS_KEPT)) state.tables.operations.remove(String(id));
   const operation: OperationRecord = {
     id: (all.at(-1)?.id ?? 0) + 1,
@@ -59,20 +68,62 @@ export function addOperation(
   return operation;
 }
 
-function finishOperation(configuring: Configuring, { id, status, result }: CommandOf<"operation.finish">): Reaction {
+function beginProcedure(configuring: Configuring, command: CommandOf<"procedure.begin">): Reaction {
+  const text = (field: keyof typeof command): string =>
+    requireText(command[field], field).slice(0, RECOVERY_LENGTH_MAX);
+  const { incarnation } = command;
+  if (!Number.isSafeInteger(incarnation)) throw invalid("incarnation", "a whole number is required");
+  const procedure = {
+    token: text("token"),
+    incarnation,
+    recovery: text("recovery"),
+    ...(command.subject !== undefined && { subject: text("subject") }),
+    ...(command.creates !== undefined && { creates: text("creates") }),
+    ...(command.withValue !== undefined && { withValue: text("withValue") }),
+    isCancellable: command.isCancellable === true,
+  };
+  addOperation(configuring, { kind: "procedure", resource: null, node: text("node"), title: text("title"), procedure });
+  return NO_REACTION;
+}
+
+function finishOperation(configuring: Configuring, command: CommandOf<"operation.finish">): Reaction {
+  const [{ state }, { id, status, result }] = [configuring, command];
   if (!OPERATION_OUTCOMES.includes(status)) throw invalid("status", `one of ${OPERATION_OUTCOMES.join(", ")}`);
-  const operation = Number.isSafeInteger(id) ? configuring.state.tables.operations.get(String(id)) : undefined;
-  return operation?.status === "running"
-    ? closeOperation(configuring, operation, status, requireText(result, "result"))
-    : NO_REACTION;
+  const operation = Number.isSafeInteger(id) ? state.tables.operations.get(String(id)) : undefined;
+  if (operation?.status !== "running") return NO_REACTION;
+  const { procedure, title } = operation;
+  // Repeating an interrupted procedure finishes its work.
+  if (procedure !== undefined && status === "succeeded")
+    for (const earlier of allOperations(state)) if (earlier.title === title) clearInterruption(state, earlier);
+  const interruption = procedure !== undefined &&
+    command.isInterrupted === true && { procedure: { ...procedure, isInterrupted: true as const } };
+  return closeOperation(configuring, { ...operation, ...interruption }, status, requireText(result, "result"));
+}
+
+function dismissOperation({ state }: Configuring, command: CommandOf<"operation.dismiss">): Reaction {
+  const operation = findOperation(state, command.operation);
+  if (operation.status === "running") throw invalid("operation", "it is still running");
+  clearInterruption(state, operation);
+  return NO_REACTION;
+}
+
+function clearInterruption(state: ClusterState, operation: OperationRecord): void {
+  if (operation.procedure?.isInterrupted !== true) return;
+  const { isInterrupted: _, ...procedure } = operation.procedure;
+  state.tables.operations.put(String(operation.id), { ...operation, procedure });
 }
 
 function cancelOperation(configuring: Configuring, command: CommandOf<"operation.cancel">): Reaction {
   const operation = findOperation(configuring.state, command.operation);
   if (operation.status !== "running") throw invalid("operation", `it is not running: it has ${operation.status}`);
-  if (!operationKinds[operation.kind].isCancellable)
-    throw invalid("operation", "it cannot be cancelled, because the disk needs it");
+  const why = operation.procedure === undefined ? "the disk needs it" : "its steps cannot be undone";
+  if (!isCancellable(operation)) throw invalid("operation", `it cannot be cancelled, because ${why}`);
   if (operation.kind === "vm.migrate") return (context) => cancelMigration(context, operation);
+  if (operation.procedure !== undefined) {
+    const procedure = { ...operation.procedure, isCancelRequested: true } as const;
+    configuring.state.tables.operations.put(String(operation.id), { ...operation, procedure });
+    return () => `Its node stops as soon as it safely can. Follow it with: muster operation wait ${operation.id}`;
+  }
   if (!isDiskOperation(operation)) return stopUpdate(configuring.state);
   return closeOperation(configuring, operation, "cancelled", "An administrator cancelled it.");
 }
@@ -104,6 +155,8 @@ export function closeOperation(
   state.tables.operations.put(String(id), { ...operation, status, result, finishedAtWallMs: stamp.wallTimeMs });
   // A failed preview has changed nothing, and its user has seen it.
   if (status === "cancelled" || operation.kind === "update.scan") return NO_REACTION;
+  // The client of a procedure gets its outcome, and the audit log has it.
+  if (operation.procedure !== undefined && operation.procedure.isInterrupted !== true) return NO_REACTION;
   return (context) => {
     const resource = state.tables.resources.get(operation.resource ?? "")?.name ?? null;
     const next = `muster ${operation.kind === "update.run" ? "update report" : "operation show"} ${id}`;

@@ -9,6 +9,7 @@ import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.
 import { activeMigration, migrationOfOperation, migrationRecordOf } from "../state/migrations.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { procedureDuties } from "./procedures.ts";
 
 /**
  * Each kind of operation is a function of its record and the state. It is asked again and again, so a new orderer
@@ -115,7 +116,7 @@ export function operationDuties(state: ClusterState): Command[] {
       .filter((node) => !running.some((one) => one.kind === "disk.sync" && one.resource === id && one.node === node))
       .map((node): Command => ({ verb: "operation.begin", kind: "disk.sync", resource: id, node })),
   );
-  return [...finished, ...begun, ...migrationDuties(state)];
+  return [...finished, ...begun, ...migrationDuties(state), ...procedureDuties(state, allOperations(state))];
 }
 
 /** The core asks for these records itself, but a request can be lost with the orderer. */

@@ -1,6 +1,6 @@
-import { DISK_OPERATION_KINDS, OPERATION_OUTCOMES, OPERATION_RESULT_MAX } from "../operations.ts";
+import { DISK_OPERATION_KINDS, OPERATION_OUTCOMES, OPERATION_RESULT_MAX, RECOVERY_LENGTH_MAX } from "../operations.ts";
 import { command } from "./declaration.ts";
-import { choice, data, name, optional, text } from "./field.ts";
+import { choice, data, flag, name, optional, text } from "./field.ts";
 
 export const operationCommands = {
   "operation.cancel": command({
@@ -8,6 +8,28 @@ export const operationCommands = {
     api: "POST /operations/:operation/cancel",
     words: "Cancel a running operation",
     fields: { operation: name("the operation") },
+  }),
+  "operation.dismiss": command({
+    names: [{ name: "operation dismiss", said: "Operation {operation} is no longer reported." }],
+    api: "POST /operations/:operation/dismiss",
+    words: "Stop reporting an interrupted operation whose work you have finished or removed",
+    fields: { operation: name("the operation") },
+  }),
+  "procedure.begin": command({
+    names: [],
+    api: null,
+    words: "Record that a procedure is about to make its first change",
+    fields: {
+      title: text("what it does", OPERATION_RESULT_MAX),
+      node: name("where it runs"),
+      incarnation: data<number>("of that node", { type: "integer" }),
+      token: name("identifies this run"),
+      subject: optional(name("the role or resource that it changes")),
+      creates: optional(name("the resource that its last step creates")),
+      withValue: optional(text("what a private property of that resource contains then", RECOVERY_LENGTH_MAX)),
+      recovery: text("the command that finishes or removes its work after an interruption", RECOVERY_LENGTH_MAX),
+      isCancellable: optional(flag("its steps can be undone")),
+    },
   }),
   "operation.begin": command({
     names: [],
@@ -40,6 +62,7 @@ export const operationCommands = {
       id: data<number>("of the operation", { type: "integer" }),
       status: choice("its outcome", OPERATION_OUTCOMES),
       result: text("what came of it", OPERATION_RESULT_MAX),
+      isInterrupted: optional(flag("a procedure may have left its work half done")),
     },
   }),
 };

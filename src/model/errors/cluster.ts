@@ -123,6 +123,12 @@ export const clusterErrors = {
     message: "Operation {id} ({title}) has not succeeded. {result}",
     next: "muster operation show {id}",
   },
+  MUSTER_CANCELLED: {
+    httpStatus: 409,
+    exitCode: 1,
+    message: "The operation was cancelled.",
+    next: "See: muster operation list",
+  },
   MUSTER_UPDATE_RUNNING: {
     httpStatus: 409,
     exitCode: 1,

@@ -2,6 +2,7 @@ import { pathFields } from "../commands/declaration.ts";
 import type { Pending } from "../commands/declaration.ts";
 import type { Field, Fields } from "../commands/field.ts";
 import type { Plan } from "../explanations.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../operations.ts";
 
 /**
  * A request that takes several commands, or work on a node. The node that receives it runs it (src/api/procedures), so
@@ -51,8 +52,8 @@ export interface ProcedureOutcome {
   readonly unconfirmed?: { readonly what: string; readonly command: string };
 }
 
-/** Copying or reverting a disk takes long. */
-export const PROCEDURE_LIMIT_MS = 900_000;
+/** Copying or reverting a disk can take hours. Clients notice a dead node by TCP keepalive. */
+export const PROCEDURE_LIMIT_MS = 4 * OPERATION_STEP_LIMIT_MS;
 
 /** Keeps the types of the fields. */
 export function procedure<const One extends Procedure>(declaration: One): One {

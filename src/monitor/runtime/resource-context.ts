@@ -62,6 +62,7 @@ export function resourceContext(
   life: ContextHost,
 ): ResourceContext {
   const { monitor, groupName, generation, isHandover, memo, diskConsent, isOnHold, onStatus } = options;
+  const { directory, clusterId, nodeId: node } = monitor;
   return {
     get resource() {
       return life.resource();
@@ -118,10 +119,7 @@ export function resourceContext(
     },
     ownAddress: life.own,
     disownAddress: life.disown,
-    noteRemainder: (remedy) => {
-      const { directory, clusterId, nodeId: node } = monitor;
-      noteRemainder({ directory, clusterId, node, resource: life.resource().id }, remedy);
-    },
+    noteRemainder: (remedy) => noteRemainder({ directory, clusterId, node, resource: life.resource().id }, remedy),
     signalEmbeddedFailure: (reason) => onStatus({ embeddedFailure: reason !== null }, reason),
     requestOffline: () => onStatus({ wantsOffline: true }, null),
   };

@@ -14,7 +14,7 @@ import type { UnitFix } from "../../model/findings.ts";
 import type { OutputLine, PastView } from "../../model/history.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { MachineAnswer, MachineOrderName } from "../../model/machine-requests.ts";
-import type { OperationProgress } from "../../model/operations.ts";
+import type { JobAnswer, JobRequest, OperationProgress } from "../../model/operations.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
 import type { NodeInformation, NodeTypes } from "../../model/views.ts";
 import type { FenceStep, FenceStepResult } from "../../storage/fence-steps.ts";
@@ -60,6 +60,8 @@ export interface Rpcs {
   /** The node's part of a `muster vm` command. The two differ only in their timeout. */
   machineQuery(order: NamedOrder): MachineAnswer<MachineOrderName>;
   machineChange(order: NamedOrder): MachineAnswer<MachineOrderName>;
+  /** The same as a job, from functional level 6 on. */
+  vmJob(request: JobRequest<NamedOrder>): JobAnswer<MachineAnswer<MachineOrderName>>;
   shareSessions(order: SessionOrder): { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
   fenceStep(step: FenceStep): FenceStepResult;
   /** Leaves the systemd services of roles to the cluster. */
@@ -104,6 +106,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   rbdImage: 120_000,
   machineQuery: 60_000,
   machineChange: 880_000,
+  vmJob: 10_000,
   shareSessions: 60_000,
   fenceStep: 120_000,
   fixUnits: 120_000,

@@ -3,7 +3,7 @@ import { quoteWord } from "../../model/quote.ts";
 import type { RbdImage } from "../../model/rbd.ts";
 import { NO_STORAGE } from "../../model/storage-outage.ts";
 import { isInstalled, runTool, startTool } from "../../platform/run.ts";
-import type { ToolResult } from "../../platform/run.ts";
+import type { RunOptions, ToolResult } from "../../platform/run.ts";
 
 /** Runs Ceph's programs for an image or a file system, and turns their errors into clauses with the next step. */
 
@@ -40,8 +40,9 @@ export function attempt(
   program: Program,
   words: readonly string[],
   limitMs = LIMIT_MS,
+  options: RunOptions = {},
 ): Promise<ToolResult> {
-  return runTool(program, [...identityOf(target), ...words], limitMs);
+  return runTool(program, [...identityOf(target), ...words], limitMs, options);
 }
 
 /** @returns the output @throws Error with the next step */
@@ -50,8 +51,9 @@ export async function run(
   program: Program,
   words: readonly string[],
   limitMs = LIMIT_MS,
+  options: RunOptions = {},
 ): Promise<string> {
-  const result = await attempt(target, program, words, limitMs);
+  const result = await attempt(target, program, words, limitMs, options);
   if (result.code !== 0) throw failure(target, program, result);
   return result.output;
 }

@@ -21,6 +21,7 @@ import { MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
+import type { JobControl, OperationProgress } from "../../../src/model/operations.ts";
 import { Secrets } from "../../../src/security/secrets.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
@@ -28,7 +29,9 @@ import { ChangeLog } from "../../../src/service/events/change-log.ts";
 import { EventFigures } from "../../../src/service/events/event-figures.ts";
 import { RepeatedChanges } from "../../../src/service/events/repeated-changes.ts";
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
+import { Jobs } from "../../../src/service/operations/jobs.ts";
 import { Joining } from "../../../src/service/peers/joining.ts";
+import type { NamedOrder } from "../../../src/service/peers/payloads.ts";
 import type { Rpc, RpcArguments, RpcMethod, RpcResult } from "../../../src/service/peers/rpc.ts";
 import { UsageOfNodes } from "../../../src/service/usage/usage-of-nodes.ts";
 import { Reports } from "../../../src/validation/reports.ts";
@@ -62,8 +65,13 @@ export class FacadeOfCore implements ServiceFacade {
   shareSessions: ServiceFacade["shareSessions"] = async () => [];
   /** What the simulated nodes answer. To any other RPC they do not answer. */
   readonly answers: Answers = {
-    progress: () => ({}),
+    progress: () => this.#progress,
     disks: () => [],
+    vmJob: (node, request) =>
+      this.#jobs.answer(request, async (order, control) => {
+        this.job = control;
+        return this.answers.machineChange!(node, order) as never;
+      }),
     serviceLog: () => [],
     crash: () => true,
     fixUnits: (node, { units }) => ({
@@ -81,6 +89,11 @@ export class FacadeOfCore implements ServiceFacade {
       );
     },
   };
+  /** What the newest job of a node gets from its operation. */
+  job: JobControl | null = null;
+  readonly #jobs = new Jobs<NamedOrder, never>();
+  readonly #progress: Record<number, OperationProgress> = {};
+  reportProgress = (id: number, fraction: number): void => void (this.#progress[id] = { fraction, leftMs: null });
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {
     for (const { id } of this.configuration.nodes.filter(({ name }) => names.includes(name)))
@@ -168,7 +181,12 @@ export class FacadeOfCore implements ServiceFacade {
       command: (command) => this.command(command),
       tokenMs: () => 0,
     });
-    const members = this.configuration.nodes.map((node) => ({ node: node.id, incarnation: 1 }));
+    this.changeView(this.configuration.nodes.map(() => 1));
+  }
+
+  /** A new view of all nodes, on which nothing runs. @param incarnations one for each node */
+  changeView(incarnations: readonly number[]): void {
+    const members = this.configuration.nodes.map(({ id }, at) => ({ node: id, incarnation: incarnations[at]! }));
     this.#step({ kind: "view", members, learners: [], orderer: 1 });
     for (const from of members) this.#step({ kind: "inventory", from, resources: [] });
   }
@@ -230,7 +248,9 @@ export class FacadeOfCore implements ServiceFacade {
   /** All that commands change, also while the node is in no view; who has asked is remembered for refusals as well. */
   durable(): string {
     return JSON.stringify(
-      durableRows(this.#state).filter(({ table }) => table !== "requests" && !table.startsWith("audit")),
+      durableRows(this.#state).filter(
+        ({ table, value }) => table !== "requests" && !table.startsWith("audit") && !isOfProcedure(table, value),
+      ),
     );
   }
 
@@ -297,4 +317,9 @@ export class FacadeOfCore implements ServiceFacade {
   cutUnder(tokenMs: number) {
     return cutUnder(leaseParameters({ tokenMs }), tokenMs);
   }
+}
+
+/** Like the audit log, the operation of a procedure also records a failure. */
+function isOfProcedure(table: string, value: string | null): boolean {
+  return table === "operations" && (JSON.parse(value!) as { readonly kind: string }).kind === "procedure";
 }

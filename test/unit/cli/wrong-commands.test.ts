@@ -87,6 +87,7 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "disk take-over": ["disk take-over 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk verify": ["disk verify 'web program'", "MUSTER_INVALID_ARGUMENT"],
   "disk use-copy": ["disk use-copy 'web program' --node n1", "MUSTER_INVALID_ARGUMENT"],
+  "operation dismiss": ["operation dismiss 1", "MUSTER_OPERATION_NOT_FOUND"],
   "operation cancel": ["operation cancel 1", "MUSTER_OPERATION_NOT_FOUND"],
   "disk maintenance": null,
   "disk resume": ["disk resume 'web program'", "MUSTER_NOT_ON_HOLD"],

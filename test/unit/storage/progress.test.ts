@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { isInstalled, TOOL_PATH } from "../../../src/platform/run.ts";
-import { progressOf } from "../../../src/service/storage/operation-runner.ts";
+import { progressOf } from "../../../src/service/operations/runner.ts";
 import { fractionChecked } from "../../../src/storage/check-progress.ts";
 
 test(

@@ -94,6 +94,15 @@ async function createOnCeph(work: Work, input: CreateInput, rbd: string): Promis
   if ((await work.reader.ask("resource list")).some((one) => same(one.name, name)))
     throw invalid("name", `there is already a resource '${name}'`);
   const id = RBD_PREFIX + (rbd.includes("/") ? rbd : `${rbd}/${name}`);
+  const ceph = Object.entries({ "--ceph-user": cephUser, "--ceph-conf": cephConf, "--file-system": fileSystem });
+  const add = ["muster", "disk", "add", name, id, ...ceph.flatMap((pair) => (pair[1] ? (pair as string[]) : []))];
+  // An image that exists already is refused before the recovery can name it.
+  if (!work.dryRun) await createImage(work.facade, imageOf(id, input), sizeBytes, true);
+  await work.recordOperation({
+    title: `Create the disk '${name}' as ${id}`,
+    creates: name,
+    recovery: add.map(quoteWord).join(" "),
+  });
   await createImage(work.facade, imageOf(id, input), sizeBytes, work.dryRun);
   work.step(`Create the image ${id} with ${writeSize(sizeBytes)}`);
   if (work.dryRun) return work.outcome(name);
@@ -116,10 +125,13 @@ async function addAndFormat(work: Work, command: CommandOf<"disk.add" | "disk.cr
     const message = `${what} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`;
     return work.outcome(name, { message, plan });
   }
+  const quoted = quoteWord(name);
+  const recovery = `muster resource start ${quoted} && muster resource stop ${quoted}`;
+  await work.recordOperation({ title: `Add the disk '${name}'`, subject: name, recovery });
   await work.command(command);
   // A disk that fails to start stays, because `disk take-over` and `disk format` need it.
   work.keep();
-  const [stays, quoted] = [`The disk stays in ${AVAILABLE_STORAGE}`, quoteWord(name)];
+  const stays = `The disk stays in ${AVAILABLE_STORAGE}`;
   work.undo(
     () => work.command(stop).then(() => `${stays}, offline. To take it out: muster disk remove ${quoted}`),
     `${stays}, and may still come online. Before you use it, run: muster resource stop ${quoted}`,

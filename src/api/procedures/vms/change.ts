@@ -13,11 +13,12 @@ import type { MachineDisk, MachineSpec } from "../../../model/machines.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/property-definition.ts";
+import { quoteWord } from "../../../model/quote.ts";
 import { pendingLines } from "../../../model/restart-pending.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, clusterDisksOf, nodeWithFiles } from "./checks.ts";
-import { filesRemain, imageStep } from "./create.ts";
+import { filesRemain, imageStep, removalCommands } from "./create.ts";
 import { whileStopped } from "./disk-lock.ts";
 import { findVm, newMac, orderOn, refused } from "./nodes.ts";
 import type { ValidMachine } from "./nodes.ts";
@@ -47,6 +48,17 @@ export async function changeMachine(work: Work, input: InputOf<"vm set">): Promi
   const files = attached.filter(({ kind }) => kind === "file");
   const node = images.length + files.length > 0 ? nodeWithFiles(work, machine) : work.here;
   await orderOn(work, node, "checkDisks", { disks: files });
+  if (images.length > 0) {
+    // An existing file must be refused before the recovery can name it.
+    await orderOn(work, node, "create", { directory: null, images, dryRun: true });
+    await work.recordOperation({
+      title: `Add ${created.map(({ source }) => source).join(" and ")} to '${machine.name}'`,
+      creates: resource,
+      withValue: created[0]!.source,
+      recovery: removalCommands(created, null).join("; "),
+      isCancellable: true,
+    });
+  }
   await orderOn(work, node, "create", { directory: null, images, dryRun: work.dryRun });
   for (const image of images) work.step(imageStep(image));
   work.undo(async () => {
@@ -123,7 +135,8 @@ export async function deleteMachine(work: Work, name: string, deleteFiles: boole
   const own = hardware.disks.filter(
     (disk) => deleteFiles && isOwnDisk(group, hardware, disk) && !others.some(({ source }) => source === disk.source),
   );
-  await whileStopped(work, machine, async () => {
+  const recovery = `muster vm delete ${quoteWord(group)}${deleteFiles ? " --delete-files" : ""}`;
+  await whileStopped(work, machine, { title: `Delete the virtual machine '${group}'`, recovery }, async () => {
     await work.rehearse([command], { examine: false });
     const node = deleteFiles ? nodeWithFiles(work, machine) : null;
     if (node !== null && !work.dryRun)

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { describeDisks } from "../../../core/index.ts";
+import type { CommandOf } from "../../../model/commands/index.ts";
 import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import {
@@ -11,12 +12,13 @@ import {
 } from "../../../model/machine-plans.ts";
 import type { MachinePlan } from "../../../model/machine-plans.ts";
 import type { NewImage } from "../../../model/machine-requests.ts";
-import { VIRTUAL_MACHINE } from "../../../model/machines.ts";
+import { rbdDiskOf, VIRTUAL_MACHINE } from "../../../model/machines.ts";
 import type { MachineDisk } from "../../../model/machines.ts";
 import { newRole } from "../../../model/new-role.ts";
 import type { NewRole } from "../../../model/new-role.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { quoteWord } from "../../../model/quote.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import { GroupType } from "../../../model/states.ts";
 import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
@@ -101,6 +103,14 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
   const { memoryMib, processors, cpuModel, machineType } = spec;
   work.step(`Create the role '${name}': ${memoryMib} MiB, ${processors} × ${cpuModel}, ${machineType}`);
   if (work.dryRun) return beforeResource?.();
+  const created = images.map(({ disk }) => disk);
+  const deleteRole = `muster role delete ${name}${disks.length > 0 ? " --force" : ""}`;
+  await work.recordOperation({
+    title: `Create the virtual machine '${name}'`,
+    creates: (commands.at(-1) as CommandOf<"resource.create">).name,
+    recovery: [...removalCommands(created, directory), deleteRole].join("; "),
+    isCancellable: true,
+  });
   // The role comes first: it reserves the name, and brings a cluster disk.
   await work.command(commands[0]!);
   let removal: Promise<unknown> | undefined;
@@ -117,7 +127,6 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
     await orderOn(work, work.here, "checkDisks", { disks: existing });
   }
   await orderOn(work, work.here, "create", { directory, images, dryRun: false });
-  const created = images.map(({ disk }) => disk);
   work.undo(async () => {
     const answer = await tryOrderOn(work, work.here, "remove", { directory, disks: created });
     return answer !== null && "result" in answer ? null : filesRemain(created);
@@ -133,4 +142,22 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
 /** For the error of a procedure that could not remove the disks that it had created. */
 export function filesRemain(disks: readonly MachineDisk[]): string {
   return `Its new files may remain${disks.map(({ source }, at) => `${at === 0 ? ":" : ","} ${source}`).join("")}`;
+}
+
+/** Shell commands that remove new disks, and their directory if it is empty then. */
+export function removalCommands(disks: readonly MachineDisk[], directory: string | null): string[] {
+  const files = disks.filter(({ kind }) => kind === "file").map(({ source }) => source);
+  const images = disks.filter(({ kind }) => kind === "rbd").map(rbdDiskOf);
+  return [
+    ...(files.length === 0 ? [] : [["rm", "-f", ...files]]),
+    ...images.map(({ user, path, configuration: conf }) => [
+      "rbd",
+      "--id",
+      user,
+      ...(conf ? ["--conf", conf] : []),
+      "rm",
+      path,
+    ]),
+    ...(directory === null ? [] : [["rmdir", directory]]),
+  ].map((command) => command.map(quoteWord).join(" "));
 }

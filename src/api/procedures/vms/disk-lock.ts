@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { describeResource, describeRole } from "../../../core/index.ts";
 import { whyLocked } from "../../../model/machines.ts";
+import type { ProcedurePlan } from "../../../model/operations.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import type { Work } from "../work.ts";
 import { refused } from "./nodes.ts";
@@ -20,7 +21,12 @@ export function refuseMoving(work: Work, name: string): void {
  * start is either seen here or sees the lock. If this node dies meanwhile the lock stays: the disks may be half
  * changed, and the machine stays off until an administrator removes it.
  */
-export async function whileStopped(work: Work, machine: ValidMachine, action: () => Promise<void>) {
+export async function whileStopped(
+  work: Work,
+  machine: ValidMachine,
+  plan: ProcedurePlan,
+  action: () => Promise<void>,
+) {
   const { name, resource } = machine;
   const lock = `${work.here}-${randomBytes(4).toString("hex")}`;
   const check = (): void => {
@@ -37,6 +43,8 @@ export async function whileStopped(work: Work, machine: ValidMachine, action: ()
   if (work.dryRun) return action();
   const set = (key: string): Promise<void> =>
     work.internally({ verb: "resource.set", resource, privateProperties: { [key]: [lock] }, force: true });
+  const unlock = `muster resource set ${quoteWord(resource)} DiskLocks=`;
+  await work.recordOperation({ ...plan, subject: name, recovery: `${unlock} && ${plan.recovery}` });
   try {
     await set("DiskLocks+");
     await work.refresh();
@@ -49,7 +57,12 @@ export async function whileStopped(work: Work, machine: ValidMachine, action: ()
 }
 
 /** Runs `action` while the running machine stays on its node. A failover is not held back. */
-export async function whileInPlace(work: Work, machine: ValidMachine, action: () => Promise<void>) {
+export async function whileInPlace(
+  work: Work,
+  machine: ValidMachine,
+  plan: ProcedurePlan,
+  action: () => Promise<void>,
+) {
   const { name: group, ownerNode } = machine;
   refuseMoving(work, group);
   if (work.dryRun) return action();
@@ -57,6 +70,9 @@ export async function whileInPlace(work: Work, machine: ValidMachine, action: ()
   const set = async (LockedFromMoving: number): Promise<void> => {
     if (!wasLocked) await work.internally({ verb: "group.set", group, properties: { LockedFromMoving } });
   };
+  const unlock = `muster role set ${quoteWord(group)} LockedFromMoving=no`;
+  const recovery = wasLocked ? plan.recovery : `${unlock} && ${plan.recovery}`;
+  await work.recordOperation({ ...plan, subject: group, recovery });
   try {
     await set(1);
     await work.refresh();
@@ -64,8 +80,6 @@ export async function whileInPlace(work: Work, machine: ValidMachine, action: ()
     if (describeRole(work.state, group).ownerNode !== ownerNode) throw refused(`'${group}' has just moved`);
     await action();
   } finally {
-    await set(0).catch(() =>
-      work.warn(`It may still be locked: muster role set ${quoteWord(group)} LockedFromMoving=no`),
-    );
+    await set(0).catch(() => work.warn(`It may still be locked: ${unlock}`));
   }
 }

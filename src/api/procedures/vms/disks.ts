@@ -56,14 +56,21 @@ export async function changeSnapshot(
     );
   const order = orderFor(work, machine, own.filter(takesSnapshots));
   const node = nodeWithFiles(work, machine);
-  await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, machine, async () => {
+  const verb = { create: "Create", revert: "Revert to", delete: "Delete" }[action];
+  const quoted = quoteWord(machine.name);
+  const plan = {
+    title: `${verb} the snapshot '${name}' of '${machine.name}'`,
+    // Only a revert that is half done leaves disks that the guest must not start from.
+    recovery: action === "revert" ? `muster vm snapshot revert ${quoted} ${name}` : `muster vm snapshot list ${quoted}`,
+    isCancellable: action === "create",
+  };
+  await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, machine, plan, async () => {
     const found = (await orderOn(work, node, "snapshots", order)).find((one) => one.name === name);
-    const see = `See: muster vm snapshot list ${quoteWord(machine.name)}`;
+    const see = `See: muster vm snapshot list ${quoted}`;
     if ((found === undefined) !== (action === "create"))
       throw invalid("snapshot", `'${name}' ${found ? "exists already" : "does not exist"}. ${see}`);
     const disks = order.disks.filter((disk) => found?.disks.includes(disk.name) ?? true);
     if (!work.dryRun) await orderOn(work, node, "snapshot", { ...order, disks, action, name });
-    const verb = { create: "Create", revert: "Revert to", delete: "Delete" }[action];
     work.step(`${verb} the snapshot '${name}' of ${namesOf(disks)}`);
     const left = machine.hardware.disks.filter((disk) => disk.media === "disk" && !disks.includes(disk));
     if (action !== "delete" && left.length > 0) work.warn(`The snapshot does not include ${namesOf(left)}.`);
@@ -85,7 +92,11 @@ export async function resizeDisk(
     throw invalid("disk", own.length === 0 ? "it has none that can grow" : `give one of ${namesOf(own)}`);
   const order = { ...orderFor(work, machine, disks), sizeBytes, dryRun: work.dryRun };
   const node = nodeWithFiles(work, machine);
-  await (order.isRunning ? whileInPlace : whileStopped)(work, machine, async () => {
+  const plan = {
+    title: `Grow ${namesOf(disks)} of '${machine.name}'`,
+    recovery: `muster vm resize ${quoteWord(machine.name)} --size ${writeSize(sizeBytes)} --disk ${namesOf(disks)}`,
+  };
+  await (order.isRunning ? whileInPlace : whileStopped)(work, machine, plan, async () => {
     await orderOn(work, node, "resize", order);
   });
   work.step(`Grow ${namesOf(disks)} to ${writeSize(sizeBytes)}`);

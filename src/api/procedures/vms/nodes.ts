@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { describeMachine, describeMachines } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
-import { LONG_ORDERS } from "../../../model/machine-requests.ts";
+import { CANCELLED, LONG_ORDERS } from "../../../model/machine-requests.ts";
 import type { MachineAnswer, MachineOrder, MachineOrderName } from "../../../model/machine-requests.ts";
 import type { MachineResult, MachineView } from "../../../model/machine-requests.ts";
 import type { MachineSpec } from "../../../model/machines.ts";
@@ -28,8 +28,14 @@ export function tryOrderOn<Name extends MachineOrderName>(
   name: Name,
   order: MachineOrder<Name>,
 ) {
-  const method = LONG_ORDERS.includes(name) ? "machineChange" : "machineQuery";
-  return work.facade.rpc.ask(node, method, { name, order }) as Promise<MachineAnswer<Name> | null>;
+  const { rpc } = work.facade;
+  const isLong = LONG_ORDERS.includes(name);
+  const isJob = isLong && !work.dryRun && work.hasOperations;
+  return (
+    isJob
+      ? work.job({ name, order }, (request) => rpc.ask(node, "vmJob", request))
+      : rpc.ask(node, isLong ? "machineChange" : "machineQuery", { name, order })
+  ) as Promise<MachineAnswer<Name> | null>;
 }
 
 /** @throws MusterError MUSTER_MACHINE_REFUSED with the node's reason */
@@ -41,8 +47,9 @@ export async function orderOn<Name extends MachineOrderName>(
 ): Promise<MachineResult<Name>> {
   const answer = await tryOrderOn(work, node, name, order);
   if (answer === null) throw refused(`${node} does not answer`, `muster why ${quoteWord(node)}`);
-  if ("problem" in answer) throw refused(`On ${node}, ${answer.problem}`);
-  return answer.result;
+  if ("result" in answer) return answer.result;
+  if (answer.problem === CANCELLED) throw new MusterError("MUSTER_CANCELLED", {});
+  throw refused(`On ${node}, ${answer.problem}`);
 }
 
 /** A locally administered address in QEMU's range that no virtual machine of the cluster has. */

@@ -1,4 +1,4 @@
-import { operationDuties, runningDiskOperations } from "../../core/index.ts";
+import { operationDuties, runningDiskOperations, runningOperations } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { diskOf } from "../../model/disks.ts";
 import { isResyncing } from "../../model/drbd.ts";
@@ -7,7 +7,7 @@ import type { DiskOperation, OperationProgress } from "../../model/operations.ts
 import type { ClusterNode } from "../../node/node.ts";
 import { checkProgressOf } from "../../storage/check-progress.ts";
 import { namesOf, statusOf } from "../../storage/drivers/drbd/status.ts";
-import { verifyCopies } from "./verification.ts";
+import { verifyCopies } from "../storage/verification.ts";
 
 export interface OperationRunnerOptions {
   readonly nodeName: string;
@@ -45,12 +45,13 @@ export class OperationRunner {
     this.#lookAtMs = nowMs + LOOK_MS;
     const { state } = node.machine;
     const own = runningDiskOperations(state).filter((operation) => operation.node === nodeName);
-    for (const id of this.#samples.keys()) if (!own.some((one) => one.id === id)) this.#samples.delete(id);
+    const running = runningOperations(state);
+    for (const id of this.#samples.keys()) if (!running.some((one) => one.id === id)) this.#samples.delete(id);
     for (const [id, abort] of this.#verifications)
       if (!own.some((one) => one.id === id) && this.#verifications.delete(id)) abort.abort();
     for (const operation of own) {
       if (operation.kind === "disk.verify" && !this.#verifications.has(operation.id)) this.#verify(state, operation);
-      this.#sample(operation.id, fractionOf(state, operation), nowMs);
+      this.sample(operation.id, fractionOf(state, operation), nowMs);
     }
     if (this.#commandsWaiting > 0) return;
     const duties = [...this.#newChecks(state, own), ...(node.replica.isOrderer ? operationDuties(state) : [])];
@@ -66,7 +67,8 @@ export class OperationRunner {
     for (const abort of this.#verifications.values()) abort.abort();
   }
 
-  #sample(id: number, fraction: number | null, atMs: number): void {
+  /** Records the progress of an operation of this node. @param fraction from 0 to 1; null = not known */
+  sample(id: number, fraction: number | null, atMs: number): void {
     if (fraction === null) return void this.#samples.delete(id);
     // A resynchronization that was interrupted counts from 0 again.
     const earlier = (this.#samples.get(id) ?? []).filter((one) => one.fraction <= fraction);

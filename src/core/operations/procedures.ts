@@ -1,0 +1,55 @@
+import type { HealthLine } from "../../model/health.ts";
+import type { Command } from "../../model/inputs.ts";
+import type { OperationRecord } from "../../model/operations.ts";
+import { ONLY } from "../state/state.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/**
+ * The operations of procedures. A procedure lives only in the memory of its node, so no other node can continue or
+ * undo it. The cluster reports that it was interrupted, until its work is repeated, deleted or dismissed.
+ */
+
+/** The incarnation with which a node is in the view; null = it is not. */
+export function incarnationOf({ tables }: ClusterState, nodeName: string | null): number | null {
+  const members = tables.view.get(ONLY)?.members ?? [];
+  return members.find(({ node }) => tables.nodes.get(String(node))?.name === nodeName)?.incarnation ?? null;
+}
+
+function mayBeHalfDone(state: ClusterState, { procedure }: OperationRecord): boolean {
+  const { subject, creates, withValue } = procedure!;
+  const created = state.tables.resources.get(state.resourceIdNamed(creates ?? "") ?? "");
+  const hasValue = (text: string): boolean =>
+    Object.values(created!.privateProperties)
+      .flat()
+      .some((value) => String(value).includes(text));
+  if (created !== undefined && (withValue === undefined || hasValue(withValue))) return false;
+  return subject === undefined || (state.groupIdNamed(subject) ?? state.resourceIdNamed(subject)) !== undefined;
+}
+
+/** For an operation that was interrupted: the shell command that resolves that. */
+export function recoveryOf({ id, procedure }: OperationRecord): string {
+  return `${procedure!.recovery} && muster operation dismiss ${id}`;
+}
+
+/** What the orderer is to record. @param all every operation of the state */
+export function procedureDuties(state: ClusterState, all: readonly OperationRecord[]): Command[] {
+  return all.flatMap((operation): Command[] => {
+    const { id, node, status, procedure } = operation;
+    if (procedure === undefined) return [];
+    if (procedure.isInterrupted === true)
+      return mayBeHalfDone(state, operation) ? [] : [{ verb: "operation.dismiss", operation: String(id) }];
+    if (status !== "running" || incarnationOf(state, node) === procedure.incarnation) return [];
+    const result = `${node} went down or was restarted meanwhile.`;
+    return [{ verb: "operation.finish", id, status: "failed", result, isInterrupted: true }];
+  });
+}
+
+/** One line for each procedure that may have left its work half done. @param all every operation of the state */
+export function interruptedProcedures(state: ClusterState, all: readonly OperationRecord[]): HealthLine[] {
+  return all
+    .filter((operation) => operation.procedure?.isInterrupted === true && mayBeHalfDone(state, operation))
+    .map((operation) => ({
+      text: `Operation ${operation.id} (${operation.title}) may be half done. ${operation.result}`,
+      command: recoveryOf(operation),
+    }));
+}
