@@ -157,9 +157,12 @@ class AuditReporter {
   }
 
   /** Records a procedure as one entry, besides those of its commands. @param refusal null = it has succeeded */
-  onProcedure(title: string, input: object, trail: ProcedureTrail, refusal: MusterError | null): void {
+  onProcedure(title: string, secrets: readonly string[], trail: ProcedureTrail, refusal: MusterError | null): void {
     const { origin, commands, refusedIds } = trail;
-    const why = refusalText(refusal, [input as Command, ...commands].flatMap(wordsToHide));
+    const why = refusalText(refusal, [
+      ...secrets.filter(({ length }) => length >= SECRET_LENGTH_MIN),
+      ...commands.flatMap(wordsToHide),
+    ]);
     const change = { ...origin, what: auditText(title), refusal: why };
     const role = commands.map((one) => this.#describe(one, true).role).findLast((one) => one !== null) ?? null;
     if (why === null || this.#mayReportRefusal(change.who))

@@ -65,39 +65,55 @@ export function procedureCommands(
 
 function define(command: Program, name: ProcedureName, adaptation: Adaptation): void {
   const declaration: Procedure = procedures[name];
-  const { description, fields, waits, help, api } = declaration;
+  const { fields, api } = declaration;
+  const { replaces = [] } = adaptation;
   const positional = argumentsOf(declaration);
   for (const [at, field] of positional.entries()) {
     const { placeholder = at === 0 ? "name" : field, isOptional, words } = fields[field]!;
     command.argument(isOptional ? `[${placeholder}]` : `<${placeholder}>`, words);
   }
-  const isOwn = (field: string): boolean => adaptation.replaces?.includes(field) !== true;
-  const options = enteredFields(declaration)
-    .filter(([field]) => isOwn(field) && !positional.includes(field))
-    .map(([field, one]) => [field, optionFor(field, one)] as const);
-  (waits === true ? waiting : changing)(command.description(description));
-  for (const [field, option] of options) {
-    command.addOption(option);
-    // Commander gives --no-NAME the same key as --NAME.
-    const { opposite } = fields[field]!;
-    if (opposite !== undefined) command.option(`--${opposite}`, `the opposite of ${option.long}`);
-  }
-  if (help !== undefined) command.addHelpText("after", `\n${help}`);
+  const readOptions = defineOptions(command, name, replaces);
   adaptation.define?.(command);
   command.action(async () => {
     const given = command.opts<Options>();
-    const input = Object.fromEntries([
-      ...positional.flatMap((field, at) =>
-        isOwn(field) ? [[field, valueOf(command.args[at], fields[field]!, field)]] : [],
-      ),
-      ...options.map(([field, one]) => [field, valueOf(given[one.attributeName()], fields[field]!, one.long!)]),
-      ...Object.entries((await adaptation.fields?.(given, command.args)) ?? {}),
-    ]) as Readonly<Record<string, unknown>>;
+    const values = positional.flatMap((field, at) =>
+      replaces.includes(field) ? [] : [[field, valueOf(command.args[at], fields[field]!, field)] as const],
+    );
+    const input: Readonly<Record<string, unknown>> = {
+      ...Object.fromEntries(values),
+      ...readOptions(given),
+      ...(await adaptation.fields?.(given, command.args)),
+    };
     const isSetting = (field: string): boolean => ![...positional, "force", "role", "group"].includes(field);
     if (api.startsWith("PATCH") && !Object.keys(input).some((field) => isSetting(field) && input[field] !== undefined))
       throw invalid("options", `nothing to change was given. See: muster ${cliName(name)} --help`);
-    await runProcedure(await connect(given), name, input as never, given, adaptation.print);
+    await runProcedure(await connect(given), name, input as never, given, adaptation);
   });
+}
+
+/**
+ * Gives a command the description and the options of a procedure, but not its arguments.
+ *
+ * @param without fields that get no option
+ * @returns a function that reads the fields from the options
+ */
+export function defineOptions(command: Program, name: ProcedureName, without: readonly string[] = []) {
+  const declaration: Procedure = procedures[name];
+  const { description, waits, help } = declaration;
+  const options = enteredFields(declaration)
+    .filter(([key]) => ![...without, ...argumentsOf(declaration)].includes(key))
+    .map(([key, field]) => ({ key, field, option: optionFor(key, field) }));
+  (waits === true ? waiting : changing)(command.description(description));
+  for (const { field, option } of options) {
+    command.addOption(option);
+    // Commander gives --no-NAME the same key as --NAME.
+    if (field.opposite !== undefined) command.option(`--${field.opposite}`, `the opposite of ${option.long}`);
+  }
+  if (help !== undefined) command.addHelpText("after", `\n${help}`);
+  return (given: Options): object =>
+    Object.fromEntries(
+      options.map(({ key, field, option }) => [key, valueOf(given[option.attributeName()], field, option.long!)]),
+    );
 }
 
 function optionFor(name: string, field: Field): Option {
@@ -107,8 +123,10 @@ function optionFor(name: string, field: Field): Option {
   const placeholder = field.placeholder ?? (typeof written === "string" ? (PLACEHOLDERS[written] ?? written) : "word");
   const form = isRepeated === true ? "; can be repeated" : written === "list" ? "; with commas" : "";
   const option = new Option(`${flag} <${placeholder}>`, `${words}${form}`).makeOptionMandatory(!isOptional);
-  // Only for help and completion: `readTexts` accepts them in any case.
-  if (typeof written === "object" && "words" in written) option.argChoices = Object.keys(written.words);
+  if (typeof written === "object" && "words" in written) {
+    // Unlike Commander's own check, this one accepts them in any case.
+    option.choices(Object.keys(written.words)).argParser((word) => (readTexts([word], field, flag), word));
+  }
   return isRepeated === true ? option.argParser((word, before: string[] = []) => [...before, word]) : option;
 }
 
@@ -131,13 +149,18 @@ export function readLocalFile(option: string, path: string): string {
   }
 }
 
-/** Has the cluster run a procedure, prints its outcome, and waits for what is pending. @throws MusterError */
+/**
+ * Has the cluster run a procedure, prints its outcome, and waits for what is pending.
+ *
+ * @param undo the command that is printed if that wait is interrupted
+ * @throws MusterError
+ */
 export async function runProcedure<Name extends ProcedureName>(
   client: ClusterClient,
   name: Name,
   input: InputOf<Name>,
   options: ChangeOptions,
-  print?: Adaptation["print"],
+  { print, undo }: Pick<Adaptation, "print"> & { readonly undo?: string } = {},
 ): Promise<OutcomeOf<Name>> {
   const { dryRun = false, wait = true } = options;
   const limitMs = timeoutMs(options);
@@ -155,12 +178,13 @@ export async function runProcedure<Name extends ProcedureName>(
   if (print === undefined) printResult(outcome, options);
   else if (!isWaiting) await print(outcome, options, client);
   for (const warning of warnings) talk(warning);
-  if (message !== undefined) talk(message);
-  if (isWaiting) {
-    const result = await settle(client, pending, monotonicMs() + limitMs, options.json === true ? undefined : talk);
-    if (result !== "") talk(`${result}.`);
-    await print?.(outcome, options, client);
-  }
+  // What can be undone is reported with its result: "Created role 'db': db is online on n1."
+  const isReportedLate = isWaiting && undo !== undefined;
+  if (message !== undefined && !isReportedLate) talk(message);
+  const report = options.json === true ? undefined : talk;
+  const result = isWaiting ? await settle(client, { ...pending, undo }, monotonicMs() + limitMs, report) : "";
+  if (isWaiting) await print?.(outcome, options, client);
+  if (result !== "") talk(isReportedLate ? `${message!.slice(0, -1)}: ${result}.` : `${result}.`);
   for (const advice of next) talk(advice);
   if (dryRun) talk("Nothing was changed.");
   return outcome as OutcomeOf<Name>;

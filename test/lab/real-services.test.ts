@@ -108,7 +108,7 @@ test("redis, cups and kea as their packages bring them: used, moved, killed, and
           for (const host of lab.hosts) await say(host, "systemctl", "enable", "--now", unit);
           const words = ["role", "create", role, "--unit", unit, "--address", address];
           const refused = await cluster.try("n1", ...words);
-          assert.match(refused.stderr, /repeat the command with --fix.*runs without the cluster/s);
+          assert.match(refused.stderr, /runs without the cluster.*repeat the command with --fix/s);
           await cluster.muster("n1", ...words, "--fix", `DataDirectory=${join(disk, role)}`);
           copies.push(new UnitCopies(lab, unit));
           const { ownerNode } = await cluster.untilOnline("n1", role);

@@ -56,7 +56,7 @@ QUESTIONS = {
 
 # Command: method, path, the fields that stand in the path, and fields that the name sets.
 COMMANDS = {
-    "role create": ["POST", "/groups", [], {}],
+    "role create": ["POST", "/role-creations", [], {}],
     "role set": ["PATCH", "/groups/{group}", ["group"], {}],
     "role delete": ["DELETE", "/groups/{group}", ["group"], {}],
     "role move": ["POST", "/groups/{group}/move", ["group"], {}],
@@ -172,6 +172,7 @@ COMMANDS = {
 
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
+    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "volumes", "port", "user", "program", "unit", "agent", "script", "template", "settings", "ou", "domain", "fix", "force"], []],
     "vm create": [["name", "memoryMib", "processors", "volume", "clusterDisk", "path", "sizeBytes", "image", "iso", "bridges", "uefi", "sshKeys", "userData", "networkConfig", "rbdPool", "cephUser", "cephConf", "disks", "cpuModel", "machineType", "kernel", "initrd", "kernelArguments", "preferredOwners", "start", "force"], []],
     "vm import": [["xml", "name", "path", "cpuModel", "force"], []],
     "vm set": [["group", "memoryMib", "processors", "cpuModel", "addDiskBytes", "attachDisk", "addSharedDisk", "removeDisk", "addNetwork", "removeNetwork", "iso", "eject", "force"], []],

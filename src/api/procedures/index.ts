@@ -2,6 +2,7 @@ import { diskHandlers } from "./disks/index.ts";
 import { domainHandlers } from "./domain.ts";
 import type { Handlers } from "./handlers.ts";
 import { iscsiHandlers } from "./iscsi.ts";
+import { roleHandlers } from "./roles.ts";
 import { shareHandlers } from "./shares.ts";
 import { tokenHandlers } from "./tokens.ts";
 import { vmHandlers } from "./vms/index.ts";
@@ -9,6 +10,7 @@ import { volumeHandlers } from "./volumes.ts";
 
 /** The code of every procedure in model/procedures. The compiler reports one that is missing. */
 export const handlers: Handlers = {
+  ...roleHandlers,
   ...vmHandlers,
   ...diskHandlers,
   ...shareHandlers,

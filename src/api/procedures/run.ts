@@ -31,7 +31,8 @@ export async function runProcedure<Name extends ProcedureName>(
     throw failure;
   } finally {
     await work.finishOperation(failure);
-    if (!work.dryRun) request.server.audit.onProcedure(titleOf(name, input), input, work.trail, failure);
+    if (!work.dryRun)
+      request.server.audit.onProcedure(titleOf(name, input), secretsOf(name, input), work.trail, failure);
   }
 }
 
@@ -47,4 +48,11 @@ function titleOf(name: ProcedureName, input: Readonly<Record<string, unknown>>):
       .map(String)
       .map(quoteWord),
   ].join(" ");
+}
+
+/** The texts that a refusal may quote, and the audit log must not keep. Of NAME=VALUE, also the value alone. */
+function secretsOf(name: ProcedureName, input: Readonly<Record<string, unknown>>): string[] {
+  const { fields }: Procedure = procedures[name];
+  const texts = Object.keys(fields).flatMap((field) => (fields[field]!.isSecret === true && input[field]) || []);
+  return texts.map(String).flatMap((text) => [text, text.slice(text.indexOf("=") + 1)]);
 }

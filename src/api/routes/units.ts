@@ -1,8 +1,8 @@
 import * as Type from "typebox";
-import { describeNodes } from "../../core/index.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { responses } from "../schemas/common.ts";
+import { fixUnitsOnNodes } from "../units.ts";
 
 const UNITS_MAX = 16;
 const NAME_LENGTH_MAX = 255;
@@ -34,18 +34,7 @@ export function unitRoutes(server: ApiServer, facade: ServiceFacade): void {
     async (request) => {
       const { units = [], dryRun = false } = request.body;
       if (dryRun) request.asked = "reported";
-      const nodes = describeNodes(facade.state()).filter(({ state }) => state !== "Down" && state !== "StateUnknown");
-      const answers = await Promise.all(
-        nodes.map(
-          async ({ name }) =>
-            (await facade.rpc.ask(name, "fixUnits", { units, dryRun })) ?? {
-              node: name,
-              commands: [],
-              problems: ["it does not answer"],
-            },
-        ),
-      );
-      return answers;
+      return fixUnitsOnNodes(facade, units, dryRun);
     },
   );
 }

@@ -2,12 +2,11 @@ import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { createRole } from "../../client/new-role.ts";
 import { LocalCluster } from "../../launcher/local-cluster.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { OutputLine } from "../../model/history.ts";
-import { programPart } from "../../model/new-role.ts";
+import { newRole, programPart } from "../../model/new-role.ts";
 import type { RolePart } from "../../model/new-role.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { ADDRESS_REFERENCE, PORT_REFERENCE } from "../../model/references.ts";
@@ -193,7 +192,7 @@ async function setUp(cluster: LocalCluster, role: Role): Promise<void> {
   const groups = await client.ask("role list");
   if (!groups.some((group) => group.name === role.group)) {
     const { part } = role;
-    await createRole(client, {
+    const [group, ...resources] = newRole({
       name: role.group,
       address: role.address,
       port: role.port,
@@ -202,6 +201,14 @@ async function setUp(cluster: LocalCluster, role: Role): Promise<void> {
         properties: { LooksAlivePollInterval: POLL_MS, IsAlivePollInterval: POLL_MS, ...part.properties },
       },
     });
+    await client.command(group!);
+    try {
+      for (const command of resources) await client.command(command);
+    } catch (error) {
+      // The next start would take half a role for the whole.
+      await client.run("role delete", { group: role.group, force: true }).catch(() => undefined);
+      throw error;
+    }
   }
   await client.run("role start", { group: role.group });
   const group = await untilSettled(client, role.group);

@@ -7,20 +7,14 @@ import { declaredAction } from "./declared.ts";
 import type { Adaptation } from "./declared.ts";
 import { domainForms } from "./domain.ts";
 import { exportVmAction, vmForms } from "./machines.ts";
-import { createRoleAction } from "./new-role.ts";
+import { roleForms } from "./new-role.ts";
 import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
 import { closeSessions, serverForms } from "./servers.ts";
 import { diskForms, volumeForms } from "./storage.ts";
 
 /** The command line has code of its own for these, too. Each replaces a declared command of the same name. */
-const composed: readonly Action[] = [
-  createRoleAction,
-  closeSessions,
-  exportVmAction,
-  ...clusterActions,
-  ...balancingActions,
-];
+const composed: readonly Action[] = [closeSessions, exportVmAction, ...clusterActions, ...balancingActions];
 
 /** These options of roles mean something for virtual machines only. */
 const OF_MACHINES = ["migration", "mode"];
@@ -55,6 +49,7 @@ const declared = [...namedCommands.values()]
 
 /** Only procedures whose forms offer choices, or need other labels, are listed here. */
 const FORMS: ProcedureForms = {
+  ...roleForms,
   ...vmForms,
   ...diskForms,
   ...serverForms,

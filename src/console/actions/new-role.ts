@@ -1,24 +1,19 @@
-import { addressOfRole, adviceOn, createRole, disksOfRole, portOfRole } from "../../client/new-role.ts";
-import { applyTemplate } from "../../client/role-templates.ts";
 import { parseCommandLine } from "../../model/command-line.ts";
 import { commands } from "../../model/commands/index.ts";
-import type { Command } from "../../model/commands/index.ts";
-import { findProperty, readProperties, splitPair } from "../../model/commands/property-words.ts";
-import { readField } from "../../model/commands/words.ts";
+import { findProperty } from "../../model/commands/property-words.ts";
 import { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
-import type { UnitFix } from "../../model/findings.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
-import { newRole, programPart } from "../../model/new-role.ts";
-import type { NewRole, RolePart } from "../../model/new-role.ts";
+import type { RolePart } from "../../model/new-role.ts";
 import { groupProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/property-definition.ts";
+import { applyTemplate } from "../../model/role-templates.ts";
+import { readRoleDisk } from "../../model/role-workloads.ts";
 import { serviceTemplateOf, serviceTemplates } from "../../model/service-templates.ts";
-import type { Action, Api, Filled, Input, Outcome, Request } from "./action.ts";
+import type { Api, Input, Request } from "./action.ts";
 import { namesOf } from "./filling.ts";
 import { availableDisks, fieldInput, flag, input, MORE, nameInput, namesIn, optionsOf } from "./inputs.ts";
 import { propertyInputs, select } from "./inputs.ts";
-import { pathOf } from "./kinds.ts";
-import { encoded, planOf, SLOW } from "./steps.ts";
+import type { ProcedureForms } from "./procedures.ts";
 
 /** `role create`: a role with its address, its disks and what it runs. */
 
@@ -152,96 +147,25 @@ async function inputs(request: Request): Promise<Input[]> {
   ];
 }
 
-/** The settings from the template or service, as far as they are known. */
+/** The settings from the template or service. @throws MusterError while a field that they need is empty */
 async function settingsOf(request: Request): Promise<RolePart["privateProperties"]> {
-  const { part } = await baseOf(request, request.values);
-  return { ...part?.settings, ...part?.privateProperties };
-}
-
-function partOf(kind: string, given: Filled["given"]): RolePart | null {
-  const { unit = "", program = "", agent = "", script = "", port } = given;
-  const type = runsOf(kind).type ?? agent;
-  if (kind === "program") return programPart(parseCommandLine(program, "program"), "/");
-  if (kind === "agent") return { word: kind, type, privateProperties: {} };
-  if (kind === "script") return { word: kind, type, privateProperties: { ScriptFilepath: script } };
-  if (kind !== "service") return null;
-  // An administrator who names a port knows better where to check it.
-  const settings = port ? undefined : serviceTemplateOf(unit)?.settings;
-  return { word: kind, type, privateProperties: { ServiceName: unit }, settings };
-}
-
-async function baseOf(request: Request, given: Filled["given"]): Promise<NewRole> {
-  const { api } = request;
+  const { name = "", address, disk, volume, unit = "", port } = request.values;
   const kind = kindOf(request);
-  const named = {
-    name: given["name"] ?? "",
-    address: await addressOfRole(api, given["address"] || undefined),
-    disks: await disksOfRole(api, namesOf(given["disk"])),
-    volumes: namesOf(given["volume"]),
-  };
-  const runs = kind in KINDS ? { part: partOf(kind, given) } : applyTemplate(kind, named);
-  return { ...named, ...runs, port: given["port"] ? portOfRole(given["port"]) : null };
+  if (kind === "program") return { CurrentDirectory: "/" };
+  if (kind in KINDS) return (kind === "service" && !port && serviceTemplateOf(unit)?.settings) || {};
+  const role = { name, address: address || null, disks: namesOf(disk).map(readRoleDisk), volumes: namesOf(volume) };
+  const { part } = applyTemplate(kind, role);
+  return { ...part.settings, ...part.privateProperties };
 }
 
-async function roleOf(request: Filled): Promise<NewRole> {
-  const { given, pairs } = request;
-  const { part, ...role } = await baseOf(request, given);
-  const isOwn = (pair: string): boolean => findProperty(splitPair(pair).name, groupProperties) !== undefined;
-  const ofPart = pairs.filter((pair) => !isOwn(pair));
-  const values = readProperties(ofPart, await tableOf(request), "the resource type");
-  const { instances } = given;
-  return {
-    ...role,
-    part: part && { ...part, privateProperties: { ...part.privateProperties, ...values } },
-    properties: { ...role.properties, ...readProperties(pairs.filter(isOwn), groupProperties, "a role") },
-    preferredOwners: namesOf(given["preferred-owners"]),
-    ...(instances && {
-      instances: readField(instances, commands["group.create"].fields.instances, "instances") as number | "all",
+export const roleForms: ProcedureForms = {
+  "role create": {
+    isSlow: false,
+    inputs: (_generated, request) => inputs(request),
+    fields: ({ given: { template = "service", program }, pairs }) => ({
+      template: template in KINDS ? undefined : template,
+      program: program && parseCommandLine(program, "program"),
+      settings: pairs,
     }),
-    force: given["force"] !== undefined,
-  };
-}
-
-async function perform(request: Filled): Promise<Outcome> {
-  const { api, given, isDryRun, report } = request;
-  const role = await roleOf(request);
-  const start: Command[] = newRole(role).length > 1 ? [{ verb: "group.online", group: role.name }] : [];
-  const isFixing = given["fix"] !== undefined;
-  // A service that still runs on the nodes is refused until it has been stopped there.
-  const plan = await planOf(api, [...newRole({ ...role, force: role.force === true || isFixing }), ...start]);
-  const body = { units: [given["unit"]], dryRun: isDryRun };
-  const fixes = isFixing ? await api.call<readonly UnitFix[]>("POST", "/units/fix", { ...SLOW, body }) : [];
-  if (isDryRun)
-    return {
-      plan,
-      lines: [...fixes.flatMap(({ node, commands: all }) => all.map((one) => `${node}: ${one}`)), ...adviceOn(role)],
-    };
-  const notes = await createRole(api, role);
-  if (isFileServer(role.part?.type ?? "") && given["no-domain"] === undefined) await joinDomain(request, role.name);
-  report("Starting the role");
-  for (const command of start) await api.command(command);
-  return { text: [`Created role '${role.name}'.`, ...notes].join(" "), href: pathOf("role", role.name) };
-}
-
-/** If the cluster is in one. A role that cannot join is deleted again. */
-async function joinDomain({ api, given, report }: Filled, name: string): Promise<void> {
-  if ((await api.ask("cluster domain")).joined === null) return;
-  report("Joining the domain");
-  try {
-    await api.call("POST", `/groups/${encoded(name)}/join-domain`, { ...SLOW, body: { ou: given["ou"] } });
-  } catch (error) {
-    await api.command({ verb: "group.delete", group: name, force: true }).catch(() => undefined);
-    throw error;
-  }
-}
-
-export const createRoleAction: Action = {
-  name: "role create",
-  label: "Create role",
-  about: "Have the cluster keep a service, a program, a database or a file server running",
-  kind: "role",
-  subjects: "none",
-  isFrequent: true,
-  inputs,
-  perform,
+  },
 };

@@ -83,3 +83,17 @@ test("a service that lacks the route or a field is reported as too old", async (
   await assert.rejects(client.procedure("disk add", { name: "a", disk: "b" }), { code: "MUSTER_SERVICE_TOO_OLD" });
   await assert.rejects(client.procedure("vm create", VM), { code: "MUSTER_SERVICE_TOO_OLD" });
 });
+
+test("a role that is refused late is deleted, and the audit log does not quote its settings", async () => {
+  const { client, facade } = open();
+  const send = facade.command;
+  facade.command = (command, ...rest) =>
+    command.verb === "resource.create"
+      ? Promise.reject(invalid("Environment", "KEY=hunter22"))
+      : send(command, ...rest);
+  const input = { name: "shop", program: ["/srv/shop"], settings: ["Environment=KEY=hunter22"] };
+  await assert.rejects(client.procedure("role create", input), { message: "Environment: KEY=hunter22" });
+  assert.ok(!describeRoles(facade.state()).some(({ name }) => name === "shop"));
+  assert.match(facade.written.join(), /muster role create shop\. Refused: Environment: /);
+  assert.doesNotMatch(facade.written.join(), /hunter22/);
+});

@@ -1,10 +1,10 @@
-import { applyTemplate } from "../../../src/client/role-templates.ts";
 import { fileServers } from "../../../src/core/state/file-servers.ts";
 import { iscsiServers } from "../../../src/core/state/iscsi.ts";
 import type { Command } from "../../../src/model/commands/index.ts";
 import { digestOf, readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers.ts";
 import { writeOutcome } from "../../../src/model/iscsi.ts";
 import { newRole } from "../../../src/model/new-role.ts";
+import { applyTemplate } from "../../../src/model/role-templates.ts";
 import type { FacadeOfCore } from "./facade.ts";
 
 /** Simulated file servers and iSCSI Target Servers. */

@@ -137,8 +137,8 @@ describe("commands, as a cluster answers them", () => {
   test("status --fix prints what each node did, or would do", async () => {
     assert.match((await run("status", "--fix")).out, /Nothing to fix/);
     assert.match((await run("status", "--dry-run")).error, /--dry-run: it requires --fix/);
-    const { error } = await run("role", "create", "web2", "--unit", "nginx", "--fix", "--force", "--no-wait");
-    assert.match(error, /n\d: systemctl disable --now nginx/);
+    const { out } = await run("role", "create", "web2", "--unit", "nginx", "--fix", "--force", "--no-wait");
+    assert.match(out, /n\d: systemctl disable --now nginx/);
     assert.match((await run("role", "create", "web3", "--fix", "--", "/srv/p")).error, /--fix: it requires --unit/);
   });
 

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { applyTemplate } from "../../../src/client/role-templates.ts";
 import { cautionsOf } from "../../../src/client/share-cautions.ts";
 import * as core from "../../../src/core/index.ts";
 import { readSambaOptions } from "../../../src/file-server/smb-conf.ts";
@@ -8,6 +7,7 @@ import type { Command } from "../../../src/model/commands/index.ts";
 import { readShareConfiguration, writeConfirmation } from "../../../src/model/file-servers.ts";
 import { newRole } from "../../../src/model/new-role.ts";
 import type { NewRole } from "../../../src/model/new-role.ts";
+import { applyTemplate } from "../../../src/model/role-templates.ts";
 import { ntHash } from "../../../src/security/nt-hash.ts";
 import { Driver } from "./driver.ts";
 

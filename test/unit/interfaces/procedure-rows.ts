@@ -234,4 +234,44 @@ const volumeRows: Rows = {
   "volume remove": [volumeRow(withVolume, "data"), volumeRow(withUsedVolume, "data", /'web'/)],
 };
 
-export const rows: Rows = { ...vmRows, ...diskRows, ...serverRows, ...volumeRows, ...domainRows };
+const roleRows: Rows = {
+  "role create": [
+    {
+      line: "shop Priority=high StopTimeout=45s --port 80 --preferred-owners n2 --no-wait -- /srv/shop 'a b'",
+      form: [
+        null,
+        {
+          name: "shop",
+          template: "program",
+          program: "/srv/shop 'a b'",
+          port: "80",
+          "preferred-owners": "n2",
+          "Priority=": "high",
+          "StopTimeout=": "45s",
+        },
+      ],
+      input: {
+        name: "shop",
+        program: ["/srv/shop", "a b"],
+        port: 80,
+        preferredOwners: ["n2"],
+        settings: ["Priority=high", "StopTimeout=45s"],
+      },
+    },
+    {
+      before: withDisk,
+      line: "files --template file-server --disk data --address 192.0.2.61 --force --no-wait",
+      form: [null, { name: "files", template: "file-server", disk: "data", address: "192.0.2.61", force: "yes" }],
+      input: { name: "files", template: "file-server", disks: ["data"], address: "192.0.2.61", force: true },
+    },
+    {
+      before: withMountedDisk,
+      line: "web --unit nginx --fix --disk data",
+      form: [null, { name: "web", unit: "nginx", fix: "yes", disk: "data" }],
+      input: { name: "web", unit: "nginx", fix: true, disks: ["data"] },
+      error: /'data' belongs to role 'app'/,
+    },
+  ],
+};
+
+export const rows: Rows = { ...roleRows, ...vmRows, ...diskRows, ...serverRows, ...volumeRows, ...domainRows };

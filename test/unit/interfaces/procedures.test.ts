@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Cluster } from "../../../src/automation/index.ts";
+import type { Cluster } from "../../../src/automation/index.ts";
+import { createCluster } from "../../../src/automation/objects.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
 import type { ProcedureName } from "../../../src/model/procedures/index.ts";
 import { rows } from "./procedure-rows.ts";
 import type { Row } from "./rows.ts";
-import { openSite, TOKEN } from "./site.ts";
+import { openSite } from "./site.ts";
 import type { Site } from "./site.ts";
 
 /** Every procedure has the same effect, error and warnings through the command line, a form and a script. */
@@ -15,8 +16,8 @@ import type { Site } from "./site.ts";
 /** Sends the request of a row. @returns the warnings that the user gets @throws MusterError */
 type Interface = (site: Site, name: ProcedureName, row: Row) => Promise<readonly string[]>;
 
-const script: Interface = async ({ url }, name, { input }) => {
-  const cluster = await Cluster.Open(url, { token: TOKEN });
+const script: Interface = async ({ client }, name, { input }) => {
+  const cluster = createCluster(client) as Cluster;
   return (await cluster.Run(name, input as never)).warnings;
 };
 
@@ -58,9 +59,9 @@ for (const name of PROCEDURE_NAMES)
     assert.ok(isCovered, `procedure-rows.ts needs a row with good input and one with rejected input for '${name}'`);
     for (const row of own) {
       const expected = await send(script, name, row);
-      assert.match(expected.error?.message ?? "", row.error ?? /^$/, row.line);
+      assert.match(expected.error?.message ?? "", row.error ?? /^$/);
       assert.equal(expected.isChanged, row.error === undefined, `whether '${row.line}' has changed something`);
-      assert.match(expected.warnings.join("\n"), row.warning ?? /^$/, row.line);
+      assert.match(expected.warnings.join("\n"), row.warning ?? /^$/);
       assert.deepEqual(await send(form, name, row), expected, `the form of: ${row.line}`);
       const typed = await send(commandLine, name, row);
       const warnings = typed.warnings.filter((line) => expected.warnings.includes(line));

@@ -1,10 +1,10 @@
-import { databasePart, POSTGRESQL_ROOT } from "../model/database-templates.ts";
-import { invalid } from "../model/errors.ts";
-import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
-import { ISCSI_TARGET_SERVER } from "../model/iscsi.ts";
-import type { NewRole, RolePart } from "../model/new-role.ts";
-import type { PropertyBag } from "../model/property-definition.ts";
-import { GroupType } from "../model/states.ts";
+import { databasePart, POSTGRESQL_ROOT } from "./database-templates.ts";
+import { invalid } from "./errors.ts";
+import { FILE_SERVER, SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "./file-servers.ts";
+import { ISCSI_TARGET_SERVER } from "./iscsi.ts";
+import type { NewRole, RolePart } from "./new-role.ts";
+import type { PropertyBag } from "./property-definition.ts";
+import { GroupType } from "./states.ts";
 
 /** The role settings that the administrator specified. */
 type Given = Pick<NewRole, "name" | "address" | "disks" | "volumes">;
@@ -26,7 +26,7 @@ const TEMPLATES: Readonly<Record<string, (role: Given, version?: string) => Temp
     if (version === undefined)
       throw invalid(
         "--template",
-        "this machine has no PostgreSQL. Install it on every node, or name the version that they have: postgresql-15",
+        "this node has no PostgreSQL. Install it on every node, or name the version that they have: postgresql-15",
       );
     return { part: databasePart("postgresql", `${POSTGRESQL_ROOT}/${version}/bin`, mountPoint) };
   },

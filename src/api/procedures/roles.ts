@@ -1,0 +1,204 @@
+import { findDisk } from "../../client/disk-choice.ts";
+import type { Asker } from "../../client/queries.ts";
+import { findVolume } from "../../client/volumes.ts";
+import { commands } from "../../model/commands/index.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { findProperty, splitPair } from "../../model/commands/property-words.ts";
+import { readBags } from "../../model/commands/words.ts";
+import { adviceOnDatabase, POSTGRESQL_ROOT } from "../../model/database-templates.ts";
+import { AVAILABLE_STORAGE } from "../../model/disks.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { isFileServer } from "../../model/file-servers.ts";
+import type { UnitFix } from "../../model/findings.ts";
+import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
+import { newRole, volumesOfRole } from "../../model/new-role.ts";
+import type { NewRole, RolePart } from "../../model/new-role.ts";
+import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
+import type { InputOf } from "../../model/procedures/index.ts";
+import type { roleProcedures } from "../../model/procedures/roles.ts";
+import { groupProperties } from "../../model/properties.ts";
+import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { DATA_DIRECTORY } from "../../model/references.ts";
+import { applyTemplate } from "../../model/role-templates.ts";
+import { readRoleDisk, workloadOf } from "../../model/role-workloads.ts";
+import { serviceTemplateOf } from "../../model/service-templates.ts";
+import { isInside, parseSubnet } from "../../model/subnets.ts";
+import { installedVersions } from "../../platform/installed-versions.ts";
+import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
+import { runnerOf } from "../callers.ts";
+import { fixUnitsOnNodes } from "../units.ts";
+import type { Handlers } from "./handlers.ts";
+import type { Work } from "./work.ts";
+
+/** `role create`: a role with its address, its disks and what it runs. */
+
+type Input = InputOf<"role create">;
+
+export const roleHandlers: Handlers<keyof typeof roleProcedures> = { "role create": createRole };
+
+/** All or nothing: a refusal leaves no half of a role behind, whose name would then be taken. */
+async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
+  const { name, unit, ou, fix = false } = input;
+  const role = await roleOf(work.reader, input);
+  const all = newRole(role);
+  const start: Command[] = all.length > 1 ? [{ verb: "group.online", group: name }] : [];
+  const joinsDomain = await checkDomain(work, role, input);
+  // Nothing is made that could not be started.
+  const { hold } = await work.reader.ask("cluster show");
+  if (start.length > 0 && hold !== null && hold.phase !== "over")
+    throw new MusterError("MUSTER_ON_HOLD", { what: "The cluster", why: "", command: "muster cluster release" });
+  if (unit !== undefined && !fix)
+    work.undo(() => adviceToFix(work, unit), "The nodes could not be asked about the service.");
+  // A service that still runs on the nodes is refused until the fix, so only that check has to wait.
+  const planned = fix ? [...all.slice(0, -1), { ...all.at(-1)!, force: true } as Command] : all;
+  const plan = await work.rehearse(work.dryRun ? [...planned, ...start] : planned);
+  if (fix) await leaveToCluster(work, unit!);
+  if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
+  if (fix) await work.rehearse(all);
+  const [last, recovery] = [all.at(-1)!, `muster role delete ${quoteWord(name)} --force`];
+  const creates = last.verb === "resource.create" && !joinsDomain ? last.name : undefined;
+  if (all.length > 1)
+    await work.recordOperation({ title: `Create the role '${name}'`, subject: name, creates, recovery });
+  await create(work, name, all);
+  if (joinsDomain) {
+    const { object, warnings } = await joinRole(work.facade, name, {
+      ou,
+      isDryRun: false,
+      run: runnerOf(work.request),
+    });
+    work.step(`Join the domain as ${object}`);
+    for (const warning of warnings) work.warn(`Warning: ${warning}`);
+  }
+  work.keep();
+  work.remains(`The role was created. To start it: muster role start ${quoteWord(name)}`);
+  const pending = start.length === 0 ? undefined : await work.begin(start[0]!);
+  return work.outcome(name, { message: `Created role '${name}'.`, next: adviceOn(role), pending });
+}
+
+async function create(work: Work, name: string, [group, ...resources]: readonly Command[]): Promise<void> {
+  await work.command(group!);
+  // Its disks return to Available Storage.
+  work.undo(
+    () => work.command({ verb: "group.delete", group: name, force: true }),
+    `The role remains incomplete. To remove it: muster role delete ${quoteWord(name)} --force`,
+  );
+  for (const command of resources) {
+    const { note } = await work.command(command);
+    if (command.verb === "resource.create" && note !== null) work.warn(note);
+  }
+}
+
+async function roleOf(reader: Asker, input: Input): Promise<NewRole> {
+  const { name, template, user, port, settings = [], volumes = [], preferredOwners, instances, force } = input;
+  const workload = workloadOf(input);
+  const disks = await Promise.all((input.disks ?? []).map((word) => availableDisk(reader, word)));
+  const named = { name, address: await addressOfRole(reader, input.address), disks, volumes };
+  const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
+  const templated = template === undefined ? null : applyTemplate(template, named, postgresql);
+  const part = templated?.part ?? workload;
+  // Properties of the role stay with it; the others are those of what it runs.
+  const isOwn = (pair: string) => part === null || findProperty(splitPair(pair).name, groupProperties) !== undefined;
+  const { properties } = readBags(commands["group.create"], settings.filter(isOwn), undefined);
+  const ofTemplate = templated === null ? [] : [...(user ? [`User=${user}`] : []), ...(port ? [`Port=${port}`] : [])];
+  const role: NewRole = {
+    ...named,
+    preferredOwners,
+    instances: templated?.instances ?? instances,
+    properties: { ...templated?.properties, ...input.properties, ...properties },
+    part: part && (await withSettings(reader, part, [...settings.filter((pair) => !isOwn(pair)), ...ofTemplate])),
+    port: templated === null ? (port ?? null) : null,
+    force,
+  };
+  for (const volume of volumesOfRole(role)) await findVolume(reader, volume);
+  return role;
+}
+
+async function availableDisk(reader: Asker, word: string): Promise<ReturnType<typeof readRoleDisk>> {
+  const wanted = readRoleDisk(word);
+  const { name, role } = await findDisk(reader, wanted.name);
+  if (role !== AVAILABLE_STORAGE) throw invalid("--disk", `'${name}' belongs to role '${role}'`);
+  return { ...wanted, name };
+}
+
+/** An address has the length of its network, so another length is refused rather than dropped. */
+async function addressOfRole(client: Asker, text: string | undefined): Promise<string | null> {
+  const subnet = text === undefined ? null : parseSubnet(text);
+  if (subnet === null) return text ?? null;
+  const prefixes = (await client.ask("network list")).flatMap((network) => network.prefixes);
+  const own = prefixes.filter((prefix) => isInside(subnet.address, prefix));
+  if (own.length > 0 && !own.includes(subnet.prefix))
+    throw invalid("--address", `${subnet.address} is in the network ${own[0]}. Leave out /${subnet.length}`);
+  return subnet.address;
+}
+
+/** @param pairs NAME=VALUE */
+async function withSettings(reader: Asker, part: RolePart, pairs: readonly string[]): Promise<RolePart> {
+  if (pairs.length === 0) return part;
+  const table = (await reader.ask("type show", part.type)).privateProperties;
+  const { properties, privateProperties = {} } = readBags(commands["resource.create"], pairs, table);
+  // The directory of a program is a default, not an option.
+  const twice = Object.keys(privateProperties).find(
+    (name) => name !== "CurrentDirectory" && name in part.privateProperties,
+  );
+  if (twice !== undefined) throw invalid(twice, "it is given twice: as a property, and by an option or after --");
+  return {
+    ...part,
+    properties: { ...part.properties, ...properties },
+    privateProperties: { ...part.privateProperties, ...privateProperties },
+  };
+}
+
+/** Checks that a file server could join the domain of the cluster. @returns whether the role is to join one */
+async function checkDomain(work: Work, role: NewRole, { domain = true, ou }: Input): Promise<boolean> {
+  const { address, part } = role;
+  const joined = domain && isFileServer(part?.type ?? "") ? (await work.reader.ask("cluster domain")).joined : null;
+  if (joined === null && ou !== undefined)
+    throw invalid("--ou", "it is for a file server of a cluster that is in a domain");
+  if (joined === null || part === null) return false;
+  // The nodes are asked whether they can run a member.
+  const settings: PropertyBag = { ...part.settings, Domain: joined.domain, DomainWorkgroup: joined.workgroup };
+  await work.rehearse(newRole({ ...role, part: { ...part, settings } }));
+  const name = String(part.privateProperties["ServerName"] ?? settings["ServerName"]);
+  await checkRoleName(work.facade, { name, addresses: address ? [address] : [], ou });
+  return true;
+}
+
+/** A package that was just installed has its service started on every node. */
+async function leaveToCluster(work: Work, unit: string): Promise<void> {
+  const fix = async (dryRun: boolean): Promise<readonly UnitFix[]> => {
+    const nodes = await fixUnitsOnNodes(work.facade, [unit], dryRun);
+    const [problem] = nodes.flatMap(({ node, problems }) => problems.map((text) => `on ${node}, ${text}`));
+    if (problem !== undefined) throw invalid("--fix", problem);
+    return nodes;
+  };
+  const planned = await fix(true);
+  if (planned.some((one) => one.commands.length > 0))
+    work.remains(`Where --fix has stopped and disabled ${unit}, it stays so.`);
+  for (const { node, commands: lines } of work.dryRun ? planned : await fix(false))
+    for (const line of lines) work.step(`Run on ${node}: ${line}`);
+}
+
+async function adviceToFix(work: Work, unit: string): Promise<string | null> {
+  const isNeeded = (await fixUnitsOnNodes(work.facade, [unit], true)).some((one) => one.commands.length > 0);
+  return isNeeded ? "To stop and disable the service on all nodes, repeat the command with --fix." : null;
+}
+
+/** Advice on decisions that a known service leaves to the administrator. */
+function adviceOn({ name, part }: NewRole): readonly string[] {
+  const values = part?.privateProperties ?? {};
+  if (part?.word === "database") return [adviceOnDatabase({ ...part.settings, ...values })];
+  if (isFileServer(part?.type ?? ""))
+    return ["To add a user and a share: muster share user add NAME, then muster share add NAME"];
+  if (part?.type === ISCSI_TARGET_SERVER) return ["To add a target: muster iscsi target add NAME --initiators IQN"];
+  const known = serviceTemplateOf(String(values[SERVICE_NAME] ?? ""));
+  if (known === null) return [];
+  const resource = quoteWord(`${name} ${part!.word}`);
+  return [
+    ...known.advice.map((advice) => advice.replace("ROLE", quoteWord(name))),
+    ...(known.keepsData && values[DATA_DIRECTORY] === undefined
+      ? [`Its data stays on each node. With a common disk: muster resource set ${resource} DataDirectory=PATH`]
+      : []),
+  ];
+}
