@@ -1,5 +1,6 @@
 import type { DomainOutcome } from "../../model/domain.ts";
 import type { DomainAnswer, domainProcedures } from "../../model/procedures/domain.ts";
+import { quoteWord } from "../../model/quote.ts";
 import { changePassword } from "../../service/domain/cluster-account.ts";
 import { joinCluster, joinRole, leaveCluster, leaveRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
@@ -9,6 +10,8 @@ import type { Work } from "./work.ts";
 /** The steps are in service/domain, because the service also changes passwords and releases accounts by itself. */
 export const domainHandlers: Handlers<keyof typeof domainProcedures> = {
   "cluster join-domain": async (work, input) => {
+    const { domain, user, name, ou } = input;
+    await recordJoin(work, `Join the cluster to ${domain}`, ["cluster", "join-domain", domain], { user, name, ou });
     const result = await joinCluster(work.facade, input, work.dryRun);
     return answerOf(work, input.domain, result, `The cluster ${work.dryRun ? "would join" : "joined"} ${input.domain}`);
   },
@@ -22,6 +25,7 @@ export const domainHandlers: Handlers<keyof typeof domainProcedures> = {
     return answerOf(work, "", { object, warnings: [] }, `The password ${work.dryRun ? "would be" : "was"} changed`);
   },
   "role join-domain": async (work, { group, ou }) => {
+    await recordJoin(work, `Join the role '${group}' to the domain`, ["role", "join-domain", group], { ou }, group);
     const result = await joinRole(work.facade, group, { ou, isDryRun: work.dryRun, run: runnerOf(work.request) });
     return answerOf(work, group, result, `Role '${group}' ${work.dryRun ? "would join" : "joined"} the domain`);
   },
@@ -30,6 +34,12 @@ export const domainHandlers: Handlers<keyof typeof domainProcedures> = {
     return answerOf(work, group, result, `Role '${group}' ${work.dryRun ? "would leave" : "left"} the domain`);
   },
 };
+
+/** The account is created before the cluster records it. Joining again claims and repairs that account. */
+function recordJoin(work: Work, title: string, args: readonly string[], options: object, subject?: string) {
+  const given = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
+  return work.recordOperation({ title, subject, recovery: ["muster", ...args, ...given].map(quoteWord).join(" ") });
+}
 
 /** @param name "" = it is about the cluster @param clause what was done */
 function answerOf(work: Work, name: string, result: DomainOutcome, clause: string): DomainAnswer {

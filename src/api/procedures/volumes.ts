@@ -77,6 +77,8 @@ async function removeVolume(work: Work, { volume: name }: InputOf<"volume remove
   // A removal that would be refused must not stop the volume.
   const plan = await work.rehearse([stop, removal]);
   if (work.dryRun) return work.outcome(name, { plan });
+  const recovery = `muster volume remove ${name}`;
+  await work.recordOperation({ title: `Remove the volume '${name}'`, subject: volume.role, recovery });
   work.remains(`The volume may be offline. To mount it again: muster volume resume ${name}`);
   await work.complete(stop);
   await work.command(removal);

@@ -194,6 +194,8 @@ const diskRows: Rows = {
 const withVolume = async (site: Site) => {
   await withDisk(site);
   await site.client.procedure("volume add", { disk: "data" });
+  // Its first coordinator depends on its id.
+  await site.client.run("role move", { group: "data volume", node: "n1" });
 };
 const withSuspendedVolume = async (site: Site) => {
   await withVolume(site);
