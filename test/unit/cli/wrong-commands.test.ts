@@ -182,6 +182,7 @@ function complete({ verb, declaration, named }: NamedCommand, but?: string, chan
  */
 function checkNext(next: string): void {
   for (const [, line] of next.matchAll(COMMAND)) {
+    if (accepted.has(line!)) continue;
     const words = parseCommandLine(line!);
     const program = createProgram();
     for (const [, command] of leaves(program)) command.action(() => undefined);
@@ -190,8 +191,12 @@ function checkNext(next: string): void {
     let command: Program | undefined = program;
     for (const word of words) command = command?.commands.find((one) => one.name() === word) ?? command;
     assert.ok(command !== program || words.length === 0, `muster ${line}`);
+    accepted.add(line!);
   }
 }
+
+/** Most errors give the same few commands, and each check creates a whole program. */
+const accepted = new Set<string>();
 
 const COMMAND = /\bmuster ((?:'[^']*'|[^'(),;.]|[.,](?=\S))+)/g;
 
