@@ -23,6 +23,8 @@ export interface HistoryOptions {
   readonly retryMs?: number;
   /** The thread exits after this much idle time, and is restarted on demand. */
   readonly restMs?: number;
+  /** How long `close` waits for the thread to write what is left. */
+  readonly closeMs?: number;
 }
 
 /** Entries that come together go over together. */
@@ -71,6 +73,7 @@ class ThreadedHistory implements HistoryStore {
     const thread: HistoryThread = new HistoryThread({
       worker: data,
       restMs: this.#options.restMs ?? REST_MS,
+      closeMs: this.#options.closeMs,
       onMessage: (message) => this.#thread === thread && this.#onMessage(message),
       onFailure: (problem) => this.#thread === thread && this.#fail(problem),
     });

@@ -6,6 +6,7 @@ export interface HistoryThreadOptions {
   readonly worker: WorkerOptions;
   /** The thread exits after this much idle time. */
   readonly restMs: number;
+  readonly closeMs?: number;
   readonly onMessage: (message: FromWorker) => void;
   /** The thread exited unexpectedly. */
   readonly onFailure: (problem: string) => void;
@@ -47,7 +48,7 @@ export class HistoryThread {
 
   /** Posted messages are written first, unless that takes too long. */
   async close(): Promise<void> {
-    const limit = setTimeout(() => void this.terminate(), CLOSE_MS);
+    const limit = setTimeout(() => void this.terminate(), this.#options.closeMs ?? CLOSE_MS);
     while (this.#worker !== null) {
       this.#end();
       await this.#exited;

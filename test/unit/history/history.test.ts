@@ -17,6 +17,7 @@ import { MusterError } from "../../../src/model/errors.ts";
 import type { CoreInput } from "../../../src/model/inputs.ts";
 import { finish } from "../../../src/model/sliced.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
+import { PATIENCE_MS } from "../../support/patience.ts";
 import { Driver } from "../core/driver.ts";
 
 function inDirectory(run: (directory: string) => Promise<void> | void): () => Promise<void> {
@@ -65,7 +66,12 @@ describe("history", () => {
       const count = (worker: Worker): number => threads.push(once(worker, "exit"));
       process.on("worker", count);
       const path = join(directory, "history.sqlite");
-      const store = createHistory({ path, restMs: 1, onFailure: (problem) => assert.fail(problem) });
+      const store = createHistory({
+        path,
+        restMs: 1,
+        closeMs: PATIENCE_MS,
+        onFailure: (problem) => assert.fail(problem),
+      });
       await store.open();
       await threads[0];
       const driver = new Remembering();
