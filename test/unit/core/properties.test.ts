@@ -56,7 +56,7 @@ test("replay from the middle: rows of any moment and the later commands make the
     for (const { stamp, input } of world.log.slice(from))
       if (input.kind === "command") core.step(replayed, stamp, input);
     assert.equal(core.durableHash(replayed), core.durableHash(world.state));
-  }, 15);
+  }, caseCount(15));
 });
 
 test("the changes of the steps, applied to rows, are the database", () => {
@@ -73,7 +73,7 @@ test("the changes of the steps, applied to rows, are the database", () => {
     for (let turn = 0; turn < TURNS; turn++) world.turn();
     const expected = new Map(core.durableRows(world.state).map((row) => [key(row.table, row.key), row.value]));
     assert.deepEqual([...rows].sort(), [...expected].sort());
-  }, 15);
+  }, caseCount(15));
 });
 
 test("after every step: the kept hash equals a recomputed one; restore(snapshot) continues like the original", () => {
@@ -93,7 +93,7 @@ test("after every step: the kept hash equals a recomputed one; restore(snapshot)
       assert.equal(core.snapshot(copy), text);
     });
     for (let turn = 0; turn < 300; turn++) world.turn();
-  }, 10);
+  }, caseCount(10));
 });
 
 test("a second node that handles the same entries is always the same", () => {
@@ -142,7 +142,7 @@ test("forks: neither side sees what the other does", () => {
     });
     for (let turn = 0; turn < 300; turn++) world.turn();
     for (const { state, text } of forks) assert.equal(core.snapshot(state), text);
-  }, 10);
+  }, caseCount(10));
 });
 
 test("questions change nothing", () => {
@@ -166,7 +166,7 @@ test("questions change nothing", () => {
       core.describeResources(world.state);
       assert.equal(core.snapshot(world.state), before);
     }
-  }, 10);
+  }, caseCount(10));
 });
 
 test("nothing runs twice, and when the faults stop every role comes to what is wanted", () => {
