@@ -36,7 +36,8 @@ test("a copy is rebuilt on a device with data only by force, and a running synch
 
   second = { problem: "it is in use" };
   await facade.command({ verb: "operation.begin", kind: "disk.sync", resource: "data", node: "n2" });
-  facade.answers.progress = async () => ({ 1: { fraction: 0.4, leftMs: null } });
+  const sync = (await client.ask("operation list")).find(({ kind }) => kind === "disk.sync")!;
+  facade.answers.progress = async () => ({ [sync.id]: { fraction: 0.4, leftMs: null } });
   const { version } = ledger();
   await rebuild({ force: true });
   assert.equal(ledger().version, version);
