@@ -124,7 +124,7 @@ export class Muster implements Contender {
 export async function formCluster(lab: Lab, profile: string, build = THIS_BUILD): Promise<void> {
   builds.set(lab, build);
   const [first, ...others] = lab.hosts;
-  await muster(lab, first!.name, "cluster", "create", "--name", "bench", "--profile", profile);
+  await muster(lab, first!.name, "cluster", "create", "bench", "--profile", profile);
   for (const host of others) await joinNode(lab, first!.name, host.name);
   await untilUp(lab, lab.hosts.length);
 }

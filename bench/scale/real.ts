@@ -76,7 +76,7 @@ export async function measureReal(nodes: number, roles: number, trials: number, 
 }
 
 async function form(lab: Lab, joinMs: number[]): Promise<void> {
-  await muster(lab, "n1", "cluster", "create", "--name", "bench", "--profile", "standard");
+  await muster(lab, "n1", "cluster", "create", "bench", "--profile", "standard");
   for (const [position, host] of lab.hosts.slice(1).entries()) {
     const begunMs = performance.now();
     await joinNode(lab, "n1", host.name).catch((error: unknown) => {

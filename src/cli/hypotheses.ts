@@ -5,8 +5,8 @@ import { apiName } from "../model/commands/nouns.ts";
 import { namedCommands } from "../model/commands/words.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import type { Hypothesis } from "../model/explanations.ts";
+import { resolveAliases } from "./aliases.ts";
 import { withClient } from "./connect.ts";
-import { todaysWords } from "./former-words.ts";
 import { run } from "./run.ts";
 
 /** The syntax of what-if scenarios. Several are joined with "then". */
@@ -80,13 +80,14 @@ export function assumedEvents(words: readonly string[]): Hypothesis[] | null {
   return null;
 }
 
-/** Earlier releases also took "group web online" and "set group web Priority=1". */
+/** Earlier releases also took "group web online", "group web move n2" and "set group web Priority=1". */
 export function inTodaysOrder(words: readonly string[]): readonly string[] {
   const [first = "", second = "", third = "", ...rest] = words;
-  const former = first === "set" ? [second, first, third, ...rest] : [first, third, second, ...rest];
+  const to = third === "move" && rest.length === 1 && !rest[0]!.startsWith("-") ? ["--to"] : [];
+  const former = first === "set" ? [second, first, third, ...rest] : [first, third, second, ...to, ...rest];
   const orders = [words, ...(first === "set" || third === "move" || rest.length === 0 ? [former] : [])];
   return (
-    orders.map(todaysWords).find(([noun = "", verb = ""]) => namedCommands.has(apiName(`${noun} ${verb}`))) ?? words
+    orders.map(resolveAliases).find(([noun = "", verb = ""]) => namedCommands.has(apiName(`${noun} ${verb}`))) ?? words
   );
 }
 

@@ -27,7 +27,6 @@ export async function formCluster(lab: Lab, profile: string): Promise<void> {
     first!.name,
     "cluster",
     "create",
-    "--name",
     CLUSTER_NAME,
     "--profile",
     profile,

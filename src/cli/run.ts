@@ -2,8 +2,8 @@ import { CommanderError } from "commander";
 import type { Command as Program } from "commander";
 import { quoteCommandLine } from "../model/command-line.ts";
 import { MusterError } from "../model/errors.ts";
+import { resolveVerb, resolveAliases } from "./aliases.ts";
 import { fullName, outputFullHelp } from "./everyday.ts";
-import { todaysVerb, todaysWords } from "./former-words.ts";
 
 const USAGE_EXIT_CODE = 2;
 const SUGGESTIONS_MAX = 6;
@@ -16,7 +16,7 @@ const SUGGESTIONS_MAX = 6;
  * @throws MusterError for everything that goes wrong; nothing when help was asked for
  */
 export async function run(typed: readonly string[], create: () => Program): Promise<void> {
-  const words = todaysWords(typed);
+  const words = resolveAliases(typed);
   const program = create();
   const listed = fullHelpTarget(program, words);
   if (listed !== undefined) return outputFullHelp(listed);
@@ -49,7 +49,7 @@ function refuseBareVerb(program: Program, [verb = "", ...rest]: readonly string[
   if (program.commands.some((one) => one.name() === verb)) return;
   const below = (parent: Program): Program[] => parent.createHelp().visibleCommands(parent);
   const verbs = below(program).flatMap(below);
-  const named = [...verbs, ...verbs.flatMap(below)].filter((one) => [verb, todaysVerb(verb)].includes(one.name()));
+  const named = [...verbs, ...verbs.flatMap(below)].filter((one) => [verb, resolveVerb(verb)].includes(one.name()));
   if (named.length === 0) return;
   const fitting = named.filter((one) => accepts(one, rest));
   const isUsual = ({ parent }: Program): number => Number(["role", "node"].includes(parent!.name()));

@@ -23,7 +23,6 @@ export const operationKinds = {
 export type DiskOperationKind = keyof typeof diskOperationKinds;
 export const DISK_OPERATION_KINDS = Object.keys(diskOperationKinds) as DiskOperationKind[];
 export type OperationKind = keyof typeof operationKinds;
-export const OPERATION_KINDS = Object.keys(operationKinds) as OperationKind[];
 
 export const OPERATION_OUTCOMES = ["succeeded", "failed", "cancelled"] as const;
 export type OperationOutcome = (typeof OPERATION_OUTCOMES)[number];

@@ -99,8 +99,6 @@ export type NetworkInterfaceState = keyof typeof NetworkInterfaceState;
 
 export const NetworkRole = { None: 0, InternalUse: 1, ClientAccess: 2, InternalAndClient: 3 } as const;
 
-export const GroupPriority = { Disabled: 0, Low: 1000, Medium: 2000, High: 3000 } as const;
-
 export const ColdStartSetting = { Always: 0, DoNotStart: 1, StartAllowed: 2 } as const;
 
 export const EmbeddedFailureAction = { None: 0, LogOnly: 1, Recover: 2 } as const;

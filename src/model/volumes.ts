@@ -87,8 +87,6 @@ export interface VolumesReport {
   readonly servers: readonly ServerReport[];
 }
 
-export const NO_VOLUMES: VolumesReport = { mounts: [], servers: [] };
-
 /** Windows: CLUSTER_SHARED_VOLUME_STATE. While it is _Paused_, I/O waits. */
 export const VOLUME_STATES = ["Unavailable", "Paused", "Active"] as const;
 export type VolumeState = (typeof VOLUME_STATES)[number];

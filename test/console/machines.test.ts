@@ -27,7 +27,7 @@ test("the console of a cluster of machines", (context) =>
     withDesk(lab, async (visit) => {
       for (const host of lab.hosts) installUnit(host);
       const cluster = new LabCluster(lab);
-      await cluster.muster("n1", "cluster", "create", "--name", "lab", "--address", `${OWN}/24`);
+      await cluster.muster("n1", "cluster", "create", "lab", "--address", `${OWN}/24`);
       const root = await visit(await linkOf(cluster));
       root.page.setDefaultTimeout(PATIENCE_MS);
       await root.reads("1 of 1 nodes up");

@@ -104,7 +104,7 @@ test("group sets: what starts after a set waits for it", async () => {
 
 test("a node that is about to stop gives its roles away first", async () => {
   const { ownerNode } = await group("shop");
-  await run("node", "shutdown", ownerNode ?? "");
+  await run("node", "prepare-stop", ownerNode ?? "");
   const node = await launcher.get<NodeAnswer & { readonly mayStop: boolean }>(`/v1/nodes/${ownerNode}`);
   assert.ok(node.mayStop);
   assert.deepEqual(node.groups, []);
@@ -138,10 +138,10 @@ test("SIGTERM of one node: its roles leave first, and it does not count as a fai
 
 test("a resource goes to another role while it is offline", async () => {
   await run("group", "offline", "ledger");
-  await run("resource", "move", "ledger-program", "store");
+  await run("resource", "move", "ledger-program", "--to-role", "store");
   assert.deepEqual((await group("store")).resources, ["ledger-program", "store-program"]);
   assert.equal(
-    (await launcher.muster("resource", "move", "store-program", "ledger", "--json")).error().code,
+    (await launcher.muster("resource", "move", "store-program", "--to-role", "ledger", "--json")).error().code,
     "MUSTER_RESOURCE_NOT_OFFLINE",
   );
 });

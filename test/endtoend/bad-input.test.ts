@@ -22,7 +22,7 @@ const COMMANDS: readonly (readonly [exitCode: number, code: string, field: strin
     [105, "MUSTER_GROUP_NOT_FOUND", null, ["group", "online", "nothing"]],
     [105, "MUSTER_RESOURCE_NOT_FOUND", null, ["resource", "set", "nothing", "RestartDelay=1ms"]],
     [105, "MUSTER_NODE_NOT_FOUND", null, ["node", "pause", "n7"]],
-    [105, "MUSTER_NODE_NOT_FOUND", null, ["group", "move", "sleep", "n7"]],
+    [105, "MUSTER_NODE_NOT_FOUND", null, ["role", "move", "sleep", "--to", "n7"]],
     [105, "MUSTER_NODE_NOT_FOUND", null, ["group", "create", "y", "--preferred-owners", "n1,n7"]],
     [
       105,
@@ -70,11 +70,11 @@ const COMMANDS: readonly (readonly [exitCode: number, code: string, field: strin
     [2, "MUSTER_INVALID_ARGUMENT", "Environment", [...APPLICATION, "CommandLine=true", "Environment=NOTHING"]],
     [2, "MUSTER_INVALID_ARGUMENT", "HealthCheckUrl", ["resource", "set", "sleep program", "HealthCheckUrl=gopher://x"]],
     // dependencies
-    [65, "MUSTER_DEPENDENCY_CYCLE", null, ["resource", "depend", "sleep address", "[sleep program]"]],
-    [65, "MUSTER_DEPENDENCY_CYCLE", null, ["resource", "depend", "sleep address", "[sleep address]"]],
-    [65, "MUSTER_DEPENDENCY_OUTSIDE_GROUP", null, ["resource", "depend", "sleep program", "[stranger]"]],
-    [105, "MUSTER_RESOURCE_NOT_FOUND", null, ["resource", "depend", "sleep program", "[nothing]"]],
-    [2, "MUSTER_DEPENDENCY_SYNTAX", null, ["resource", "depend", "sleep program", "[sleep address] and"]],
+    [65, "MUSTER_DEPENDENCY_CYCLE", null, ["resource", "depend", "sleep address", "--needs", "[sleep program]"]],
+    [65, "MUSTER_DEPENDENCY_CYCLE", null, ["resource", "depend", "sleep address", "--needs", "[sleep address]"]],
+    [65, "MUSTER_DEPENDENCY_OUTSIDE_GROUP", null, ["resource", "depend", "sleep program", "--needs", "[stranger]"]],
+    [105, "MUSTER_RESOURCE_NOT_FOUND", null, ["resource", "depend", "sleep program", "--needs", "[nothing]"]],
+    [2, "MUSTER_DEPENDENCY_SYNTAX", null, ["resource", "depend", "sleep program", "--needs", "[sleep address] and"]],
     // states
     [113, "MUSTER_GROUP_NOT_OFFLINE", null, ["group", "delete", "sleep"]],
     [113, "MUSTER_RESOURCE_NOT_OFFLINE", null, ["resource", "delete", "sleep program"]],
@@ -261,7 +261,7 @@ test("users' resource types: broken modules are named and do not disturb; a good
     async () =>
       (await launcher.get<ResourceTypeView[]>("/v1/resource-types")).filter(({ builtIn }) => !builtIn).length === 2,
   );
-  const own = (await launcher.json<ResourceTypeView[]>("resource", "types")).filter(({ builtIn }) => !builtIn);
+  const own = (await launcher.json<ResourceTypeView[]>("resource-type", "list")).filter(({ builtIn }) => !builtIn);
   assert.deepEqual(own.map(({ name }) => name).toSorted(), ["Heartbeat File", "Throws"]);
   const log = ["n1", "n2", "n3"]
     .map((name) => readFileSync(join(directory, "nodes", name, "service.log"), "utf8"))
@@ -286,7 +286,7 @@ test("users' resource types: broken modules are named and do not disturb; a good
   const owner = (await launcher.group("beat")).ownerNode!;
   assert.ok(readFileSync(file, "utf8").startsWith(`${owner} `));
   const other = ["n1", "n2", "n3"].find((name) => name !== owner)!;
-  await launcher.json("group", "move", "beat", other);
+  await launcher.json("role", "move", "beat", "--to", other);
   await until("the new owner writes", () => readFileSync(file, "utf8").startsWith(`${other} `));
   // Its owner's monitor dies: the resource restarts or fails over.
   const { information } = await launcher.node(other);

@@ -119,7 +119,7 @@ test("reading: status, nodes, groups, resources, why, what-if, types, exit codes
       run("group", "show", "web"),
       run("resource", "list", "--group", "web"),
       run("resource", "show", "web program"),
-      run("resource", "types"),
+      run("resource-type", "list"),
       run("why", "web"),
       run("events"),
       run("group", "log", "web"),
@@ -158,7 +158,7 @@ test("reading: status, nodes, groups, resources, why, what-if, types, exit codes
   assert.match((await run("what-if", "node", ownerNode!, "down")).stdout, /^web /m);
   assert.match((await run("what-if", "resource", "web program", "fails")).stdout, /web program/);
   assert.equal((await launcher.json<Explanation>("why", "web")).ownerNode, ownerNode);
-  const all = await launcher.json<ResourceTypeView[]>("resource", "types");
+  const all = await launcher.json<ResourceTypeView[]>("resource-type", "list");
   assert.deepEqual(
     all.map((type) => type.name),
     builtInResourceTypes.map((type) => type.name),
@@ -190,7 +190,7 @@ test("changing: each verb is planned by --dry-run, and then happens so", async (
     "ip address",
     "Address=127.0.15.2",
   );
-  await plannedAndDone("resource", "depend", "sleeper", "[its address]");
+  await plannedAndDone("resource", "depend", "sleeper", "--needs", "[its address]");
   const online = await plannedAndDone("group", "online", "second role");
   assert.deepEqual(
     online.groups.map((group) => [group.group, group.after, group.ownerNode]),
@@ -198,7 +198,7 @@ test("changing: each verb is planned by --dry-run, and then happens so", async (
   );
   await plannedAndDone("group", "set", "second role", "FailoverThreshold=9");
   await plannedAndDone("resource", "set", "sleeper", "RestartDelay=10ms", "--possible-owners", "n1,n2,n3");
-  const move = await plannedAndDone("group", "move", "second role", "n3");
+  const move = await plannedAndDone("role", "move", "second role", "--to", "n3");
   assert.deepEqual(
     move.moves.map((one) => [one.from, one.to]),
     [["n2", "n3"]],
@@ -213,14 +213,14 @@ test("changing: each verb is planned by --dry-run, and then happens so", async (
     const now = await launcher.resource("sleeper");
     return now.state === "Online" && now.processId !== before;
   });
-  const drain = await plannedAndDone("node", "pause", "n3", "--drain");
+  const drain = await plannedAndDone("node", "drain", "n3");
   assert.deepEqual(
     drain.moves.map((one) => [one.group, one.from, one.to]).filter(([group]) => group === "second role"),
     [["second role", "n3", "n2"]],
   );
   assert.match((await run("status")).stdout, /^n3 +Paused/m);
   await fails(113, "MUSTER_NODE_ALREADY_PAUSED", "node", "pause", "n3");
-  await fails(113, "MUSTER_NODE_NOT_AVAILABLE", "group", "move", "second role", "n3");
+  await fails(113, "MUSTER_NODE_NOT_AVAILABLE", "role", "move", "second role", "--to", "n3");
   await plannedAndDone("node", "resume", "n3");
   await fails(113, "MUSTER_GROUP_NOT_OFFLINE", "group", "delete", "second role");
   await fails(113, "MUSTER_RESOURCE_HAS_DEPENDENTS", "resource", "delete", "its address", "--force");
@@ -390,7 +390,7 @@ test("a node that hangs holds up no command; events -f continues when nodes die;
   await until("what nodes wrote down for themselves is followed, too", () => begun.every((id) => ids().includes(id)));
   kill(follower.pid!, "SIGTERM");
 
-  for (const words of ["events", "resource types", "status"]) {
+  for (const words of ["events", "resource-type list", "status"]) {
     const piped = await sandbox.run(
       "sh",
       ["-c", `"$1" "$2" ${words} --directory "$3" | head -1`, "sh", process.execPath, MUSTER, launcher.directory],

@@ -85,7 +85,7 @@ test("a damaged copy is found at the start: the node fetches a fresh one, gets i
     .client("n2")
     .get<{ value: string }>("/v1/database/value/key%2019", { query: { consistent: "true" } });
   assert.equal(value.value.length, 2_000);
-  assert.equal((await launcher.muster("group", "move", "sleep", "n2")).exitCode, 0);
+  assert.equal((await launcher.muster("role", "move", "sleep", "--to", "n2")).exitCode, 0);
 
   // Its vote counts again: without n1 there are still two of three.
   kill((await launcher.node("n1")).information!.processId, "SIGKILL");
@@ -194,7 +194,7 @@ test(
     rmSync(join(inside, "filler"));
     await launcher.healthy();
     assert.equal((await launcher.node("n2")).information!.processId, processId, "nobody had to start it again");
-    assert.equal((await launcher.muster("group", "move", "sleep", "n2")).exitCode, 0);
+    assert.equal((await launcher.muster("role", "move", "sleep", "--to", "n2")).exitCode, 0);
     assert.equal(await launcher.interrupt(), 0);
     await sandbox.assertNothingLeft();
   },

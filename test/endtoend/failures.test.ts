@@ -68,7 +68,7 @@ async function recovers(hit: Omit<Victims, "role">, gone: readonly number[]): Pr
   assert.equal(program.processId, role);
   await assertNoOrphans();
   if ((await launcher.group("failures")).ownerNode !== hit.node) {
-    const moved = await launcher.muster("group", "move", "failures", hit.node);
+    const moved = await launcher.muster("role", "move", "failures", "--to", hit.node);
     assert.equal(moved.exitCode, 0, moved.stderr);
     await until("the role has left the other node", () => !isAlive(role));
   }
@@ -155,7 +155,7 @@ test("kill -9 of the node that holds the sequencer", async () => {
 test("kill -9 of the node that orders the log, while it owns the role", async () => {
   const orderer = (await launcher.get<NodeAnswer[]>("/v1/nodes")).find((node) => node.information?.isOrderer)!;
   if ((await launcher.group("failures")).ownerNode !== orderer.name)
-    await launcher.json("group", "move", "failures", orderer.name);
+    await launcher.json("role", "move", "failures", "--to", orderer.name);
   const hit = await owner();
   assert.equal(hit.node, orderer.name);
   kill(hit.service, "SIGKILL");

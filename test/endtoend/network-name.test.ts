@@ -45,7 +45,7 @@ describe("a name for a role", { skip: CANNOT }, () => {
       "web",
       "--type",
       "Network Name",
-      "--dependency",
+      "--needs",
       "([ip1] or [ip2])",
       "LooksAlivePollInterval=100ms",
       ...values,

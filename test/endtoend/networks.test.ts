@@ -33,7 +33,7 @@ async function run(...words: readonly string[]): Promise<string> {
 
 test("the nodes discover the networks of the host; an administrator names them and sets their roles", async () => {
   const interfaces = await until("all interfaces are up", async () => {
-    const all = await launcher.json<NetworkInterfaceView[]>("network", "interfaces");
+    const all = await launcher.json<NetworkInterfaceView[]>("interface", "list");
     return all.length > 0 && all.every((one) => one.state === "Up") && new Set(all.map((one) => one.node)).size === 3
       ? all
       : null;
@@ -48,7 +48,7 @@ test("the nodes discover the networks of the host; an administrator names them a
   assert.deepEqual([shown.id, shown.properties["Metric"], shown.properties["AutoMetric"]], [networks[0]!.id, 7, 0]);
   assert.match(await run("network", "list"), /front +Up +.* 7 /);
   assert.match(await run("network", "show", "front"), /front: Up\./);
-  assert.match(await run("network", "interfaces"), /n1 - \S+ +front +Up/);
+  assert.match(await run("interface", "list"), /n1 - \S+ +front +Up/);
   assert.equal(
     (await launcher.muster("network", "set", "front", "Role=2", "--json")).error().code,
     "MUSTER_INVALID_ARGUMENT",
@@ -102,12 +102,12 @@ test("a type locks its role: a move is refused, or waits, or stops the role rega
 
   writeFileSync(backup, "");
   await locked(true);
-  const refused = await launcher.muster("group", "move", "ledger", others[0]!, "--json");
+  const refused = await launcher.muster("role", "move", "ledger", "--to", others[0]!, "--json");
   assert.equal(refused.error().code, "MUSTER_RESOURCE_LOCKED");
   assert.equal((await launcher.muster("group", "offline", "ledger", "--json")).error().code, "MUSTER_RESOURCE_LOCKED");
   assert.equal((await group()).ownerNode, first);
 
-  await run("group", "move", "ledger", others[0]!, "--queue", "--no-wait");
+  await run("role", "move", "ledger", "--to", others[0]!, "--queue", "--no-wait");
   assert.equal((await group()).queuedMoveTo, others[0]);
   await sleep(500);
   assert.deepEqual([(await group()).ownerNode, (await group()).state], [first, "Online"], "it waits");
@@ -119,6 +119,6 @@ test("a type locks its role: a move is refused, or waits, or stops the role rega
 
   writeFileSync(backup, "");
   await locked(true);
-  await run("group", "move", "ledger", first, "--ignore-locked");
+  await run("role", "move", "ledger", "--to", first, "--ignore-locked");
   assert.deepEqual([(await group()).ownerNode, (await group()).state], [first, "Online"]);
 });

@@ -104,7 +104,7 @@ test("five nodes: a Node server with words that need quotes, an environment and 
   // Every node can host it, and the log continues.
   const before = new Set<string>();
   for (const { name } of await launcher.get<NodeAnswer[]>("/v1/nodes")) {
-    const moved = await launcher.muster("group", "move", "server", name);
+    const moved = await launcher.muster("role", "move", "server", "--to", name);
     assert.equal(moved.exitCode, 0, moved.stderr);
     await until(`it answers from ${name}`, async () => (JSON.parse(await read(url)) as { node: string }).node === name);
     before.add(name);

@@ -65,7 +65,7 @@ describe("addresses of machines and of roles", () => {
       await cluster.until("the clash is told", async () =>
         (await api.get<ClusterEvent[]>("/v1/events")).some(({ code, node }) => code === 1049 && node === "n2"),
       );
-      await cluster.muster("n1", "role", "start", "web", "--node", "n1", "--no-wait");
+      await cluster.muster("n1", "role", "start", "web", "--on", "n1", "--no-wait");
       let reason = "";
       await cluster.until(
         "another holder is found",

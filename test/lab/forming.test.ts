@@ -33,7 +33,7 @@ describe("machines form a cluster", () => {
         const key = `key "lab" { algorithm hmac-sha256; secret "${randomBytes(32).toString("base64")}"; };\n`;
         for (const { name } of lab.hosts)
           await lab.host(name).run(["sh", "-ec", "umask 077; cat > /etc/muster/dns.key"], { input: key });
-        const create = (...words: string[]): string[] => ["cluster", "create", "--name", "office", ...words];
+        const create = (...words: string[]): string[] => ["cluster", "create", "office", ...words];
         const dns = ["--dns", "DnsZone=example.test", "DnsServer=10.77.0.9", "TsigKeyFile=/etc/muster/dns.key"];
         for (const wrong of [
           ["--address", OWN],
@@ -97,7 +97,7 @@ describe("machines form a cluster", () => {
       assert.match(await tables("n3"), /muster_/);
       await cluster.muster("n3", "node", "stop");
       assert.doesNotMatch(await tables("n3"), /muster_/, "a service that was stopped leaves no gate");
-      await cluster.muster("n3", "node", "clean", "--force");
+      await cluster.muster("n3", "node", "reset", "--force");
       assert.doesNotMatch(await tables("n3"), /muster_/, "what it would drop may be another cluster's");
       await cluster.muster("n1", "cluster", "set", "AddEvictDelay=0");
       await cluster.join("n1", "n3");
@@ -186,7 +186,7 @@ describe("machines form a cluster", () => {
         [["web"], [["web", other]]],
       );
       assert.match(await cluster.muster(ownerNode!, "node", "stop", "--dry-run"), /ROLE +FROM +TO/);
-      assert.equal((await dry<{ readonly runs: boolean }>(other, "node", "clean")).runs, true);
+      assert.equal((await dry<{ readonly runs: boolean }>(other, "node", "reset")).runs, true);
       assert.equal((await cluster.group("n1", "web")).ownerNode, ownerNode);
       assert.equal((await cluster.view("n1"))!.nodesUp, 2);
       await cluster.muster(ownerNode!, "node", "stop");

@@ -298,7 +298,7 @@ async function witnesses(context: TestContext, { cluster }: Refusals): Promise<v
     ],
     ["a daemon that does not answer", "daemon", "Address=10.77.0.77:3345", `Fingerprint=${"ab".repeat(32)}`],
   ] as const) {
-    await cluster.muster("n1", "quorum", "set", kind, ...properties);
+    await cluster.muster("n1", "witness", "set", kind, ...properties);
     let seen: QuorumView["witness"] = null;
     await cluster.until(
       `${what} has failed`,
@@ -315,14 +315,14 @@ async function witnesses(context: TestContext, { cluster }: Refusals): Promise<v
     assert.equal(code, "MUSTER_INVALID_ARGUMENT", message);
   }
   assert.equal(
-    (await cluster.refused("n1", "quorum", "set", "daemon", "Address=10.77.0.77:3345")).code,
+    (await cluster.refused("n1", "witness", "set", "daemon", "Address=10.77.0.77:3345")).code,
     "MUSTER_INVALID_ARGUMENT",
   );
   const store = ["EndpointInfo=http://10.77.0.77:9000", "ContainerName=witness", "AccountName=a", "PrimaryKey=k"];
-  const { code, message } = await cluster.refused("n1", "quorum", "set", "cloud", ...store);
+  const { code, message } = await cluster.refused("n1", "witness", "set", "cloud", ...store);
   assert.equal(code, "MUSTER_NO_WITNESS_CLIENT", message);
   // Each machine has a /run of its own, as where a share is not mounted.
-  await cluster.muster("n1", "quorum", "set", "fileShare", "SharePath=/run");
+  await cluster.muster("n1", "witness", "set", "fileShare", "SharePath=/run");
   let said = "";
   await cluster.until(
     "the node that does not see it says so",
@@ -334,7 +334,7 @@ async function witnesses(context: TestContext, { cluster }: Refusals): Promise<v
       ),
     () => said,
   );
-  await cluster.muster("n1", "quorum", "set", "none");
+  await cluster.muster("n1", "witness", "remove");
   await cluster.until(
     "nothing is said any more",
     async () =>

@@ -54,7 +54,7 @@ async function setUp(cluster: LabCluster): Promise<void> {
   const { kernel, initrd } = await testGuest();
   const vm = (...words: string[]): Promise<string> => cluster.muster(client.name, "vm", ...words);
   await sh(client, "ip link add br0 up type bridge; ip address add 10.79.0.1/24 dev br0");
-  await cluster.muster(client.name, "cluster", "create", "--name", "lab", "--profile", "slow");
+  await cluster.muster(client.name, "cluster", "create", "lab", "--profile", "slow");
   for (const name of MACHINES) {
     const boot = ["--kernel", kernel, "--initrd", initrd, "--append", guestArguments(`addr=${addressOf(name)}/24`)];
     await vm("create", name, "--memory", `${GUEST_MEMORY}M`, "--bridge", "br0", "--no-start", ...boot);

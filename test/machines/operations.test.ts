@@ -110,7 +110,7 @@ test("operations of virtual machines", { timeout: 900_000 }, (t) =>
       assert.ok(readFileSync(`${shared}/web/disk0.qcow2`).includes("datadata"));
     });
     await t.test("a snapshot on another node may take longer than its RPC", async () => {
-      await cluster.muster("n3", "role", "start", "web", "--node", "n2");
+      await cluster.muster("n3", "role", "start", "web", "--on", "n2");
       await cluster.muster("n3", "vm", "stop", "web", "--turn-off");
       const { exited, id } = await hold("n1", "snapshot", "create", "web", "first");
       await sleepMs(ANSWER_LIMITS_MS.vmJob + 1_000);

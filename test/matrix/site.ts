@@ -113,7 +113,7 @@ export class Site {
   async #setUp(): Promise<void> {
     const { deployment, lab, nodes } = this;
     await Promise.all(lab.hosts.map(async (host) => deployment.prepare?.(host, this)));
-    await this.cluster.muster("n1", "cluster", "create", "--name", "lab", "--profile", PROFILE);
+    await this.cluster.muster("n1", "cluster", "create", "lab", "--profile", PROFILE);
     for (const [at, node] of nodes.entries()) {
       if (at > 0) await this.cluster.join("n1", node);
       await until(`${node} is up`, async () => (await this.ask<ClusterView>("/cluster"))?.nodesUp === at + 1, {

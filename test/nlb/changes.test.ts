@@ -122,7 +122,7 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
     assert.ok(started !== null, "host 3 has a client");
     await sleep(300);
     const outcomes = await during(async () => {
-      cluster.muster(1, "drainstop", "--hosts", "3");
+      cluster.muster(1, "host", "drain", "3", "--no-wait");
       await until("host 3 takes nothing new", async () => ((await partsOf(3)) === 0 ? true : null));
       assert.equal((await cluster.status(3)).hosts.find(({ id }) => id === 3)?.state, "draining");
       await sleep(300);
@@ -132,21 +132,21 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
     assert.equal(download.body, "h3", JSON.stringify(download));
     assert.ok(download.bytes > 80 * 16 * 1_024);
     await cluster.state(1, 3, "stopped");
-    cluster.muster(1, "start", "--hosts", "3");
+    cluster.muster(1, "host", "start", "3", "--no-wait");
     cluster.muster(1, "rule", "set", RULE, "--affinity", "none");
     await cluster.settled();
   });
 
   test("suspend takes no command but resume", async () => {
-    cluster.muster(1, "suspend", "--hosts", "2");
+    cluster.muster(1, "host", "suspend", "2", "--no-wait");
     await cluster.state(1, 2, "suspended");
     await cluster.settled([1, 3]);
-    const refused = cluster.tries(1, "start", "--hosts", "2");
+    const refused = cluster.tries(1, "host", "start", "2", "--no-wait");
     assert.notEqual(refused.code, 0);
     assert.match(refused.error, /suspended/);
     const outcomes = await during(async () => {
-      cluster.muster(1, "resume", "--hosts", "2");
-      cluster.muster(1, "start", "--hosts", "2");
+      cluster.muster(1, "host", "resume", "2", "--no-wait");
+      cluster.muster(1, "host", "start", "2", "--no-wait");
       await cluster.settled();
     });
     assert.deepEqual(broken(outcomes), []);
@@ -209,13 +209,13 @@ describe("hosts and rules change while clients ask", { skip: CANNOT }, () => {
       const outcomes = await cluster.client.ask<Outcome[]>("burst", PLACE, 200, 10);
       assert.deepEqual(broken(outcomes), []);
       assert.equal(Object.keys(byHost(outcomes)).length, 3);
-      cluster.muster(1, "stop", "--hosts", "2");
+      cluster.muster(1, "host", "stop", "2", "--no-wait");
       await cluster.settled([1, 3]);
       await losesTables();
       cluster.forgetAnswers();
       const others = await cluster.client.ask<Outcome[]>("burst", PLACE, 200, 10);
       assert.deepEqual([broken(others), byHost(others)["h2"]], [[], undefined]);
-      cluster.muster(1, "start", "--hosts", "2");
+      cluster.muster(1, "host", "start", "2", "--no-wait");
       await cluster.settled();
     },
   );

@@ -23,9 +23,9 @@ describe("a host that stopped without notice and is removed", { skip: CANNOT }, 
     const joining = parse(3, "join", token, "--adapter", "eth0", "--dry-run");
     assert.deepEqual([joining["dryRun"], joining["cluster"], joining["host"]], [true, "cluster.local", null]);
     assert.equal(existsSync(cluster.directory(3)), false);
-    const leaving = parse(2, "remove", "--dry-run");
+    const leaving = parse(2, "host", "remove", "--dry-run");
     assert.deepEqual([leaving["host"], leaving["runs"], leaving["others"]], [2, true, [1]]);
-    assert.match(cluster.muster(2, "remove", "--dry-run"), /Host 2 /);
+    assert.match(cluster.muster(2, "host", "remove", "--dry-run"), /Host 2 /);
     await cluster.settled();
     assert.deepEqual(parse(2, "service", "stop"), { stopped: true, ran: true });
     assert.deepEqual(parse(2, "service", "stop"), { stopped: true, ran: false });
@@ -34,7 +34,7 @@ describe("a host that stopped without notice and is removed", { skip: CANNOT }, 
     // The dry run has not used it.
     cluster.muster(3, "join", token, "--adapter", "eth0", "--name", "h3");
     await cluster.settled([1, 2, 3]);
-    assert.deepEqual(parse(3, "remove"), { removed: true, ran: true, host: 3, cluster: "cluster.local" });
+    assert.deepEqual(parse(3, "host", "remove"), { removed: true, ran: true, host: 3, cluster: "cluster.local" });
     await cluster.settled();
   });
 
@@ -73,7 +73,7 @@ describe("a host that stopped without notice and is removed", { skip: CANNOT }, 
     await untilMissed(2);
     assert.ok(tables().includes(filterTable("eth0")));
     assert.ok(addresses().includes(`${FOUR}/`));
-    cluster.muster(2, "remove");
+    cluster.muster(2, "host", "remove");
     assert.ok(!tables().includes(filterTable("eth0")));
     assert.ok(!addresses().includes(`${FOUR}/`));
     assert.equal(existsSync(hostPaths.configuration(cluster.directory(2))), false);

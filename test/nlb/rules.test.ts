@@ -220,7 +220,7 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
   });
 
   test("extended affinity: a client stays with its host when weights change", async () => {
-    await set("--affinity", "single", "--timeout", "5m");
+    await set("--affinity", "single", "--affinity-timeout", "5m");
     const clients = MANY[4].slice(0, 60);
     const place = { address: FOUR, port: 80, sources: clients };
     const first = new Map((await burst(place, 60)).map(({ from, body }) => [from, body]));
@@ -237,7 +237,7 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
       [],
     );
     cluster.muster(1, "rule", "set", RULE, "--weight", "equal");
-    await set("--affinity", "none", "--timeout", "0");
+    await set("--affinity", "none", "--affinity-timeout", "0");
   });
 
   test("the cluster follows a file, including the weights of other hosts, and is changed back", async () => {

@@ -187,12 +187,12 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
   });
 
   test("dedicated addresses are set and unset, and never those of the cluster", () => {
-    cluster.muster(2, "dip", "add", "10.77.0.2");
-    assert.equal(cluster.muster(2, "dip", "list").trim(), "10.77.0.2");
-    assert.notEqual(cluster.tries(2, "dip", "add", FOUR).code, 0);
-    assert.notEqual(cluster.tries(2, "dip", "remove", "10.77.0.9").code, 0);
-    cluster.muster(2, "dip", "remove", "10.77.0.2");
-    assert.match(cluster.muster(2, "dip", "list"), /adapter/);
+    cluster.muster(2, "host", "set", "--dedicated", "+10.77.0.2");
+    assert.equal(cluster.muster(2, "host", "dedicated").trim(), "10.77.0.2");
+    assert.notEqual(cluster.tries(2, "host", "set", "--dedicated", `+${FOUR}`).code, 0);
+    assert.notEqual(cluster.tries(2, "host", "set", "--dedicated", "-10.77.0.9").code, 0);
+    cluster.muster(2, "host", "set", "--dedicated", "-10.77.0.2");
+    assert.match(cluster.muster(2, "host", "dedicated"), /adapter/);
   });
 
   test("connections are counted where they are, and shown", async () => {
@@ -301,12 +301,12 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
       );
       assert.match(cluster.muster(2, "connections", "--list", "--rule", "90"), /10\.88\.0\.2/);
       assert.match(cluster.muster(2, "status"), /connections/);
-      cluster.muster(1, "drainstop", "--hosts", "2");
+      cluster.muster(1, "host", "drain", "2", "--no-wait");
       await sleep(COUNTED_TWICE_MS);
       assert.equal((await cluster.status(1)).hosts.find(({ id }) => id === 2)?.state, "draining");
       assert.equal((await download).body, "inside");
       await cluster.state(1, 2, "stopped");
-      cluster.muster(1, "start", "--hosts", "2");
+      cluster.muster(1, "host", "start", "2", "--no-wait");
       cluster.muster(1, "rule", "delete", "90");
       cluster.lab.on(2, ["nft", "delete", "table", "ip", "passing"]);
       await cluster.settled();
@@ -317,7 +317,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
   });
 
   test("clients whom extended affinity keeps are listed, here and as others leave them alone", async () => {
-    cluster.muster(1, "rule", "set", RULE, "--affinity", "single", "--timeout", "5m");
+    cluster.muster(1, "rule", "set", RULE, "--affinity", "single", "--affinity-timeout", "5m");
     await cluster.settled();
     const outcomes = await cluster.client.ask<Outcome[]>("burst", PLACE, 60, 10);
     assert.deepEqual(broken(outcomes), []);
@@ -345,7 +345,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
         ? true
         : null;
     });
-    cluster.muster(1, "rule", "set", RULE, "--affinity", "none", "--timeout", "0");
+    cluster.muster(1, "rule", "set", RULE, "--affinity", "none", "--affinity-timeout", "0");
     await cluster.settled();
   });
 

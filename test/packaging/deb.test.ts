@@ -256,12 +256,12 @@ esac
 
   test("makes a cluster", async () => {
     assert.match((await succeedInside("muster --version")).stdout, /^\d+\.\d+\.\d+/);
-    await succeedInside("muster cluster create --name test --no-start");
+    await succeedInside("muster cluster create test --no-start");
     assert.equal(modeOf("/var/lib/muster"), "700");
     for (const name of ["cluster.json", "key", "authority.key", "certificate.key", "engine.key"])
       assert.equal(modeOf(`/var/lib/muster/${name}`), "600", name);
     const { stdout } = await succeedInside(
-      "muster cluster create --name test --no-start --json 2>/dev/null || true; cat /var/lib/muster/cluster.json",
+      "muster cluster create test --no-start --json 2>/dev/null || true; cat /var/lib/muster/cluster.json",
     );
     const configuration = JSON.parse(stdout.slice(stdout.indexOf('{\n  "format"'))) as {
       readonly nodes: readonly { readonly name: string; readonly addresses: readonly string[] }[];

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
+import { resolveAliases } from "../../src/cli/aliases.ts";
 import { commandsFor } from "../../src/cli/declared.ts";
-import { todaysWords } from "../../src/cli/former-words.ts";
 import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { parseCommandLine } from "../../src/model/command-line.ts";
@@ -41,7 +41,7 @@ function parse(typed: readonly string[]): void {
   });
   silence(program);
   try {
-    program.parse(todaysWords(typed), { from: "user" });
+    program.parse(resolveAliases(typed), { from: "user" });
   } catch (error) {
     if (!(error instanceof Parsed) && (error as { readonly exitCode?: number }).exitCode !== 0) throw error;
   }

@@ -5,9 +5,9 @@ import type { QueryName } from "../../client/queries.ts";
 import { apiName } from "../../model/commands/nouns.ts";
 import { bagsOf, namedCommands } from "../../model/commands/words.ts";
 import { commonProperties } from "../../model/properties.ts";
+import { resolveNoun } from "../aliases.ts";
 import { completionScripts } from "../completion-scripts.ts";
 import { connect } from "../connect.ts";
-import { todaysNoun } from "../former-words.ts";
 import { data } from "../output.ts";
 
 type Shell = keyof typeof completionScripts;
@@ -66,7 +66,7 @@ export function completions(program: Program, typed: readonly string[]): Complet
   const path: string[] = [];
   let plain = 0;
   for (const word of typed.slice(0, -1)) {
-    const name = command === program ? todaysNoun(word) : word;
+    const name = command === program ? resolveNoun(word) : word;
     const next = command.commands.find((one) => one.name() === name);
     if (next === undefined) plain += Number(!word.startsWith("-"));
     else path.push(command === program ? apiName(name) : name);

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { MusterError } from "../../model/errors.ts";
+import { resolveNoun } from "../aliases.ts";
 import { outputFullHelp } from "../everyday.ts";
-import { todaysNoun } from "../former-words.ts";
 import { findElsewhere } from "../from-elsewhere.ts";
 import type { Known } from "../from-elsewhere.ts";
 import { data } from "../output.ts";
@@ -34,7 +34,7 @@ export function helpCommand(program: Program): void {
 function commandNamed(program: Program, words: readonly string[]): Program | null {
   let found = program;
   for (const word of words) {
-    const name = found === program ? todaysNoun(word) : word;
+    const name = found === program ? resolveNoun(word) : word;
     const next = found.commands.find((one) => one.name() === name);
     if (next === undefined) return null;
     found = next;

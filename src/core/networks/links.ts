@@ -4,7 +4,7 @@ import { LINKS_MAX } from "../../model/identifiers.ts";
 import type { NetworkRecord, NodeRecord } from "../../model/objects.ts";
 import { isInside } from "../../model/subnets.ts";
 import type { ClusterState } from "../state/state.ts";
-import { allInterfaces, allNetworks } from "./networks.ts";
+import { allInterfaces } from "./networks.ts";
 import { checkAddresses } from "./node-addresses.ts";
 
 /**
@@ -34,11 +34,6 @@ export function placesIn(state: ClusterState, network: NetworkRecord): readonly 
       ? [place]
       : [],
   );
-}
-
-/** The network that the address is in, for people. */
-export function networkNameOf(state: ClusterState, address: string): string {
-  return allNetworks(state).find((one) => one.prefixes.some((prefix) => isInside(address, prefix)))?.name ?? address;
 }
 
 /**

@@ -7,8 +7,6 @@ export interface FenceAgent {
   readonly parameters: readonly string[];
 }
 
-export type FenceAction = "status" | "off" | "on";
-
 const DIRECTORY = "/usr/sbin";
 /** An agent of another name could be any program. */
 const NAME = /^fence_[a-z0-9_]+$/;

@@ -42,7 +42,7 @@ export class LabCluster {
     for (const host of lab.hosts)
       for (const module of options.resourceTypes ?? []) cluster.#giveResourceType(host, module);
     const [first = "n1", ...others] = options.nodes ?? lab.hosts.map((host) => host.name);
-    await cluster.muster(first, "cluster", "create", "--name", "lab", "--profile", options.profile ?? "standard");
+    await cluster.muster(first, "cluster", "create", "lab", "--profile", options.profile ?? "standard");
     // Neither test faults nor a busy machine may quarantine a node.
     await cluster.api(first).send("PATCH", "/v1/cluster", { body: { properties: { QuarantineThreshold: 0 } } });
     for (const name of others) await cluster.join(first, name);

@@ -44,7 +44,7 @@ function report(text: string): void {
 async function setUp(lab: Lab): Promise<void> {
   const [first, second] = [lab.host("n1"), lab.host("n2")];
   await Promise.all(lab.hosts.map((host) => sh(host, OWN_STATE_SCRIPT)));
-  await muster(first, "cluster", "create", "--name", "lab", "--profile", "slow");
+  await muster(first, "cluster", "create", "lab", "--profile", "slow");
   const { token } = JSON.parse(await muster(first, "node", "token", "--json")) as { readonly token: string };
   await muster(second, "node", "join", token);
   report("the cluster has formed");

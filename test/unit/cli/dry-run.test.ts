@@ -99,42 +99,29 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
   ];
 
   test("cluster create: what would be made, and what would be refused", () => {
-    const found = plan(
-      ...create("--name", "shop", "--address", "127.0.0.50/8", "--witness", "fileShare", "SharePath=/mnt"),
-    );
+    const found = plan(...create("shop", "--address", "127.0.0.50/8", "--witness", "fileShare", "SharePath=/mnt"));
     assert.deepEqual(
       [found["cluster"], found["node"], found["addresses"], found["address"], found["witness"], found["start"]],
       ["shop", "n1", ["127.0.0.1"], "127.0.0.50", "fileShare", true],
     );
-    assert.equal(plan(...create("--name", "shop", "--no-start"))["steps"].length, 1);
+    assert.equal(plan(...create("shop", "--no-start"))["steps"].length, 1);
     assert.equal(plan(...create("shop", "--witness", "none"))["witness"], null);
-    assert.match(run(...create("--name", "shop")).out, /^What would be done:\n {2}The cluster shop would be made in /);
-    refused(/MUSTER_INVALID_ARGUMENT/, ...create("--name", "shop", "--profile", "quick"));
-    refused(/MUSTER_INVALID_ARGUMENT/, ...create("--name", "no/name"));
-    refused(/MUSTER_INVALID_ARGUMENT/, ...create("--name", "shop", "--address", "192.0.2.50"));
-    refused(/MUSTER_ADDRESS_IN_USE.*lo/s, ...create("--name", "shop", "--address", "127.0.0.1/8"));
+    assert.match(run(...create("shop")).out, /^What would be done:\n {2}The cluster shop would be made in /);
+    refused(/MUSTER_INVALID_ARGUMENT/, ...create("shop", "--profile", "quick"));
+    refused(/MUSTER_INVALID_ARGUMENT/, ...create("no/name"));
+    refused(/MUSTER_INVALID_ARGUMENT/, ...create("shop", "--address", "192.0.2.50"));
+    refused(/MUSTER_ADDRESS_IN_USE.*lo/s, ...create("shop", "--address", "127.0.0.1/8"));
     refused(
       /MUSTER_NOT_OWN_ADDRESS/,
       "cluster",
       "create",
-      "--name",
       "shop",
       "--directory",
       join(place, "new"),
       "--network",
       "203.0.113.7",
     );
-    refused(
-      /MUSTER_ALREADY_MEMBER/,
-      "cluster",
-      "create",
-      "--name",
-      "shop",
-      "--directory",
-      member,
-      "--network",
-      "127.0.0.1",
-    );
+    refused(/MUSTER_ALREADY_MEMBER/, "cluster", "create", "shop", "--directory", member, "--network", "127.0.0.1");
   });
 
   test("node join: a token that is rejected, a malformed token, and a host that already is a node", () => {
@@ -166,13 +153,13 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
       [plan("node", "stop", "--directory", member)["runs"], run("node", "stop", "--directory", member).code],
       [false, 0],
     );
-    const clean = plan("node", "clean", "--directory", member);
+    const clean = plan("node", "reset", "--directory", member);
     assert.deepEqual([clean["runs"], clean["notes"].some((note: string) => /--force/.test(note))], [false, true]);
     assert.equal(
-      plan("node", "clean", "--directory", member, "--force")["notes"].some((note: string) => /refused/.test(note)),
+      plan("node", "reset", "--directory", member, "--force")["notes"].some((note: string) => /refused/.test(note)),
       false,
     );
-    for (const verb of ["start", "stop", "clean"])
+    for (const verb of ["start", "stop", "reset"])
       refused(/MUSTER_NOT_MEMBER/, "node", verb, "--directory", join(place, "new"));
   });
 
@@ -227,9 +214,9 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
     );
     refused(/MUSTER_NOT_REACHABLE/, ...nlb("join", TOKEN, "--directory", join(place, "new")));
     refused(/MUSTER_NLB_HOST_EXISTS/, ...nlb("join", TOKEN, "--directory", host));
-    const removed = plan("nlb", "remove", "--directory", host);
+    const removed = plan("nlb", "host", "remove", "--directory", host);
     assert.deepEqual([removed["host"], removed["runs"], removed["addresses"].includes("10.77.0.10")], [3, false, true]);
-    refused(/MUSTER_NLB_NO_HOST/, "nlb", "remove", "--directory", join(place, "new"));
+    refused(/MUSTER_NLB_NO_HOST/, "nlb", "host", "remove", "--directory", join(place, "new"));
   });
 });
 

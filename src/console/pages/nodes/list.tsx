@@ -11,7 +11,7 @@ export function List() {
       {session.value?.isOnOneMachine === true && (
         <p class="quiet">
           This cluster runs on a single machine, so you cannot add a node or a witness. To build a cluster of several
-          machines, run this on the first one: <CommandLine line="muster cluster create --name NAME" />
+          machines, run this on the first one: <CommandLine line="muster cluster create NAME" />
         </p>
       )}
     </>
