@@ -1,7 +1,6 @@
 import type { Declaration } from "../../model/commands/declaration.ts";
 import type { Field } from "../../model/commands/field.ts";
-import { commands } from "../../model/commands/index.ts";
-import type { Command, Verb } from "../../model/commands/index.ts";
+import type { Command } from "../../model/commands/index.ts";
 import { bagsOf, optionOf, readBags, readField, subjectOf } from "../../model/commands/words.ts";
 import type { NamedCommand } from "../../model/commands/words.ts";
 import { MusterError } from "../../model/errors.ts";
@@ -42,20 +41,10 @@ const LABELS: Readonly<Record<string, string>> = {
 const DESTRUCTIVE = /^(delete|remove|fail|format|take-over|use-copy|declare-off|rollback|unlink)$/;
 
 export interface Adaptation extends Partial<Pick<Action, "label" | "isFrequent">> {
-  /** The field that names the object. Default: the first of the path, or the name of what is created. */
-  readonly subject?: string;
   /** Shown with every preview. */
   readonly warnings?: readonly string[];
   /** Changes the generated inputs. */
   readonly inputs?: (inputs: readonly Input[], request: Request) => Promise<readonly Input[]> | readonly Input[];
-  /** The values of fields that are not entered as they are sent. */
-  readonly fields?: (request: Filled) => Promise<object>;
-  readonly current?: (request: Request) => Promise<Current>;
-}
-
-/** For a command that the command line offers under a name of its own. */
-export function unnamed(verb: Verb, name: `${string} ${string}`, adaptation: Adaptation = {}): Action {
-  return declaredAction({ verb, declaration: commands[verb], named: { name, said: "" } }, adaptation);
 }
 
 export function declaredAction(found: NamedCommand, adaptation: Adaptation = {}): Action {
@@ -95,7 +84,7 @@ class DeclaredForm {
     this.#kind = kind;
     this.#verb = verb;
     this.#adaptation = adaptation;
-    this.subjectField = adaptation.subject ?? subjectOf(found.declaration);
+    this.subjectField = subjectOf(found.declaration);
     this.isCreating = verb === "create" || verb === "add";
   }
 
@@ -115,7 +104,7 @@ class DeclaredForm {
 
   async inputs(request: Request): Promise<readonly Input[]> {
     const { api } = request;
-    const current = await (this.#adaptation.current?.(request) ?? currentOf(this.#found.named.name, request));
+    const current = await currentOf(this.#found.named.name, request);
     const own = await Promise.all(
       this.#fields.map(async ([name, field]): Promise<Input> => {
         const input = await fieldInput(api, name, field, current[name]);
@@ -182,7 +171,7 @@ class DeclaredForm {
       values[name] = written === "flag" ? text !== "" : readField(text, { ...field, written }, option);
     }
     const bags = readBags(declaration, pairs, await privateTable(declaration, request));
-    const command = { verb, ...values, ...bags, ...(await this.#adaptation.fields?.(request)) };
+    const command = { verb, ...values, ...bags };
     if (subjects.length === 0) return [command as Command];
     return subjects.map((subject) => ({ ...command, [this.subjectField!]: subject }) as Command);
   }

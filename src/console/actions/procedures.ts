@@ -69,7 +69,9 @@ export function procedureAction(name: ProcedureName, form: ProcedureForm = {}): 
       if (unconfirmed !== undefined) throw new MusterError("MUSTER_NOT_AS_ASKED", unconfirmed);
       const shown = form.show?.(outcome);
       if (isDryRun) return { text: message, plan, lines: [...steps, ...next], warnings, ...shown };
-      const after: Outcome = isCreating ? { href: pathOf(kind, outcome.name) } : { isGone: isRemoving };
+      // A part of a server, such as a share, is not identified by a name alone.
+      const isShown = isCreating && "name" in declaration.fields;
+      const after: Outcome = isShown ? { href: pathOf(kind, outcome.name) } : { isGone: isRemoving };
       return {
         text: message ?? (steps.length === 0 ? undefined : `Done: ${steps.join(". ")}.`),
         warnings,

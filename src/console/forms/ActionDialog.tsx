@@ -16,9 +16,9 @@ export function ActionDialog() {
   return choice === null ? null : <Opened key={JSON.stringify(choice)} choice={choice} />;
 }
 
-/** A result that needs reading stays open. */
-const needsReading = ({ toCopy, lines = [], warnings = [] }: Outcome): boolean =>
-  toCopy !== undefined || lines.length + warnings.length > 0;
+/** A result that needs reading stays open. The warnings about a new object are shown above its page instead. */
+const needsReading = ({ toCopy, lines = [], warnings = [], href }: Outcome): boolean =>
+  toCopy !== undefined || lines.length > 0 || (warnings.length > 0 && href === undefined);
 
 function Opened({ choice }: { readonly choice: Choice }) {
   const { subjects = [], values = {} } = choice;
