@@ -71,7 +71,7 @@ async function benchmark(cluster: LocalCluster): Promise<void> {
   for (let trial = 0; trial < trials; trial++)
     for (const figures of trial % 2 === 0 ? [without, withAll] : [withAll, without]) {
       const heard = figures === withAll ? await listen(socket) : null;
-      talk(`trial ${trial + 1} of ${trials}, ${heard === null ? "no" : listeners} listeners`);
+      printNote(`trial ${trial + 1} of ${trials}, ${heard === null ? "no" : listeners} listeners`);
       if (trial < 3) figures.share.push(await processorShare(n2));
       figures.failoverMs.push(await failoverTime(n2));
       if (heard !== null) await end(heard);
@@ -152,6 +152,6 @@ async function isOnlineOn(client: ClusterClient, node: string): Promise<boolean>
   return state === "Online" && ownerNode === node;
 }
 
-function talk(text: string): void {
+function printNote(text: string): void {
   process.stderr.write(`${text}\n`);
 }

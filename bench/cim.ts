@@ -62,11 +62,11 @@ globalThis.gc?.();
 /** Before the first request: what is taken once is kept for the next time, and counts each time. */
 const idleMiB = process.memoryUsage().rss / MIB;
 
-async function ask(...words: string[]): Promise<Measured> {
+async function ask(...args: string[]): Promise<Measured> {
   globalThis.gc?.();
   peakMiB();
   const options = ["--silent", "--user", `x:${TOKEN}`, "--output", "/dev/null", "--write-out"];
-  const { stdout } = await run("curl", [...options, "%{time_total} %{size_download}", ...words]);
+  const { stdout } = await run("curl", [...options, "%{time_total} %{size_download}", ...args]);
   const [seconds, bytes] = stdout.split(" ").map(Number);
   return { ms: seconds! * 1_000, bytes: bytes!, extraMiB: Math.max(0, peakMiB() - idleMiB) };
 }

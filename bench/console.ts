@@ -35,9 +35,9 @@ const { values } = parseArgs({
 const roles = Number(values.roles);
 const trials = Math.min(40, Math.max(3, Number(values.trials)));
 
-const talk = (text: string): void => void process.stderr.write(`${text}\n`);
+const printNote = (text: string): void => void process.stderr.write(`${text}\n`);
 cleanUpAfterExit();
-talk(`making ${roles} roles`);
+printNote(`making ${roles} roles`);
 const node = fork(new URL("./support/console-node.ts", import.meta.url), [String(NODES), String(roles), TOKEN], {
   execArgv: [...LEAN_NODE_OPTIONS],
 });
@@ -79,7 +79,7 @@ async function openNothing(): Promise<number> {
   return ms;
 }
 
-talk("first pictures");
+printNote("first pictures");
 // The first one makes the files, which an installed Muster has.
 await (await open(browser, "/map")).page.context().close();
 const pictures: number[] = [];
@@ -91,7 +91,7 @@ for (let trial = 0; trial < trials; trial++) {
   await page.context().close();
 }
 
-talk("updates");
+printNote("updates");
 const { page } = await open(browser, "/map");
 const session = await page.context().newCDPSession(page);
 // Other programs take the processor, too: only what the page itself took counts.
@@ -112,18 +112,18 @@ for (let trial = 0; trial < trials; trial++) {
   await shown(offline);
 }
 
-talk(`${values.events} changes`);
+printNote(`${values.events} changes`);
 const heapMiB = async (): Promise<number> => {
   await session.send("HeapProfiler.collectGarbage");
   return (await metric(session, "JSHeapUsedSize")) / MIB;
 };
 const heapBefore = await heapMiB();
-const told = await ask("churn", count, Number(values.events));
+const reported = await ask("churn", count, Number(values.events));
 await sleep(1_500);
 const heapAfter = await heapMiB();
 await page.context().close();
 
-talk(`${CONSOLES} consoles`);
+printNote(`${CONSOLES} consoles`);
 const alone = await ask("load", WATCHED_MS);
 for (let number = 0; number < CONSOLES; number++) await open(browser, "/map");
 await sleep(2_000);
@@ -145,7 +145,7 @@ const results = [
 const goals = [
   goal(`${label}: first picture, median, ms`, picture.median, "<= 1000"),
   goal(`${label}: update, median, ms`, update.median, UPDATE_GOAL_MS[roles] ?? "<= 40"),
-  goal(`${label}: more memory after ${told.toLocaleString("en")} changes, MiB`, heapAfter - heapBefore, "<= 2"),
+  goal(`${label}: more memory after ${reported.toLocaleString("en")} changes, MiB`, heapAfter - heapBefore, "<= 2"),
   goal(`${CONSOLES} consoles, % of a core of the node`, watched - alone, "<= 1"),
 ];
 print("console", results, goals, values.json ?? false);

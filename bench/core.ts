@@ -73,7 +73,7 @@ function labelOf({ name }: Build, size: number): string {
 function measure(build: Build, size: number): number {
   const label = labelOf(build, size);
   const isPresent = build === present;
-  talk(`${label}: building`);
+  printNote(`${label}: building`);
   const heldBytes = heapBytes();
   const driver = begin(build, size);
   results.push(summarize(`${label}: memory of the state`, "MiB", [(heapBytes() - heldBytes) / 1_048_576]));
@@ -106,7 +106,7 @@ function measure(build: Build, size: number): number {
   );
   results.push(whatIf, why, ...(isPresent ? [forecasts(label, driver)] : []));
 
-  talk(`${label}: losing nodes`);
+  printNote(`${label}: losing nodes`);
   const losses: number[] = [];
   const affected: number[] = [];
   const drains: number[] = [];
@@ -152,7 +152,7 @@ function forecasts(label: string, { state }: Driver): CaseResult {
 /** Roles in pairs that must be together, pairs that must be apart, and nodes with a capacity that is nearly used. */
 function measureTies(build: Build, size: number): void {
   const label = `${labelOf(build, size)} with rules and capacities`;
-  talk(`${label}: building`);
+  printNote(`${label}: building`);
   const driver = begin(build, size, (made) => {
     for (let node = 1; node <= NODES; node++) {
       const NodeCapacity = Math.ceil((1.2 * size) / NODES);
@@ -207,6 +207,6 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-function talk(text: string): void {
+function printNote(text: string): void {
   process.stderr.write(`${text}\n`);
 }

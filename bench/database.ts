@@ -10,7 +10,7 @@ import { ETCD_STORE, musterStore, stateFile } from "./database/stores.ts";
 import type { Store } from "./database/stores.ts";
 import { earlierBuild, THIS_BUILD } from "./support/builds.ts";
 import { DISK, cleanUpAfterExit, diskPrefix } from "./support/cleanup.ts";
-import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
+import { chosen, needRoot, readOptions, printNote } from "./support/options.ts";
 import { regressionGoal } from "./support/regression.ts";
 import { succeed } from "./support/run.ts";
 import { quantile, spreadOf } from "./support/statistics.ts";
@@ -76,12 +76,12 @@ const failures: string[] = [];
 const rounds = options.trials ?? ROUNDS;
 for (let round = 0; round < rounds; round++) {
   for (const store of round % 2 === 0 ? stores : stores.toReversed()) {
-    talk(`round ${round + 1} of ${rounds}: ${store.name}`);
+    printNote(`round ${round + 1} of ${rounds}: ${store.name}`);
     try {
       await visit(store);
     } catch (error) {
       failures.push(`${store.name}: ${(error as Error).message}`);
-      talk(failures.at(-1)!);
+      printNote(failures.at(-1)!);
     }
   }
 }
@@ -97,7 +97,7 @@ async function visit(store: Store): Promise<void> {
       for (const writers of WRITERS) {
         const one = await measure(lab, host, [kind, where, String(writers)], WARM_UP_MS[writers]);
         measured.set(key(store.name, writers), [...of(store.name, writers), one]);
-        talk(
+        printNote(
           `  ${writers} writer${writers === 1 ? "" : "s"}: ${figure(one.perSecond)} a second, p50 ` +
             `${figure(one.p50Ms)} ms, p99 ${figure(one.p99Ms)} ms`,
         );
@@ -108,10 +108,10 @@ async function visit(store: Store): Promise<void> {
   }
 }
 
-async function measure(lab: Lab, leader: LabHost, words: readonly string[], warmUpMs: number): Promise<Measured> {
+async function measure(lab: Lab, leader: LabHost, args: readonly string[], warmUpMs: number): Promise<Measured> {
   const hosts = [leader, ...lab.hosts.filter(({ name }) => name !== leader.name)];
   const [text, activity] = await Promise.all([
-    succeed(leader, [process.execPath, LOAD, ...words, String(warmUpMs), String(MEASURE_MS)], RUN_LIMIT_MS),
+    succeed(leader, [process.execPath, LOAD, ...args, String(warmUpMs), String(MEASURE_MS)], RUN_LIMIT_MS),
     pause(warmUpMs + MARGIN_MS).then(() =>
       activityOf(hosts, (MEASURE_MS - 2 * MARGIN_MS) / 1_000, (line) => (line.includes(LOAD) ? "writers" : "member")),
     ),

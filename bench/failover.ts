@@ -14,7 +14,7 @@ import { trial } from "./failover/trial.ts";
 import { earlierBuild } from "./support/builds.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { busyPercent, memoryMb, processesOf } from "./support/cost.ts";
-import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
+import { chosen, needRoot, readOptions, printNote } from "./support/options.ts";
 import { pause } from "./support/wait.ts";
 
 /**
@@ -67,7 +67,7 @@ async function visit(kind: ContenderKind, networks: number, count: number, round
   const waiting = Array.from({ length: count }, () => here).flat();
   let isCostMeasured = !kind.hasCost || !parts.includes("cost") || networks > 1;
   for (let attempt = 1; attempt <= ATTEMPTS_MAX && (waiting.length > 0 || !isCostMeasured); attempt++) {
-    talk(`round ${round + 1} of ${rounds}: ${kind.name}`);
+    printNote(`round ${round + 1} of ${rounds}: ${kind.name}`);
     try {
       await withLab({ hosts: HOSTS, networks: standardNetworks(networks) }, async (lab) => {
         const contender = kind.make(lab);
@@ -85,7 +85,7 @@ async function visit(kind: ContenderKind, networks: number, count: number, round
     } catch (error) {
       const what = waiting.shift() ?? "start";
       results.failed(kind.name, what, (error as Error).message);
-      talk(`${kind.name}, ${what}: ${(error as Error).message}`);
+      printNote(`${kind.name}, ${what}: ${(error as Error).message}`);
     }
   }
 }
@@ -102,7 +102,7 @@ async function measureFaults(lab: Lab, kind: ContenderKind, contender: Contender
       waiting.shift();
       results.trial(kind.name, fault, result);
       const holders = result.holders > 1 ? `, ${result.holders} hosts served the address` : "";
-      talk(`  ${fault}: ${result.outageMs.toFixed(0)} ms${holders}${result.hasMoved ? "" : ", the role stayed"}`);
+      printNote(`  ${fault}: ${result.outageMs.toFixed(0)} ms${holders}${result.hasMoved ? "" : ", the role stayed"}`);
     }
   } finally {
     await asker.stop();
@@ -118,7 +118,7 @@ async function measureCost(lab: Lab, kind: ContenderKind, contender: Contender):
   // A node that has stopped would look cheap.
   if (!(await contender.isWhole())) throw new Error("the cluster was incomplete after its cost was measured");
   results.cost(kind.name, memory, busy);
-  talk(
+  printNote(
     `  a node: ${memory.map((mb) => mb.toFixed(0)).join(", ")} MB; idle ` +
       `${busy.map((percent) => percent.toFixed(2)).join(", ")} % of a core`,
   );

@@ -11,7 +11,7 @@ import { evictionOf, followerOf, startCtdb } from "./files/by-hand.ts";
 import { goal, print, summarize } from "./report.ts";
 import type { CaseResult } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
-import { needRoot, readOptions, talk } from "./support/options.ts";
+import { needRoot, readOptions, printNote } from "./support/options.ts";
 
 /** `sudo npm run bench -- files` [--trials 3] [--json]. See docs/benchmarks.md. */
 
@@ -35,7 +35,7 @@ async function reopenMs(lab: Lab, lost: LabHost, name: string, fence = ""): Prom
   expect(await next(`s.write(s.open_when_free('${name}'), b'y')`));
   const lengthMs = Date.now() - offMs;
   await fenced;
-  talk(`${name}: open again after ${lengthMs} ms`);
+  printNote(`${name}: open again after ${lengthMs} ms`);
   return lengthMs;
 }
 

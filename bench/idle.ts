@@ -11,7 +11,7 @@ import { THIS_BUILD, earlierBuild } from "./support/builds.ts";
 import type { Build } from "./support/builds.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { memoryMb, processesOf } from "./support/cost.ts";
-import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
+import { chosen, needRoot, readOptions, printNote } from "./support/options.ts";
 import { regressionGoal } from "./support/regression.ts";
 import { figure, goalLines, isMet, table } from "./support/table.ts";
 import type { Goal } from "./support/table.ts";
@@ -58,14 +58,14 @@ if (failures.length > 0) process.exitCode = 1;
 /** Each gets a lab, one after the other, and keeps it until all were measured. */
 async function startAndMeasure([kind, ...others]: readonly IdleKind[], labs: Map<string, Lab>): Promise<void> {
   if (kind === undefined) return measure(labs);
-  talk(kind.name);
+  printNote(kind.name);
   await withLab({ hosts: kind.hosts ?? HOSTS, networks: standardNetworks(LINKS) }, async (lab) => {
     try {
       await kind.start(lab);
       labs.set(kind.name, lab);
     } catch (error) {
       failures.push(`${kind.name}: ${(error as Error).message}`);
-      talk(failures.at(-1)!);
+      printNote(failures.at(-1)!);
     }
     await startAndMeasure(others, labs);
   });
@@ -73,7 +73,7 @@ async function startAndMeasure([kind, ...others]: readonly IdleKind[], labs: Map
 
 /** All in the same seconds: what a wake-up costs changes from minute to minute on a virtual machine. */
 async function measure(labs: ReadonlyMap<string, Lab>): Promise<void> {
-  talk(`waiting for ${SETTLE_MS / 1_000} s, then counting for ${SECONDS} s`);
+  printNote(`waiting for ${SETTLE_MS / 1_000} s, then counting for ${SECONDS} s`);
   await pause(SETTLE_MS);
   const activities = await Promise.all([...labs.values()].map((lab) => activityOf(lab.hosts, SECONDS, nameOf)));
   for (const [place, [name, lab]] of [...labs].entries())
@@ -98,8 +98,8 @@ async function measure(labs: ReadonlyMap<string, Lab>): Promise<void> {
 /** The last part of the program's name, without what only Node needs; the role's program is not the cluster's. */
 function nameOf(line: string): string | null {
   if (line === "" || line.includes(SERVER)) return null;
-  const [program = "", ...words] = line.split(" ");
-  const script = words.find((word) => /\.m?[jt]s$/.test(word));
+  const [program = "", ...args] = line.split(" ");
+  const script = args.find((word) => /\.m?[jt]s$/.test(word));
   return (script ?? program).replace(/^.*\//, "");
 }
 

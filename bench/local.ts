@@ -49,12 +49,12 @@ try {
 print("local", results, goals, values.json ?? false);
 
 async function benchmark(): Promise<void> {
-  talk("baselines: starting the role's program, syncing the disk");
+  printNote("baselines: starting the role's program, syncing the disk");
   results.push(
     summarize("baseline: start of the role's program until it answers", "ms", await repeat(trials, startOfProgram)),
   );
   results.push(summarize("baseline: one write of 512 bytes and fdatasync", "ms", syncTimes()));
-  talk("start");
+  printNote("start");
   results.push(summarize("npm start until the role answers", "ms", await repeat(3, startTime)));
   const cluster = await LocalCluster.start({
     name: "bench",
@@ -66,7 +66,7 @@ async function benchmark(): Promise<void> {
   });
   try {
     await createRole(cluster.client());
-    talk("kill -9 of the owner's service");
+    printNote("kill -9 of the owner's service");
     const failover = summarize(
       "kill -9 of the owner's service until another node answers",
       "ms",
@@ -74,7 +74,7 @@ async function benchmark(): Promise<void> {
     );
     results.push(failover);
     goals.push(goal("failover after kill -9, median, ms", failover.median, "<= 300"));
-    talk("planned move");
+    printNote("planned move");
     const move = summarize("planned move: gap seen by the client", "ms", await repeat(trials, () => moveGap(cluster)));
     results.push(move);
     const programStart = results[0]!.median;
@@ -85,9 +85,9 @@ async function benchmark(): Promise<void> {
         "<= 100",
       ),
     );
-    talk("updates");
+    printNote("updates");
     for (const writers of [1, 64]) await updates(cluster, writers);
-    talk("memory");
+    printNote("memory");
     await memory(cluster);
   } finally {
     await cluster.stop();
@@ -337,6 +337,6 @@ function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-function talk(text: string): void {
+function printNote(text: string): void {
   process.stderr.write(`${text}…\n`);
 }

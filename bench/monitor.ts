@@ -4,7 +4,7 @@ import { applicationsCost } from "./monitor/applications.ts";
 import { readinessCost } from "./monitor/readiness.ts";
 import { goal, print, summarize } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
-import { needRoot, talk } from "./support/options.ts";
+import { needRoot, printNote } from "./support/options.ts";
 
 /**
  * What many resources cost on one node: `sudo npm run bench -- monitor` [--json] [--seconds 60] [--only PART].
@@ -23,7 +23,7 @@ const figures: ReturnType<typeof summarize>[] = [];
 const goals: ReturnType<typeof goal>[] = [];
 
 async function applications(): Promise<void> {
-  talk(`${APPLICATIONS} applications`);
+  printNote(`${APPLICATIONS} applications`);
   const cost = await applicationsCost(APPLICATIONS, Number(values.seconds));
   figures.push(
     summarize(`${APPLICATIONS} applications: online`, "s", [cost.startSeconds]),
@@ -35,9 +35,9 @@ async function applications(): Promise<void> {
 }
 
 async function agents(): Promise<void> {
-  talk(`${AGENTS} agents, started by Muster`);
+  printNote(`${AGENTS} agents, started by Muster`);
   const muster = await musterStarts(AGENTS);
-  talk(`${AGENTS} agents, started by Pacemaker`);
+  printNote(`${AGENTS} agents, started by Pacemaker`);
   const pacemaker = await pacemakerStarts(AGENTS);
   figures.push(
     summarize(`${AGENTS} agents: started by Muster`, "s", [muster]),
@@ -47,7 +47,7 @@ async function agents(): Promise<void> {
 }
 
 async function readiness(): Promise<void> {
-  talk(`readiness checks of ${ROLES} roles`);
+  printNote(`readiness checks of ${ROLES} roles`);
   const { withChecks, withoutChecks } = await readinessCost(ROLES);
   figures.push(
     summarize(`idle node with ${ROLES} roles that it checks`, "% of a core", [withChecks]),

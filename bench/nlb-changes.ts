@@ -46,7 +46,7 @@ export async function changed(cluster: Balanced, affinity: "single" | "none"): P
 export async function planned(
   cluster: Balanced,
   count: number,
-  talk: (text: string) => void,
+  printNote: (text: string) => void,
 ): Promise<{ readonly all: number; readonly broken: number; readonly late: number }> {
   const total = { all: 0, broken: 0, late: 0 };
   const take = async (): Promise<void> => {
@@ -58,7 +58,7 @@ export async function planned(
   await cluster.client.ask("start", PLACE, WORKERS);
   for (let number = 0; number < count; number++) {
     if (number % 50 === 49) {
-      talk(`planned changes: ${number + 1} of ${count}`);
+      printNote(`planned changes: ${number + 1} of ${count}`);
       await take();
       await cluster.client.ask("start", PLACE, WORKERS);
     }

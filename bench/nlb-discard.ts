@@ -44,13 +44,13 @@ const testRun = koffi.load("libbpf.so.1").func("int bpf_prog_test_run_opts(int p
   options: Buffer,
 ) => number;
 
-function command(...words: string[]): string {
-  const { status, stdout, stderr } = spawnSync(words[0]!, words.slice(1), {
+function command(...args: string[]): string {
+  const { status, stdout, stderr } = spawnSync(args[0]!, args.slice(1), {
     encoding: "utf8",
     timeout: 60_000,
     killSignal: "SIGKILL",
   });
-  if (status !== 0) throw new Error(`${words.join(" ")}: ${stderr}`);
+  if (status !== 0) throw new Error(`${args.join(" ")}: ${stderr}`);
   return stdout.trim();
 }
 

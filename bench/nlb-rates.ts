@@ -9,7 +9,7 @@ import { whenInterrupted } from "../test/support/interrupted.ts";
 import { ENGINES } from "./nlb-figures.ts";
 import type { Contender, Engine, Kind, Turn } from "./nlb-figures.ts";
 import { processorWatch } from "./support/cost.ts";
-import { talk } from "./support/options.ts";
+import { printNote } from "./support/options.ts";
 
 /**
  * How much a client gets: by way of the balanced hosts, of one server alone, and of dispatchers in front of three
@@ -45,13 +45,13 @@ export class Stage {
   constructor(cluster: Balanced, virtual: string, withPeers: boolean) {
     this.#cluster = cluster;
     this.#services = HOSTS.flatMap((number) => cluster.processes(number));
-    const dispatcher = cluster.lab.machine(DISPATCHER).address;
+    const dispatcher = cluster.lab.host(DISPATCHER).address;
     const peers = [
       ["haproxy", `${dispatcher}:${HAPROXY_PORT}`],
       ...(existsSync(STREAM_MODULE) ? [["nginx", `${dispatcher}:${NGINX_PORT}`] as const] : []),
     ] as const;
     this.#contenders = [
-      ["one server", `${cluster.lab.machine(SERVERS[0]).address}:${WEB_PORT}`],
+      ["one server", `${cluster.lab.host(SERVERS[0]).address}:${WEB_PORT}`],
       ["3 hosts", `${virtual}:${WEB_PORT}`],
       ...(withPeers ? peers : []),
     ];
@@ -71,7 +71,7 @@ export class Stage {
         `http { access_log off; keepalive_requests 1000000; sendfile on; server { listen ${WEB_PORT} ` +
           `backlog=4096; root ${this.#directory}; location = / { return 200 "ok\\n"; } } }`,
       );
-    const servers = SERVERS.map((number) => `${lab.machine(number).address}:${WEB_PORT}`);
+    const servers = SERVERS.map((number) => `${lab.host(number).address}:${WEB_PORT}`);
     if (existsSync(STREAM_MODULE))
       this.#nginx(
         DISPATCHER,
@@ -111,9 +111,9 @@ export class Stage {
     this.#spawn(number, ["nginx", "-p", prefix, "-e", `${prefix}/error.log`, "-c", join(prefix, "nginx.conf")]);
   }
 
-  #spawn(number: number, words: readonly string[]): void {
+  #spawn(number: number, args: readonly string[]): void {
     this.#children.push(
-      spawn("ip", ["netns", "exec", this.#cluster.lab.machine(number).namespace, ...words], {
+      spawn("ip", ["netns", "exec", this.#cluster.lab.host(number).namespace, ...args], {
         stdio: ["ignore", "ignore", "inherit"],
       }),
     );
@@ -143,7 +143,7 @@ export class Stage {
 
   #wrk(address: string, kind: Kind, seconds: number): Outcome {
     const path = kind === "bytes" ? "file" : "";
-    const words = [
+    const args = [
       "wrk",
       `-t${CLIENT_THREADS}`,
       `-c${kind === "bytes" ? 8 : 64}`,
@@ -158,7 +158,7 @@ export class Stage {
     const services = processorWatch(this.#services);
     const { stdout, stderr } = spawnSync(
       "ip",
-      ["netns", "exec", this.#cluster.lab.machine(this.#cluster.clientNumber).namespace, ...words],
+      ["netns", "exec", this.#cluster.lab.host(this.#cluster.clientNumber).namespace, ...args],
       { encoding: "utf8", timeout: (seconds + 15) * 1_000 },
     );
     const perSecond = Number(/Requests\/sec:\s+([\d.]+)/.exec(stdout)?.[1] ?? 0);
@@ -177,7 +177,7 @@ export class Stage {
     for (const engine of ENGINES) {
       await this.#use(engine);
       for (let round = 1; round <= rounds; round++) {
-        talk(`rates with ${engine}: round ${round} of ${rounds}`);
+        printNote(`rates with ${engine}: round ${round} of ${rounds}`);
         // Vary the order, because the kernel is still clearing the previous contender's connections.
         const order = round % 2 === 1 ? this.#contenders : this.#contenders.toReversed();
         for (const kind of kinds)

@@ -11,7 +11,7 @@ import type { CaseResult, Goal } from "./report.ts";
 import { THIS_BUILD, commandOf, earlierBuild } from "./support/builds.ts";
 import type { Build } from "./support/builds.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
-import { talk } from "./support/options.ts";
+import { printNote } from "./support/options.ts";
 import { withBaseline } from "./support/regression.ts";
 
 /**
@@ -48,12 +48,12 @@ const results: CaseResult[] = [];
 const goals: Goal[] = [];
 
 if (CANNOT !== false) {
-  talk(`This benchmark ${CANNOT}.`);
+  printNote(`This benchmark ${CANNOT}.`);
   process.exit(1);
 }
 const isWhole = values.only === undefined;
 if (!isWhole && values.only !== "connections") {
-  talk("--only: 'connections' is the only part that runs alone.");
+  printNote("--only: 'connections' is the only part that runs alone.");
   process.exit(1);
 }
 cleanUpAfterExit();
@@ -78,13 +78,13 @@ async function part(name: string, measure: () => Promise<void>): Promise<void> {
     await cluster.settled();
     await measure();
   } catch (error) {
-    talk(`${name}: FAILED: ${(error as Error).message}`);
+    printNote(`${name}: FAILED: ${(error as Error).message}`);
     process.exitCode = 1;
   }
 }
 
 function form(build: Build): Promise<Balanced> {
-  talk(`three hosts of ${build.name}`);
+  printNote(`three hosts of ${build.name}`);
   return Balanced.form({ spare: 4, rules: false, ports: [80], command: commandOf(build) });
 }
 
@@ -151,7 +151,7 @@ async function timings(): Promise<void> {
 }
 
 async function plannedChanges(): Promise<void> {
-  const outcome = await planned(cluster, changes, talk);
+  const outcome = await planned(cluster, changes, printNote);
   results.push(
     summarize(`connections in ${changes} planned changes`, "", [outcome.all]),
     summarize("of these, asked for twice (a second later)", "", [outcome.late]),
@@ -162,7 +162,7 @@ async function plannedChanges(): Promise<void> {
 async function deaths(): Promise<void> {
   const times: number[] = [];
   for (let number = 0; number < kills; number++) {
-    talk(`a host dies: ${number + 1} of ${kills}`);
+    printNote(`a host dies: ${number + 1} of ${kills}`);
     times.push(await killed(cluster, (number % 3) + 1));
   }
   const summary = summarize("a host is dead until all is answered", "ms", times);
@@ -170,6 +170,6 @@ async function deaths(): Promise<void> {
   goals.push(goal("a host is dead until all is answered, median, ms", summary.median, "<= 1200"));
   cluster.muster(1, "set", "--period", "1s");
   await cluster.settled();
-  talk("a host dies, with heartbeats of a second");
+  printNote("a host dies, with heartbeats of a second");
   results.push(summarize("the same with the profile classic", "ms", [await killed(cluster, 2)]));
 }

@@ -2,7 +2,7 @@ import { measureReal, noFigures } from "./scale/real.ts";
 import { measureSimulated } from "./scale/simulated.ts";
 import type { SimulatedFigures } from "./scale/simulated.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
-import { chosen, needRoot, readOptions, talk } from "./support/options.ts";
+import { chosen, needRoot, readOptions, printNote } from "./support/options.ts";
 import { spreadOf } from "./support/statistics.ts";
 import { figure, table } from "./support/table.ts";
 
@@ -25,7 +25,7 @@ const failures: string[] = [];
 const simulated: SimulatedFigures[] = [];
 const real = noFigures();
 for (let seed = 1; parts.includes("simulated") && seed <= trials; seed++) {
-  talk(`${SIMULATED_NODES} simulated nodes, seed ${seed}`);
+  printNote(`${SIMULATED_NODES} simulated nodes, seed ${seed}`);
   try {
     simulated.push(measureSimulated(SIMULATED_NODES, ROLES, seed));
   } catch (error) {
@@ -33,7 +33,7 @@ for (let seed = 1; parts.includes("simulated") && seed <= trials; seed++) {
   }
 }
 if (parts.includes("real")) {
-  talk(`${REAL_NODES} nodes in a lab`);
+  printNote(`${REAL_NODES} nodes in a lab`);
   try {
     await measureReal(REAL_NODES, ROLES, trials, real);
   } catch (error) {

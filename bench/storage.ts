@@ -12,7 +12,7 @@ import type { Contender } from "./storage/contender.ts";
 import { Muster } from "./storage/muster.ts";
 import { startPacemaker } from "./storage/pacemaker.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
-import { needRoot, readOptions, talk } from "./support/options.ts";
+import { needRoot, readOptions, printNote } from "./support/options.ts";
 
 /**
  * PostgreSQL on an iSCSI disk, under Muster and then under Pacemaker on the same hosts:
@@ -30,7 +30,7 @@ needRoot();
 cleanUpAfterExit();
 const { trials, json } = readOptions();
 
-await withLab({ hosts: HOSTS, kernel: { ...scsi.kernel, needsGate: true, progress: talk } }, async (lab) => {
+await withLab({ hosts: HOSTS, kernel: { ...scsi.kernel, needsGate: true, progress: printNote } }, async (lab) => {
   const { device } = lab.storage!.disks[0]!;
   const muster = await Muster.start(lab);
   const writer = lab.host(await muster.settledOwner());
@@ -60,7 +60,7 @@ await withLab({ hosts: HOSTS, kernel: { ...scsi.kernel, needsGate: true, progres
     results.unshift(theirs);
     ratio = ours.median / theirs.median;
   } catch (error) {
-    talk(`Pacemaker could not be measured: ${(error as Error).message}`);
+    printNote(`Pacemaker could not be measured: ${(error as Error).message}`);
     process.exitCode = 1;
   }
   const goals = [
@@ -83,7 +83,7 @@ async function outages(lab: Lab, contender: Contender, committer: Committer): Pr
     const offMs = Date.now() + 500;
     await until("the client commits again", () => committer.firstAfter(offMs) !== undefined);
     lengths.push(committer.firstAfter(offMs)! - faultMs);
-    talk(`${contender.name}, trial ${trial}: ${owner} powered off, next commit after ${lengths.at(-1)} ms`);
+    printNote(`${contender.name}, trial ${trial}: ${owner} powered off, next commit after ${lengths.at(-1)} ms`);
     await checkCommits(lab, committer);
     await lab.powerOn(owner);
     await contender.startNode(owner);

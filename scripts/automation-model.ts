@@ -7,7 +7,7 @@ import { queries } from "../src/client/queries.ts";
 import { PUBLIC_SOCKET } from "../src/host/credentials.ts";
 import { DIRECTORY_DEFAULT } from "../src/host/settings.ts";
 import { pathFields } from "../src/model/commands/declaration.ts";
-import { namedCommands } from "../src/model/commands/words.ts";
+import { namedCommands } from "../src/model/commands/syntax.ts";
 import { ErrorCatalogue } from "../src/model/errors.ts";
 import type { ErrorCode } from "../src/model/errors.ts";
 import { PROCEDURE_LIMIT_MS } from "../src/model/procedures/declaration.ts";
@@ -34,12 +34,12 @@ const OWN_ERRORS: readonly ErrorCode[] = [
 const classes = Object.entries(objects) as [string, ObjectDeclaration][];
 
 /** What a method does, in sentences. */
-function wordsOf(method: Method, none: string): string {
-  const { words, command, fields } = method;
+function descriptionOf(method: Method, none: string): string {
+  const { description, command, fields } = method;
   const declaration = requestNamed(command);
-  const about = fields.map((field) => ` \`${field}\`: ${declaration.fields[field]!.words}.`).join("");
+  const about = fields.map((field) => ` \`${field}\`: ${declaration.fields[field]!.description}.`).join("");
   const waiting = ` Waits up to \`timeout\` seconds, and returns ${none} if it is still pending.`;
-  return `${words ?? declaration.words}.${about}${waits(method) ? waiting : ""}`;
+  return `${description ?? declaration.description}.${about}${waits(method) ? waiting : ""}`;
 }
 
 const waits = ({ command, confirms }: Method): boolean =>
@@ -57,7 +57,7 @@ export function typescriptModel(): string {
     `import type { AnswerOf } from "../client/queries.ts";`,
     `import type { DomainOutcome } from "../model/domain.ts";`,
     `import type { ShareSession } from "../model/file-servers.ts";`,
-    `import type { MachineSnapshot } from "../model/machine-requests.ts";`,
+    `import type { VmSnapshot } from "../model/vm-requests.ts";`,
     `import type { ProcedureOutcome } from "../model/procedures/declaration.ts";`,
     `import type { ValidationReport } from "../model/validation.ts";`,
     `import type { FieldsOf } from "./requests.ts";`,
@@ -82,12 +82,12 @@ function formatted(text: string): string {
 
 function typescriptClass(
   name: string,
-  { words, asks, values, bags, collections, methods }: ObjectDeclaration,
+  { description, asks, values, bags, collections, methods }: ObjectDeclaration,
 ): string[] {
   const answer = `AnswerOf<"${asks}">${asks.endsWith(" list") ? "[number]" : ""}`;
   const member = (about: string, text: string): string[] => [`/** ${about}. */`, `${text};`];
   return [
-    `/** ${words}. */`,
+    `/** ${description}. */`,
     `export interface ${name} ${name === "Cluster" ? "extends Everything " : ""}{`,
     ...(name === "Cluster" ? [] : member("The cluster it belongs to", "readonly Cluster: Cluster")),
     ...Object.entries(values).flatMap(([own, value]) => {
@@ -99,20 +99,20 @@ function typescriptClass(
           : member(`Changes it`, `Set${own}(value: ${value.object ?? "string"}): Promise<void>`)),
       ];
     }),
-    ...Object.entries(bags).flatMap(([own, bag]) => member(bag.words, `readonly ${own}: Promise<Properties>`)),
+    ...Object.entries(bags).flatMap(([own, bag]) => member(bag.description, `readonly ${own}: Promise<Properties>`)),
     ...Object.entries(collections).flatMap(([own, one]) =>
-      member(one.words, `readonly ${own}: ${collectionType(one)}`),
+      member(one.description, `readonly ${own}: ${collectionType(one)}`),
     ),
     ...Object.entries(methods).flatMap(([own, method]) => [
-      `/** ${wordsOf(method, "true")} */`,
+      `/** ${descriptionOf(method, "true")} */`,
       `${own}(${parameters(method)}): Promise<${waits(method) ? "boolean" : (method.answers ?? "void")}>;`,
     ]),
     "}",
   ];
 }
 
-function aboutValue({ words, isOptional: mayBeNone }: Value, none: string): string {
-  return mayBeNone === true ? `${words}; ${none} = there is none` : words;
+function aboutValue({ description, isOptional: mayBeNone }: Value, none: string): string {
+  return mayBeNone === true ? `${description}; ${none} = there is none` : description;
 }
 
 function valueType({ reads, asks, object, isOptional: mayBeNone }: Value, answer: string): string {
@@ -225,16 +225,16 @@ export function pythonModel(): string {
 }
 
 function pythonClass(name: string, declaration: ObjectDeclaration): string[] {
-  const { words, asks, field, roleField, values, bags, collections, methods } = declaration;
+  const { description, asks, field, roleField, values, bags, collections, methods } = declaration;
   return [
     `class ${name}(${name === "Cluster" ? "Root" : "Thing"}):`,
-    ...documented(`${words}.`, 4),
+    ...documented(`${description}.`, 4),
     "",
     `    _asks = ${python(asks)}`,
     `    _field = ${python(field)}`,
     ...(roleField === undefined ? [] : [`    _role_field = ${python(roleField)}`]),
     ...Object.entries(values).flatMap(([own, value]) => pythonValue(own, value)),
-    ...Object.entries(bags).flatMap(([own, { words: about, reads, changes }]) =>
+    ...Object.entries(bags).flatMap(([own, { description: about, reads, changes }]) =>
       property(own, about, `self._bag(${python(reads)}, ${change(changes)})`),
     ),
     ...Object.entries(collections).flatMap(([own, one]) => property(own, aboutCollection(one), pythonCollection(one))),
@@ -278,9 +278,8 @@ function documented(text: string, indent: number): string[] {
 
 function pythonValue(name: string, value: Value): string[] {
   const { reads, asks, object, changes } = value;
-  const question = asks === undefined ? "" : `, ${python(asks)}`;
-  const read =
-    object === undefined ? `self._read(${python(reads)}${question})` : `self._one(${object}, ${python(reads)})`;
+  const query = asks === undefined ? "" : `, ${python(asks)}`;
+  const read = object === undefined ? `self._read(${python(reads)}${query})` : `self._one(${object}, ${python(reads)})`;
   const setter = [
     "",
     `    @${name}.setter`,
@@ -294,8 +293,8 @@ function change(changes: { readonly command: string; readonly field: string } | 
   return changes === null || changes === undefined ? "None" : `(${python(changes.command)}, ${python(changes.field)})`;
 }
 
-function aboutCollection({ words, creates }: Collection): string {
-  return creates === undefined ? words : `${words}. CreateItem(${creates.fields.join(", ")}) makes one`;
+function aboutCollection({ description, creates }: Collection): string {
+  return creates === undefined ? description : `${description}. CreateItem(${creates.fields.join(", ")}) makes one`;
 }
 
 function pythonCollection({ object, lists, reads, where, isPerRole, creates, deletes, changes }: Collection): string {
@@ -320,7 +319,7 @@ function pythonMethod(name: string, method: Method): string[] {
   return [
     "",
     `    def ${name}(${own.join(", ")}):`,
-    ...documented(wordsOf(method, "True"), 8),
+    ...documented(descriptionOf(method, "True"), 8),
     ...(line.length <= LINE_MAX ? [line] : breakCall(line)),
   ];
 }

@@ -26,7 +26,7 @@ function make(source: string): void {
   const sources = dirname(source);
   const object = source.replace(/c$/, "o");
   const made = join(directory, "made.bpf.o");
-  const machine = run(sources, "clang", ["-print-multiarch"]).trim();
+  const architecture = run(sources, "clang", ["-print-multiarch"]).trim();
   // The object contains file names for the verifier. Keep the build directory out of them.
   run(sources, "clang", [
     "-O2",
@@ -38,7 +38,7 @@ function make(source: string): void {
     "bpf",
     "-mcpu=v3",
     `-fdebug-prefix-map=${sources}=.`,
-    `-I/usr/include/${machine}`,
+    `-I/usr/include/${architecture}`,
     "-c",
     basename(source),
     "-o",
@@ -62,8 +62,8 @@ function make(source: string): void {
 }
 
 /** @returns what it printed @throws Error with its words */
-function run(cwd: string, program: string, words: readonly string[]): string {
-  const { status, stdout, stderr, error } = spawnSync(program, words, {
+function run(cwd: string, program: string, args: readonly string[]): string {
+  const { status, stdout, stderr, error } = spawnSync(program, args, {
     cwd,
     encoding: "utf8",
     timeout: 120_000,

@@ -106,13 +106,13 @@ pack("python3-muster", "all", () => {
 });
 
 /** Builds one package from the files that `fill` stages. */
-function pack(name: string, machine: string, fill: () => void): void {
+function pack(name: string, hardware: string, fill: () => void): void {
   stage = mkdtempSync(join(tmpdir(), "muster-deb-"));
   chmodSync(stage, 0o755);
   try {
     fill();
     setTimes();
-    const file = join(options.output, `${name}_${version}_${machine}.deb`);
+    const file = join(options.output, `${name}_${version}_${hardware}.deb`);
     // One thread: the blocks of xz, and so the bytes, would follow the number of processors.
     run("dpkg-deb", ["--root-owner-group", `-Z${options.compression}`, "--threads-max=1", "--build", stage, file], {
       SOURCE_DATE_EPOCH: String(epochS),
@@ -223,7 +223,7 @@ function writeChangelog(name: string): void {
   write(join("usr/share/doc", name, "changelog.gz"), gzipSync(changelog, { level: 9 }));
 }
 
-function writeControl(template: string, machine: string): void {
+function writeControl(template: string, hardware: string): void {
   const files = staged()
     .filter((entry) => entry.isFile())
     .map((entry) => relative(stage, join(entry.parentPath, entry.name)));
@@ -236,7 +236,7 @@ function writeControl(template: string, machine: string): void {
   const control = readFileSync(join(root, "packaging", "debian", template), "utf8");
   const values: Readonly<Record<string, string>> = {
     VERSION: version,
-    ARCHITECTURE: machine,
+    ARCHITECTURE: hardware,
     INSTALLED_SIZE: String(installedKiB()),
   };
   write(
@@ -293,8 +293,8 @@ function write(to: string, content: string | Buffer): void {
 }
 
 /** @returns the standard output. @throws Error with the program's output */
-function run(program: string, words: readonly string[], environment: Readonly<Record<string, string>> = {}): string {
-  const { status, stdout, stderr, error } = spawnSync(program, words, {
+function run(program: string, args: readonly string[], environment: Readonly<Record<string, string>> = {}): string {
+  const { status, stdout, stderr, error } = spawnSync(program, args, {
     cwd: root,
     encoding: "utf8",
     env: { ...process.env, ...environment },

@@ -9,7 +9,7 @@ import { TAKING_OUT } from "../src/cli/taking-out.ts";
 import { loadBalancing } from "../src/nlb/api/provider/index.ts";
 import { failoverCluster } from "../src/providers/schema/cluster/index.ts";
 import { iscsiTarget } from "../src/providers/schema/iscsi.ts";
-import { virtualization } from "../src/providers/schema/machines.ts";
+import { virtualization } from "../src/providers/schema/vms.ts";
 import { pythonModel, pythonTables, typescriptModel } from "./automation-model.ts";
 import { controlCodes } from "./cluster-api/control-codes.ts";
 import { functions } from "./cluster-api/functions.ts";
@@ -90,7 +90,7 @@ function publishPart(page: string, name: string, made: string): void {
 
 function takingOutTable(): string {
   const { heading, rows } = TAKING_OUT;
-  const shown = rows.map(([wish, command, roles, back]) => [wish, code(`muster ${command}`), roles, commandsIn(back)]);
+  const shown = rows.map(([goal, command, roles, back]) => [goal, code(`muster ${command}`), roles, commandsIn(back)]);
   return table(
     heading.map((title) => title.toLowerCase()),
     shown,
@@ -100,7 +100,11 @@ function takingOutTable(): string {
 function elsewhereTables(): string {
   return elsewhere
     .map(({ tool, known }) => {
-      const rows = known.map(({ words, commands, note }) => [code(words), commands.map(code).join("<br>"), note]);
+      const rows = known.map(({ foreign: phrase, commands, note }) => [
+        code(phrase),
+        commands.map(code).join("<br>"),
+        note,
+      ]);
       return `\n## ${tool}\n\n${table(["there", "here", "what is different"], rows)}`;
     })
     .join("\n");
@@ -123,8 +127,8 @@ function counterpartTable(what: string, { counterparts }: Family): string {
 
 /** What stands for a function, as a program writes it. */
 function written(here: string): string {
-  const [kind = "", ...words] = here.split(" ");
-  const name = words.join(" ");
+  const [kind = "", ...args] = here.split(" ");
+  const name = args.join(" ");
   if (kind === "run" || kind === "ask") return `${kind}("${name}")`;
   if (kind === "send") return `command({ verb: "${name}" })`;
   if (kind === "call") return name === "constructor" ? "new ClusterClient()" : `${name}()`;
@@ -140,8 +144,8 @@ function objectsTable(): string {
   return table(["object", "values (= can be set)", "properties", "collections", "methods"], rows);
 }
 
-function commandsIn(words: string): string {
-  return words
+function commandsIn(phrase: string): string {
+  return phrase
     .split(", ")
     .map((one) => code(`muster ${one}`))
     .join(", ");

@@ -71,14 +71,14 @@ function ofNoun(noun: Command): string {
   const common = [...new Map(shared.map((option) => [option.flags, ofOption(option)])).values()];
   return [
     ".SH SYNOPSIS",
-    ...commands.flatMap(({ words, command }, at) => [
+    ...commands.flatMap(({ name: names, command }, at) => [
       ...(at === 0 ? [] : [".br"]),
-      `.B ${roff(words)}`,
+      `.B ${roff(names)}`,
       roff(usageOf(command)),
     ]),
     ".SH DESCRIPTION",
-    ...commands.flatMap(({ words, command }) => [
-      `.SS ${roff(words)}`,
+    ...commands.flatMap(({ name: names, command }) => [
+      `.SS ${roff(names)}`,
       roff(sentence(command.description())),
       ...command.registeredArguments.filter(({ description }) => description !== "").map(ofArgument),
       ...command.options.filter((option) => !option.hidden && !isCommon(option)).map(ofOption),
@@ -94,18 +94,18 @@ function isCommon({ helpGroupHeading }: Option): boolean {
 }
 
 interface Leaf {
-  readonly words: string;
+  readonly name: string;
   readonly command: Command;
 }
 
 function leaves(command: Command, before: readonly string[]): Leaf[] {
-  const words = [...before, command.name()];
-  if (command.commands.length === 0) return [{ words: words.join(" "), command }];
+  const names = [...before, command.name()];
+  if (command.commands.length === 0) return [{ name: names.join(" "), command }];
   return command
     .createHelp()
     .visibleCommands(command)
     .filter((one) => one.name() !== "help")
-    .flatMap((one) => leaves(one, words));
+    .flatMap((one) => leaves(one, names));
 }
 
 function usageOf({ registeredArguments, options }: Command): string {
@@ -129,8 +129,8 @@ function ofOption({ flags, description, mandatory, defaultValue, negate }: Optio
   return item(flags, `${description}${notes.length === 0 ? "" : ` (${notes.join("; ")})`}`);
 }
 
-function item(term: string, words: string): string {
-  return [".TP", `.B ${roff(term)}`, roff(sentence(words))].join("\n");
+function item(term: string, names: string): string {
+  return [".TP", `.B ${roff(term)}`, roff(sentence(names))].join("\n");
 }
 
 function sentence(text: string): string {

@@ -12,8 +12,8 @@ import { SBOM_FILE } from "./bundled-packages.ts";
 
 const root = dirname(import.meta.dirname);
 
-function run(cwd: string, program: string, ...words: string[]): string {
-  return execFileSync(program, words, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
+function run(cwd: string, program: string, ...args: string[]): string {
+  return execFileSync(program, args, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
 }
 
 if (run(root, "git", "status", "--porcelain", "--untracked-files=no") !== "") {

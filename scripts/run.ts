@@ -26,7 +26,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     files: { file: "bench/files.ts", needsBuild: true, env: BUILT },
     idle: { file: "bench/idle.ts", needsBuild: true },
     local: { file: "bench/local.ts" },
-    machines: { file: "bench/machines.ts", needsBuild: true, env: BUILT },
+    machines: { file: "bench/vms.ts", needsBuild: true, env: BUILT },
     monitor: { file: "bench/monitor.ts", needsBuild: true },
     nlb: { file: "bench/nlb.ts", needsBuild: true },
     scale: { file: "bench/scale.ts", needsBuild: true },

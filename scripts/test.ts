@@ -20,11 +20,11 @@ import { lineOf, summarize, TABLE_HEADING } from "./testing/summary.ts";
 /** One more than two cores, because the tests of the service mostly wait. */
 const POOL_SIZE = Math.max(3, availableParallelism());
 
-const words = process.argv.slice(2);
-const [isSample, isAll] = [words.includes("--ci"), words.includes("--all")];
-const names = words.filter((word) => !["--ci", "--all", "--verbose"].includes(word));
+const args = process.argv.slice(2);
+const [isSample, isAll] = [args.includes("--ci"), args.includes("--all")];
+const names = args.filter((word) => !["--ci", "--all", "--verbose"].includes(word));
 const isQuick = !isSample && !isAll && names.length === 0;
-const isQuiet = !isSample && !isAll && !words.includes("--verbose");
+const isQuiet = !isSample && !isAll && !args.includes("--verbose");
 const available = isSample ? CI_SUITES : isQuick ? QUICK.map(shortened) : SUITES;
 const unknown = names.find((word) => !available.some(({ name }) => name.startsWith(word)));
 if (unknown !== undefined) {
@@ -52,7 +52,7 @@ const installedSeconds = process.uptime();
 endedSeconds(); // what the installation took is no suite's
 if (isQuiet) options.print(`${TABLE_HEADING}\n`);
 const mustAllRun = isSample || isAll || (process.env["CI"] ?? "") !== "";
-const { text, hasPassed } = summarize(await playAll(), mustAllRun, !isQuiet);
+const { text, hasPassed } = summarize(await runAll(), mustAllRun, !isQuiet);
 options.print(text);
 if (isQuick) options.print("This ran a part of the generated cases and seeds. To run all: npm run test:ci\n");
 options.print(
@@ -73,41 +73,41 @@ function choose(): readonly Suite[] {
 }
 
 /** Suites that mostly wait leave processor time to those that only compute. Second attempts run last, alone. */
-async function playAll(): Promise<readonly Result[]> {
-  const computing = play(suites.filter(({ isComputing }) => isComputing === true));
+async function runAll(): Promise<readonly Result[]> {
+  const computing = run(suites.filter(({ isComputing }) => isComputing === true));
   const others = suites.filter(({ isComputing, isAlone }) => isComputing !== true && isAlone !== true);
   const isLast = ({ name, isBesideLab }: Suite): boolean => name === "lab" || isBesideLab === true;
   const isOfQuick = (suite: Suite): boolean => QUICK.some(({ name }) => name === suite.name);
   const quick = await runQuick(others.filter(isOfQuick));
   const between = others.filter((suite) => !isOfQuick(suite) && !isLast(suite));
   const middle = await Promise.all([
-    play(between.filter(({ isSecondLane }) => isSecondLane !== true)),
-    play(between.filter(({ isSecondLane }) => isSecondLane === true)),
+    run(between.filter(({ isSecondLane }) => isSecondLane !== true)),
+    run(between.filter(({ isSecondLane }) => isSecondLane === true)),
   ]);
   const last = await Promise.all([
-    play(others.filter(({ name }) => name === "lab")),
-    play(others.filter(({ isBesideLab }) => isBesideLab === true)),
+    run(others.filter(({ name }) => name === "lab")),
+    run(others.filter(({ isBesideLab }) => isBesideLab === true)),
   ]);
   const all = [...quick, ...middle.flat(), ...last.flat(), ...(await computing)];
-  all.push(...(await play(suites.filter(({ isAlone }) => isAlone === true))));
+  all.push(...(await run(suites.filter(({ isAlone }) => isAlone === true))));
   for (const [place, result] of all.entries()) all[place] = await retryIfAllowed(result, options);
   return all;
 }
 
 /** After the build, the pool runs beside the suites with real clusters. Longer runs keep the two apart. */
 async function runQuick(quick: readonly Suite[]): Promise<readonly Result[]> {
-  const built = await play(quick.filter(({ name }) => name === "build"));
-  const pool = play(
+  const built = await run(quick.filter(({ name }) => name === "build"));
+  const pool = run(
     quick.filter(({ isPooled }) => isPooled === true),
     POOL_SIZE,
   );
   if (!isQuick) await pool;
-  const clusters = await play(quick.filter(({ name, isPooled }) => name !== "build" && isPooled !== true));
+  const clusters = await run(quick.filter(({ name, isPooled }) => name !== "build" && isPooled !== true));
   return [...built, ...(await pool), ...clusters];
 }
 
 /** Runs the suites in their order, `width` at a time. */
-async function play(lane: readonly Suite[], width = 1): Promise<readonly Result[]> {
+async function run(lane: readonly Suite[], width = 1): Promise<readonly Result[]> {
   const results: Result[] = [];
   const waiting = lane.values();
   const work = async (): Promise<void> => {

@@ -54,7 +54,7 @@ export const ETCD_STORE: Store = {
   async start(lab) {
     const peers = lab.hosts.map((host) => `${host.name}=http://${addressOf(host)}:${PEER_PORT}`).join(",");
     for (const host of lab.hosts)
-      host.spawn(["etcd", ...memberWords(host, peers)], { detached: true, stdio: "ignore" }).unref();
+      host.spawn(["etcd", ...memberArgs(host, peers)], { detached: true, stdio: "ignore" }).unref();
     let leader: LabHost | null = null;
     await until(
       "etcd has a leader",
@@ -75,7 +75,7 @@ function addressOf(host: LabHost): string {
   return host.addresses[0]!.ipv4;
 }
 
-function memberWords(host: LabHost, peers: string): readonly string[] {
+function memberArgs(host: LabHost, peers: string): readonly string[] {
   return [
     "--name",
     host.name,

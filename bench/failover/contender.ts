@@ -35,7 +35,7 @@ export interface Contender {
    * Undoes it and starts what was stopped, as systemd or an administrator does. The cluster may take its time
    * afterwards.
    */
-  mend(fault: FaultName, node: string): Promise<void>;
+  repair(fault: FaultName, node: string): Promise<void>;
   /** Where the time went in which the role came to this node; null = not known. */
   steps?(node: string, gap: Gap): Promise<readonly number[] | null>;
 }

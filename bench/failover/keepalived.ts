@@ -94,7 +94,7 @@ export class Keepalived implements Contender {
     }
   }
 
-  async mend(fault: FaultName, node: string): Promise<void> {
+  async repair(fault: FaultName, node: string): Promise<void> {
     const host = this.#lab.host(node);
     if (fault === "node killed") await this.#lab.powerOn(node);
     if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);

@@ -20,7 +20,7 @@ export const COMPILED = fileURLToPath(new URL("../../dist/src/cli/main.js", impo
 const SERVICE = /main\.js service run/;
 const COMMAND_LIMIT_MS = 90_000;
 const WHOLE_LIMIT_MS = 90_000;
-const LOOK_LIMIT_MS = 1_500;
+const POLL_LIMIT_MS = 1_500;
 /** Trials must not exhaust the restart limits of the role. */
 const FAILURES_ALLOWED = 10_000;
 
@@ -100,13 +100,13 @@ export class Muster implements Contender {
 
   async steps(node: string, gap: Gap): Promise<readonly number[] | null> {
     // An earlier build may not have the command.
-    const told = await muster(this.#lab, node, "history", "failovers", "--role", "web", "--json").catch(() => "[]");
-    const last = (JSON.parse(told) as readonly Failover[]).at(-1);
+    const reported = await muster(this.#lab, node, "history", "failovers", "--role", "web", "--json").catch(() => "[]");
+    const last = (JSON.parse(reported) as readonly Failover[]).at(-1);
     const log = join(this.#lab.host(node).stateDirectory, "corosync", "corosync.log");
     return last === undefined ? null : stepsOf(gap, last, readFileSync(log, "utf8"));
   }
 
-  async mend(fault: FaultName, node: string): Promise<void> {
+  async repair(fault: FaultName, node: string): Promise<void> {
     const host = this.#lab.host(node);
     if (fault === "node killed") await this.#lab.powerOn(node);
     if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
@@ -148,8 +148,8 @@ export async function untilUp(lab: Lab, count: number): Promise<void> {
 }
 
 /** Runs the command on a host. @returns what it printed @throws Error with its error output when it failed */
-export function muster(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
-  return succeed(lab.host(host), [...commandOf(builds.get(lab) ?? THIS_BUILD), ...words], COMMAND_LIMIT_MS);
+export function muster(lab: Lab, host: string, ...args: readonly string[]): Promise<string> {
+  return succeed(lab.host(host), [...commandOf(builds.get(lab) ?? THIS_BUILD), ...args], COMMAND_LIMIT_MS);
 }
 
 export function socketOf(lab: Lab, host: string): string {
@@ -164,6 +164,6 @@ export function apiOf(lab: Lab, host: string): ApiClient {
 export async function viewOf(lab: Lab, host: string): Promise<ClusterView | null> {
   if (!lab.host(host).isOn) return null;
   return apiOf(lab, host)
-    .get<ClusterView>("/v1/cluster", { timeoutMs: LOOK_LIMIT_MS })
+    .get<ClusterView>("/v1/cluster", { timeoutMs: POLL_LIMIT_MS })
     .catch(() => null);
 }

@@ -15,7 +15,7 @@ const TOOL_LIMIT_MS = 20_000;
 const DAEMONS = /pacemaker/;
 const COROSYNC = /^corosync -f/;
 const INIT_SCRIPT = "muster-bench-server";
-const STOP_LOOKS = 200;
+const STOP_POLLS = 200;
 
 export interface PacemakerOptions {
   /** null = corosync's own defaults (token 3000 ms + 650 ms for each node beyond two). */
@@ -43,7 +43,7 @@ export class Pacemaker implements Contender {
     await until(
       "Pacemaker is up on all nodes",
       async () =>
-        /<node [^>]*online="true"/.test((await this.#look()) ?? "") &&
+        /<node [^>]*online="true"/.test((await this.#check()) ?? "") &&
         (await this.#online()) === this.#lab.hosts.length,
       { limitMs: LIMIT_MS, everyMs: 200 },
     );
@@ -115,7 +115,7 @@ export class Pacemaker implements Contender {
     </configuration>`;
   }
 
-  async #look(): Promise<string | null> {
+  async #check(): Promise<string | null> {
     for (const host of this.#lab.hosts.filter(({ isOn }) => isOn)) {
       const { code, stdout } = await host
         .run(["crm_mon", "-1", "--output-as=xml"], { timeoutMs: TOOL_LIMIT_MS })
@@ -126,7 +126,7 @@ export class Pacemaker implements Contender {
   }
 
   async #online(): Promise<number> {
-    const nodes = Array.from(((await this.#look()) ?? "").matchAll(/<node name="[^"]*"[^>]*>/g), ([tag]) => tag);
+    const nodes = Array.from(((await this.#check()) ?? "").matchAll(/<node name="[^"]*"[^>]*>/g), ([tag]) => tag);
     return nodes.filter(
       (tag) =>
         /online="true"/.test(tag) &&
@@ -137,7 +137,7 @@ export class Pacemaker implements Contender {
   }
 
   async isWhole(): Promise<boolean> {
-    const text = await this.#look();
+    const text = await this.#check();
     const resources = Array.from((text ?? "").matchAll(/<resource id="(?:address|server)"[^>]*>/g), ([tag]) => tag);
     const running = resources.filter(
       (tag) => /role="Started"/.test(tag) && /failed="false"/.test(tag) && /active="true"/.test(tag),
@@ -162,7 +162,7 @@ export class Pacemaker implements Contender {
     }
   }
 
-  async mend(fault: FaultName, node: string): Promise<void> {
+  async repair(fault: FaultName, node: string): Promise<void> {
     const host = this.#lab.host(node);
     if (fault === "node killed") await this.#lab.powerOn(node);
     if (fault === "link cut" || fault === "carrier lost") await this.#lab.heal(node);
@@ -221,10 +221,10 @@ export function corosyncText(lab: Lab, tokenMs: number | null): string {
 function tunedLines(configuration: string): string {
   const totem = /totem \{\n([\s\S]*?)\n\}\n/.exec(configuration)![1]!;
   const interfaces = Array.from(`${totem}\n`.matchAll(/  interface \{[\s\S]*?  \}\n/g), ([text]) => text).join("");
-  const words = totem
+  const args = totem
     .split("\n")
     .filter((line) => /^ {2}(token|token_coefficient|token_retransmits_before_loss_const):/.test(line));
-  return `${words.join("\n")}\n${interfaces}`;
+  return `${args.join("\n")}\n${interfaces}`;
 }
 
 /** An LSB script is the least that Pacemaker can run: the agents for programs take a second or more. */
@@ -243,7 +243,7 @@ case "$1" in
     runs || exit 0
     kill "$(cat "$file")"
     looks=0
-    while runs && [ $looks -lt ${STOP_LOOKS} ]; do
+    while runs && [ $looks -lt ${STOP_POLLS} ]; do
       sleep 0.01
       looks=$((looks + 1))
     done

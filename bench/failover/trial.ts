@@ -33,11 +33,11 @@ const SETTLE_MS_MIN = 2_000;
 const SETTLE_MS_MAX = 3_500;
 /** Faults after which the node with the connection sends nothing more. */
 const SILENT: readonly FaultName[] = ["node killed", "link cut"];
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 /** One fault from a whole cluster to what the client sees of it. @throws Error when the role is not served again */
 export async function trial(lab: Lab, contender: Contender, asker: Asker, fault: FaultName): Promise<TrialResult> {
-  await until("the cluster is whole", () => contender.isWhole(), { limitMs: WHOLE_LIMIT_MS, everyMs: LOOK_MS });
+  await until("the cluster is whole", () => contender.isWhole(), { limitMs: WHOLE_LIMIT_MS, everyMs: POLL_MS });
   const waiter = SILENT.includes(fault) ? await Waiter.begin(lab) : null;
   await pause(SETTLE_MS_MIN + Math.random() * (SETTLE_MS_MAX - SETTLE_MS_MIN));
   asker.forget();
@@ -63,6 +63,6 @@ export async function trial(lab: Lab, contender: Contender, asker: Asker, fault:
   const served = { outageMs: outage, holders, hasMoved: after !== null, stepsMs: steps ?? null, startMs };
   const endedMs = (await waiter?.end()) ?? null;
   const result = waiter === null ? served : { ...served, freedMs: endedMs === null ? null : endedMs - fromMs };
-  await contender.mend(fault, before.node);
+  await contender.repair(fault, before.node);
   return result;
 }

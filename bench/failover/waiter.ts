@@ -22,9 +22,9 @@ export class Waiter {
       { stdio: ["ignore", "pipe", "inherit"] },
     );
     createInterface({ input: this.#process.stdout! }).on("line", (line) => {
-      const said = JSON.parse(line) as { readonly waiting?: number; readonly endedMs?: number };
-      if (said.endedMs === undefined) this.#isWaiting = true;
-      else this.#endedMs = said.endedMs;
+      const output = JSON.parse(line) as { readonly waiting?: number; readonly endedMs?: number };
+      if (output.endedMs === undefined) this.#isWaiting = true;
+      else this.#endedMs = output.endedMs;
     });
   }
 

@@ -9,7 +9,7 @@ import { withLab } from "../../test/lab/support/with-lab.ts";
 import { until } from "../../test/support/until.ts";
 import { apiOf, joinNode, muster, untilUp } from "../failover/muster.ts";
 import { busyPercent, memoryMb, processesOf } from "../support/cost.ts";
-import { talk } from "../support/options.ts";
+import { printNote } from "../support/options.ts";
 import { pause } from "../support/wait.ts";
 
 /** Nodes as they are, on hosts of a lab that share this machine. */
@@ -60,14 +60,14 @@ export async function measureReal(nodes: number, roles: number, trials: number, 
       const lists = (): readonly (readonly number[])[] => lab.hosts.map((host) => processesOf(host, NO_SUCH_PROCESS));
       figures.idlePercent.push(...(await busyPercent(lists, IDLE_SECONDS)));
       figures.memoryMb.push(...lists().map(memoryMb));
-      talk(`  idle: ${figures.idlePercent.map((percent) => percent.toFixed(1)).join(" ")} % of a core`);
+      printNote(`  idle: ${figures.idlePercent.map((percent) => percent.toFixed(1)).join(" ")} % of a core`);
       const file = join(shared, "marks");
       await makeRoles(lab, roles, file);
       for (let trial = 0; trial < trials; trial++) {
         const { lastMs, firstMs } = await loseNode(lab, roles, file, lab.hosts[1 + (trial % (nodes - 1))]!.name);
         figures.lastRoleMs.push(lastMs);
         figures.firstRoleMs.push(firstMs);
-        talk(`  ${roles} roles: the first after ${firstMs.toFixed(0)} ms, the last after ${lastMs.toFixed(0)} ms`);
+        printNote(`  ${roles} roles: the first after ${firstMs.toFixed(0)} ms, the last after ${lastMs.toFixed(0)} ms`);
       }
     });
   } finally {
@@ -84,7 +84,7 @@ async function form(lab: Lab, joinMs: number[]): Promise<void> {
     });
     await untilUp(lab, position + 2);
     joinMs.push(performance.now() - begunMs);
-    talk(`  ${host.name} has joined after ${(joinMs.at(-1)! / 1_000).toFixed(1)} s`);
+    printNote(`  ${host.name} has joined after ${(joinMs.at(-1)! / 1_000).toFixed(1)} s`);
   }
 }
 

@@ -3,7 +3,7 @@ import type { Command } from "../../src/model/inputs.ts";
 import { ClusterNode } from "../../src/node/node.ts";
 import { genesisRows } from "../../test/simulation/cluster-process.ts";
 import { Installations } from "../../test/simulation/installations.ts";
-import { Machine, SimulatedMonitor } from "../../test/simulation/monitors.ts";
+import { SimulatedHost, SimulatedMonitor } from "../../test/simulation/monitors.ts";
 import type { QuorumMode } from "../../test/simulation/quorum-mode.ts";
 import { World } from "../../test/simulation/world.ts";
 import type { ProcessFactory, Slot } from "../../test/simulation/world.ts";
@@ -93,11 +93,11 @@ class Simulated {
 
   /** As the simulator's own, without what watches every step: that would be most of what is counted. */
   #factory(world: World): ProcessFactory {
-    const machine = new Machine(world, new Installations(world));
+    const host = new SimulatedHost(world, new Installations(world));
     return (options, durable, weights, environment) => {
       const { slot, claim: _claim, ...given } = environment;
       const { self } = options;
-      const monitor = new SimulatedMonitor(world, machine, slot, self, (report) =>
+      const monitor = new SimulatedMonitor(world, host, slot, self, (report) =>
         world.run(slot, self, () => node.onReport(report)),
       );
       const node: ClusterNode = new ClusterNode(options, durable, weights, {
@@ -137,7 +137,7 @@ class Simulated {
           return node.replica.lineage;
         },
         promised: 0,
-        stateText: () => node.machine.hash(),
+        stateText: () => node.stateMachine.hash(),
         read: () => undefined,
         update: () => undefined,
       };
@@ -165,7 +165,7 @@ class Simulated {
   onlineCount(): number {
     const slot = this.#firstRunning();
     const up = new Set(this.world.slots.filter((one) => one.process !== null).map((one) => `n${one.node}`));
-    return describeGroups(this.#nodes.get(slot.node)!.machine.state).filter(
+    return describeGroups(this.#nodes.get(slot.node)!.stateMachine.state).filter(
       (group) => group.name.startsWith("role-") && group.state === "Online" && up.has(group.ownerNode ?? ""),
     ).length;
   }

@@ -9,6 +9,6 @@ export function compileBpf(source: URL, object: string): void {
   clang("-O2", "-g", "-target", "bpf", "-mcpu=v3", headers, "-c", fileURLToPath(source), "-o", object);
 }
 
-function clang(...words: readonly string[]): string {
-  return execFileSync("clang", words, { encoding: "utf8", timeout: LIMIT_MS });
+function clang(...args: readonly string[]): string {
+  return execFileSync("clang", args, { encoding: "utf8", timeout: LIMIT_MS });
 }

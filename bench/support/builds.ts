@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { talk } from "./options.ts";
+import { printNote } from "./options.ts";
 
 /** A compiled Muster that a benchmark can start: the one of this clone, or that of an earlier commit (`--against`). */
 export interface Build {
@@ -29,7 +29,7 @@ export function earlierBuild(commit: string): Build {
   const root = join(KEPT, hash);
   const finished = join(root, ".built");
   if (!existsSync(finished)) {
-    talk(`building ${hash}`);
+    printNote(`building ${hash}`);
     rmSync(root, { recursive: true, force: true });
     // A clone, because the build takes the core of its previous release from the history.
     run(ROOT, "git", "clone", "--quiet", "--shared", "--no-checkout", ".", root);
@@ -54,6 +54,6 @@ function hashOf(commit: string): string {
   }
 }
 
-function run(cwd: string, program: string, ...words: readonly string[]): string {
-  return execFileSync(program, words, { cwd, encoding: "utf8", stdio: "pipe", timeout: BUILD_LIMIT_MS });
+function run(cwd: string, program: string, ...args: readonly string[]): string {
+  return execFileSync(program, args, { cwd, encoding: "utf8", stdio: "pipe", timeout: BUILD_LIMIT_MS });
 }

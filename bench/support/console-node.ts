@@ -41,15 +41,15 @@ async function change(count: number): Promise<number> {
 
 /** @returns how many changes were sent */
 async function churn(count: number, least: number): Promise<number> {
-  let told = 0;
-  const stop = facade.changes.listen((one) => (told += one.changes.length));
-  while (told < least) {
+  let reported = 0;
+  const stop = facade.changes.listen((one) => (reported += one.changes.length));
+  while (reported < least) {
     await change(count);
     // The page gets its turn, as in a cluster.
     await sleep(5);
   }
   stop();
-  return told;
+  return reported;
 }
 
 /** Per cent of a core that this process takes while one role changes each second. */

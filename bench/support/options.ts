@@ -46,7 +46,7 @@ export function chosen(names: readonly string[], only: readonly string[]): reado
   return found.length === 0 ? names : found;
 }
 
-export function talk(text: string): void {
+export function printNote(text: string): void {
   process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
 }
 

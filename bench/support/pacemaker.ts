@@ -2,7 +2,7 @@ import type { Lab } from "../../src/lab/lab.ts";
 import { sh, until } from "../../test/storage/rounds/commands.ts";
 import { corosyncText } from "../failover/pacemaker.ts";
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 const START_SCRIPT = `
 mkdir -p /etc/corosync /var/log/corosync /var/lib/corosync
@@ -61,11 +61,11 @@ export class PacemakerCluster {
   }
 
   async #until(what: string, holds: () => boolean): Promise<void> {
-    const look = async (): Promise<boolean> => {
+    const check = async (): Promise<boolean> => {
       this.#status = await sh(this.#lab.hosts[0]!, "crm_mon -1 --inactive --output-as=xml || :");
       return holds();
     };
-    await until(what, look, { everyMs: LOOK_MS }).catch((error: unknown) => {
+    await until(what, check, { everyMs: POLL_MS }).catch((error: unknown) => {
       throw new Error(`${(error as Error).message}\n${this.#status}`);
     });
   }

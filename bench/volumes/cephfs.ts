@@ -9,7 +9,7 @@ import { openIn } from "../../test/volumes/python.ts";
 import { HOSTS, PATH, untilActive } from "../../test/volumes/rig.ts";
 import { goal, summarize } from "../report.ts";
 import type { CaseResult, Goal } from "../report.ts";
-import { talk } from "../support/options.ts";
+import { printNote } from "../support/options.ts";
 
 /** A volume on CephFS, and the same file system mounted by hand with the same options, on the same hosts. */
 
@@ -70,7 +70,7 @@ async function pauseMs(lab: Lab, lost: LabHost, path: string): Promise<number> {
   const offMs = Date.now();
   await Promise.all([lab.powerOff(lost.name), lock(next)]);
   const lengthMs = Date.now() - offMs;
-  talk(`${path}: next lock and write after ${lengthMs} ms`);
+  printNote(`${path}: next lock and write after ${lengthMs} ms`);
   return lengthMs;
 }
 

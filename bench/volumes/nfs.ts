@@ -8,7 +8,7 @@ import { nfs } from "../../test/volumes/nfs.ts";
 import { HOSTS, PATH, untilActive } from "../../test/volumes/rig.ts";
 import { goal, summarize } from "../report.ts";
 import type { CaseResult, Goal } from "../report.ts";
-import { talk } from "../support/options.ts";
+import { printNote } from "../support/options.ts";
 
 /** A volume on NFS, and the same server moved by hand with the kernel's default grace period, on the same hosts. */
 
@@ -122,6 +122,6 @@ async function untilOpened(times: readonly number[], offMs: number): Promise<num
   // An answer that was on its way is not one of the next server.
   const next = (): number | undefined => times.find((atMs) => atMs > offMs + 2_000);
   await until("a file is opened again", () => next() !== undefined);
-  talk(`next open after ${next()! - offMs} ms`);
+  printNote(`next open after ${next()! - offMs} ms`);
   return next()! - offMs;
 }

@@ -15,14 +15,14 @@ const backupLock: ResourceTypeDefinition = {
       description: "The file that exists while a backup runs.",
     },
   ],
-  online: look,
+  online: check,
   looksAlive(context) {
-    look(context);
+    check(context);
     return true;
   },
 };
 
-function look(context: ResourceContext): void {
+function check(context: ResourceContext): void {
   context.setStatus({ locked: existsSync(String(context.values["Path"])) });
 }
 

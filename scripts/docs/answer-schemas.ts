@@ -35,7 +35,7 @@ const COMPONENTS: Readonly<Record<string, string>> = {
   IscsiTargetView: "IscsiTarget",
   KnownView: "Known",
   LeaseView: "Lease",
-  MachineView: "Machine",
+  VmView: "Machine",
   NetworkInterfaceView: "NetworkInterface",
   NetworkView: "Network",
   NodeAnswer: "Node",

@@ -71,8 +71,8 @@ interface Leaf {
 
 /** Every runnable command, in the order of the help. Commands without a description are internal. */
 function leaves(command: Command, before: readonly string[]): Leaf[] {
-  const words = [...before, command.name()];
-  if (command.commands.length > 0) return command.commands.flatMap((child) => leaves(child, words));
+  const names = [...before, command.name()];
+  if (command.commands.length > 0) return command.commands.flatMap((child) => leaves(child, names));
   if (command.description() === "") return [];
   const own = command.registeredArguments.map((argument) => {
     const name = argument.variadic ? `${argument.name()}…` : argument.name();
@@ -80,8 +80,8 @@ function leaves(command: Command, before: readonly string[]): Leaf[] {
   });
   return [
     {
-      name: words.join(" "),
-      usage: [...words, ...own, ...(command.options.length > 0 ? ["[options]"] : [])].join(" "),
+      name: names.join(" "),
+      usage: [...names, ...own, ...(command.options.length > 0 ? ["[options]"] : [])].join(" "),
       command,
     },
   ];

@@ -19,8 +19,8 @@ export function code(word: string): string {
 }
 
 /** Adds the full stop that help texts lack. */
-export function sentence(words: string): string {
-  return escaped(/[.!?]$/.test(words) ? words : `${words}.`);
+export function sentence(text: string): string {
+  return escaped(/[.!?]$/.test(text) ? text : `${text}.`);
 }
 
 /** Outside code, a placeholder such as `<name>` would be read as HTML. */

@@ -10,7 +10,7 @@ export const SUITE_VARIABLE = "MUSTER_TEST_SUITE";
 
 const TICKS_PER_SECOND = 100;
 const END_LIMIT_MS = 20_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 export interface SuiteProcess {
   readonly id: number;
@@ -87,7 +87,7 @@ export async function endProcesses(mark: string): Promise<void> {
     if (performance.now() > deadlineMs)
       throw new Error(`cannot be killed: ${left.map(({ id, command }) => `${id} ${command}`).join(", ")}`);
     for (const { id } of left) signal(id);
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
 }
 

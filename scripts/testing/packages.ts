@@ -89,16 +89,16 @@ export function install(programs: readonly string[]): void {
   const packages = missing.flatMap((program) => (PACKAGES[program] ?? program).split(" "));
   process.stdout.write(`Installing ${packages.join(", ")}\n`);
   withoutServices(() => {
-    const words = ["install", "--yes", "--no-install-recommends", ...packages];
-    if (apt(words, "ignore") === 0) return;
+    const args = ["install", "--yes", "--no-install-recommends", ...packages];
+    if (apt(args, "ignore") === 0) return;
     apt(["update"], "inherit");
-    apt(words, "inherit");
+    apt(args, "inherit");
   });
 }
 
-function apt(words: readonly string[], errors: "ignore" | "inherit"): number | null {
+function apt(args: readonly string[], errors: "ignore" | "inherit"): number | null {
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
-  return spawnSync("apt-get", words, { stdio: ["ignore", "ignore", errors], env, timeout: INSTALL_LIMIT_MS }).status;
+  return spawnSync("apt-get", args, { stdio: ["ignore", "ignore", errors], env, timeout: INSTALL_LIMIT_MS }).status;
 }
 
 /** Packages are there for the tests only: none of their services is to be started. */

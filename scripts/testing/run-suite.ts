@@ -39,7 +39,7 @@ export interface SuiteResult {
   readonly skippedTests: readonly SkippedTest[];
 }
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 const MEASURE_MS_MAX = 15_000;
 const GRACE_SECONDS = 10;
 const ORPHAN_GRACE_MS = 5_000;
@@ -51,16 +51,16 @@ export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
   const notes = join(directory, "tests");
   const before = await findOrphans();
   let output = "";
-  const say = (text: string): void => {
+  const print = (text: string): void => {
     output += text;
     run.print?.(text);
   };
-  const program = start(run, mark, notes, say);
+  const program = start(run, mark, notes, print);
   // Tests inside a lab host's kernel leave no notes, only their results in the output.
   const progress = (): number => (notesLength(notes) ?? output.length) + output.split("✔").length;
   const reason = await Promise.race([program.ended, limit(run, mark, progress, program.ended)]);
   const isEnded = typeof reason === "string";
-  if (isEnded) say(`\nKilled: ${reason}. Running then:\n${linesOf(runningTests(notes))}`);
+  if (isEnded) print(`\nKilled: ${reason}. Running then:\n${linesOf(runningTests(notes))}`);
   // A suite that was killed could not clean up.
   const left = isEnded ? [] : await leftProcesses(mark, run.graceSeconds ?? GRACE_SECONDS);
   await endProcesses(mark);
@@ -71,7 +71,7 @@ export async function runSuite(run: SuiteRun): Promise<SuiteResult> {
   const failed = isEnded ? [] : failedTests(notes);
   rmSync(directory, { recursive: true, force: true });
   const leftovers = [...left, ...made];
-  if (leftovers.length > 0) say(`\nIt left behind:\n${linesOf(leftovers)}`);
+  if (leftovers.length > 0) print(`\nIt left behind:\n${linesOf(leftovers)}`);
   // Tests of the command line reset the exit code, which may belong to an earlier file in their process.
   const hasPassed = reason === 0 && failed.length === 0 && leftovers.length === 0;
   return { hasPassed, output, processorSeconds, failedTests: failed, skippedTests: skipped };
@@ -101,21 +101,21 @@ function start(
   { command, environment = {} }: SuiteRun,
   mark: string,
   notes: string,
-  say: (_: string) => void,
+  print: (_: string) => void,
 ): Program {
-  const [program = "", ...words] = command;
+  const [program = "", ...args] = command;
   const reporters = ["spec", "stdout", join(ROOT, "scripts/testing/progress.ts"), notes];
   const options = [0, 2].flatMap((at) => [
     `--test-reporter=${reporters[at]}`,
     `--test-reporter-destination=${reporters[at + 1]}`,
   ]);
-  if (words.includes("--test") || words.includes(ONE_PROCESS)) words.unshift(...options);
+  if (args.includes("--test") || args.includes(ONE_PROCESS)) args.unshift(...options);
   // The runner's own tests run it inside node:test. Hide that from the nested run.
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined, ...environment, [SUITE_VARIABLE]: mark };
-  const child = spawn(program, words, { cwd: ROOT, env, stdio: ["ignore", "pipe", "pipe"] });
-  for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", say);
+  const child = spawn(program, args, { cwd: ROOT, env, stdio: ["ignore", "pipe", "pipe"] });
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", print);
   const ended = new Promise<number | null>((resolve) => {
-    child.on("error", (error) => (say(`${error.message}\n`), resolve(null)));
+    child.on("error", (error) => (print(`${error.message}\n`), resolve(null)));
     child.on("close", (code) => resolve(code));
     // A process that a suite left behind would keep the output open for ever.
     child.on("exit", () =>
@@ -159,7 +159,7 @@ async function limit(
   const progressed = new Progress(stillSecondsMax * 1_000, performance.now());
   let [used, measureAtMs] = [0, 0];
   while (!hasEnded) {
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
     if (signal?.aborted === true) return "it was interrupted";
     let now = progress();
     if (processorSecondsMax !== undefined) {

@@ -1,5 +1,5 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { DOMAIN, FILE_SERVER_PROGRAMS, MACHINES, QUICK, SUITES, UPDATING, WIRE } from "./suites.ts";
+import { DOMAIN, FILE_SERVER_PROGRAMS, HOST_PROGRAMS, QUICK, SUITES, UPDATING, WIRE } from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
@@ -50,13 +50,13 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "fencing",
       "hostile-programs",
       "ip-address",
-      "life",
+      "lifecycle",
       "role-lock",
       "runner",
     ],
   },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
-  machines: { files: ["confinement", "hostile-guests", "machines", "opened-files"] },
+  machines: { files: ["confinement", "hostile-guests", "opened-files", "vms"] },
   metrics: null,
   console: { files: ["documentation", "errands", "pages"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },
@@ -77,7 +77,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "interrupted-join",
       "keys",
       "known-copies",
-      "machine-pause",
+      "host-pause",
       "network-faults",
       "next-morning",
       "node-faults",
@@ -93,7 +93,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "virtual-nodes",
     ],
     needs: [
-      ...MACHINES,
+      ...HOST_PROGRAMS,
       "systemctl",
       "dbus-daemon",
       "cc",

@@ -54,7 +54,7 @@ function oneProcess(...patterns: string[]): string[] {
   return ["node", "--disable-warning=ExperimentalWarning", ONE_PROCESS, ...files.sort()];
 }
 
-export const MACHINES = ["corosync", "ip", "nft", "openssl", "ping"];
+export const HOST_PROGRAMS = ["corosync", "ip", "nft", "openssl", "ping"];
 export const FILE_SERVER_PROGRAMS = [
   "smbd",
   "smbclient",
@@ -234,7 +234,7 @@ export const QUICK: readonly Suite[] = [
     name: "failover",
     covers: "three machines with corosync; one loses power",
     command: nodeTest(1, "test/lab/failover.test.ts"),
-    needs: MACHINES,
+    needs: HOST_PROGRAMS,
     isBuilt: true,
   },
   {
@@ -394,7 +394,7 @@ export const SUITES: readonly Suite[] = [
     name: "metrics",
     covers: "a real Prometheus reads the nodes, and judges the alert rules and the dashboard of the package",
     command: nodeTest(1, "test/prometheus/*.test.ts"),
-    needs: [...MACHINES, "curl", "prometheus", "promtool"],
+    needs: [...HOST_PROGRAMS, "curl", "prometheus", "promtool"],
   },
   {
     name: "names",
@@ -414,7 +414,7 @@ export const SUITES: readonly Suite[] = [
     name: "console",
     covers: "the pages in a real browser, at a real cluster",
     command: nodeTest(2, "test/console/*.test.ts"),
-    needs: ["chromium", ...MACHINES, ...CONSOLE_PROGRAMS],
+    needs: ["chromium", ...HOST_PROGRAMS, ...CONSOLE_PROGRAMS],
     isBuilt: true,
   },
   {
@@ -441,15 +441,15 @@ export const SUITES: readonly Suite[] = [
     name: "tutorials",
     covers: "the console examples of the README and the tutorials, on real clusters",
     command: nodeTest(1, "test/tutorials/*.test.ts"),
-    needs: [...MACHINES, "systemctl", "dbus-daemon", "curl", "python3", "mkfs.ext4", "pg_createcluster"],
+    needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "curl", "python3", "mkfs.ext4", "pg_createcluster"],
     isBuilt: true,
   },
   {
     name: "machines",
     covers: "virtual machines on real QEMU and Ceph: migration, fencing, saving, the health of guests",
-    command: nodeTest(1, "test/machines/*.test.ts"),
+    command: nodeTest(1, "test/vms/*.test.ts"),
     needs: [
-      ...MACHINES,
+      ...HOST_PROGRAMS,
       ...QEMU_PROGRAMS,
       "genisoimage",
       "modprobe",
@@ -467,7 +467,7 @@ export const SUITES: readonly Suite[] = [
     name: "storage",
     covers: "the drivers of cluster disks with their real engines, in user-mode Linux; shared volumes",
     command: nodeTest(1, "test/storage/*.test.ts"),
-    needs: [...MACHINES, "mkfs.ext4", "curl", "python3", "ceph-mon", "ceph-osd", "ceph-mds", "ceph-fuse"],
+    needs: [...HOST_PROGRAMS, "mkfs.ext4", "curl", "python3", "ceph-mon", "ceph-osd", "ceph-mds", "ceph-fuse"],
     isBuilt: true,
     isSecondLane: true,
   },
@@ -475,7 +475,7 @@ export const SUITES: readonly Suite[] = [
     name: "matrix",
     covers: "some cells of the fault matrix; `npm run matrix` runs all",
     command: ["node", "--disable-warning=ExperimentalWarning", "test/matrix/main.ts", ...MATRIX_SAMPLE],
-    needs: MACHINES,
+    needs: HOST_PROGRAMS,
     isBuilt: true,
     isAlone: true,
   },
@@ -483,7 +483,7 @@ export const SUITES: readonly Suite[] = [
     name: "lab",
     covers: "clusters of machines that are cut, killed and switched off",
     command: nodeTest(2, "test/lab/*.test.ts"),
-    needs: [...MACHINES, ...LAB_PROGRAMS],
+    needs: [...HOST_PROGRAMS, ...LAB_PROGRAMS],
     isBuilt: true,
   },
 ];

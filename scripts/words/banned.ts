@@ -1,3 +1,4 @@
+import { bannedInName } from "./names.ts";
 import type { Passage } from "./prose.ts";
 
 /** The words of "Do not write" in docs/style.md that a pattern can find. A space matches any white space. */
@@ -43,8 +44,10 @@ export interface BannedWord {
   readonly at: number;
 }
 
-/** Banned words in one passage of `text`. Code in backticks is exempt, such as the user `nobody`. */
-export function bannedWordsIn(text: string, { kind, start, end }: Passage): BannedWord[] {
+/** Banned words in one passage of a file. Code in backticks is exempt, such as the user `nobody`. */
+export function bannedWordsIn(file: string, text: string, { kind, start, end }: Passage): BannedWord[] {
+  if (kind === "name" || kind === "property")
+    return bannedInName(file, text.slice(start, end), kind === "property").map((one) => ({ ...one, at: start }));
   if (STORED_NAMES.has(text.slice(start, end))) return [];
   const ignored = kind === "message" ? /\\n/g : /`[^`\n]+`|^ *(?:\*|\/\/|#)/gm;
   const prose = text

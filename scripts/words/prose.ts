@@ -1,10 +1,10 @@
 import { parseSync, Visitor } from "oxc-parser";
-import type { CallExpression } from "oxc-parser";
+import type { CallExpression, Span, VisitorObject } from "oxc-parser";
 
-/** Finds the English in a file: comments, messages, test titles and documentation, but no identifiers. */
+/** Finds the English in a file: comments, messages, test titles, documentation and identifiers. */
 
 export interface Passage {
-  readonly kind: "comment" | "message" | "page" | "title";
+  readonly kind: "comment" | "message" | "page" | "title" | "name" | "property";
   /** Offsets into the file, in UTF-16 code units. */
   readonly start: number;
   readonly end: number;
@@ -52,6 +52,7 @@ function scriptPassages(file: string, text: string): Passage[] {
     else if (text.slice(start, end).includes(" ")) passages.push({ kind: "message", start, end });
   };
   new Visitor({
+    ...identifierVisitor(passages),
     CallExpression: noteTitle,
     Literal: (node) => {
       if (typeof node.value === "string") addMessage(node);
@@ -60,4 +61,29 @@ function scriptPassages(file: string, text: string): Passage[] {
     JSXText: ({ start, end }) => void passages.push({ kind: "message", start, end }),
   }).visit(parsed.program);
   return passages;
+}
+
+/** Adds every identifier to `passages`. The `a` of `{ a }` is added twice, as a property and as a name. */
+function identifierVisitor(passages: Passage[]): VisitorObject {
+  // A node is visited before its children.
+  const properties = new Set<Span>();
+  const noteKey = ({ key, computed }: { key: Span; computed: boolean }): void => {
+    if (!computed) properties.add(key);
+  };
+  // The span of an identifier includes its type annotation.
+  const add = (node: Span & { name: string }, start = node.start): void => {
+    passages.push({ kind: properties.delete(node) ? "property" : "name", start, end: start + node.name.length });
+  };
+  return {
+    MemberExpression: ({ property, computed }) => noteKey({ key: property, computed }),
+    ImportSpecifier: ({ imported }) => noteKey({ key: imported, computed: false }),
+    Property: noteKey,
+    PropertyDefinition: noteKey,
+    MethodDefinition: noteKey,
+    TSPropertySignature: noteKey,
+    TSMethodSignature: noteKey,
+    Identifier: (node) => add(node),
+    JSXIdentifier: (node) => add(node),
+    PrivateIdentifier: ({ name, start, end }) => add({ name, start, end }, start + 1),
+  };
 }

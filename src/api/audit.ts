@@ -109,7 +109,7 @@ function isChange(request: FastifyRequest): boolean {
 }
 
 /** A refusal may quote a value, or one word of a value that is marked as secret. */
-function wordsToHide(command: Command): string[] {
+function argsToHide(command: Command): string[] {
   return propertyTexts(command)
     .flatMap((text) => [text, ...(text.split(SECRET_MARK)[1]?.split(/\s+/) ?? [])])
     .filter(({ length }) => length >= SECRET_LENGTH_MIN);
@@ -146,7 +146,7 @@ class AuditReporter {
     if (asked?.command.verb === BATCH_TEXT) return this.onBatch(request, refusal?.message ?? null);
     const { what, role } =
       asked === null ? { what: routeText(request), role: null } : this.#describe(asked.command, refusal !== null);
-    const texts = asked === null ? [] : wordsToHide(asked.command);
+    const texts = asked === null ? [] : argsToHide(asked.command);
     const why = refusalText(refusal, texts);
     const change = { ...originOf(request, this.#facade), what, refusal: why };
     if (why === null || this.#mayReportRefusal(change.who))
@@ -161,7 +161,7 @@ class AuditReporter {
     const { origin, commands, refusedIds } = trail;
     const why = refusalText(refusal, [
       ...secrets.filter(({ length }) => length >= SECRET_LENGTH_MIN),
-      ...commands.flatMap(wordsToHide),
+      ...commands.flatMap(argsToHide),
     ]);
     const change = { ...origin, what: auditText(title), refusal: why };
     const role = commands.map((one) => this.#describe(one, true).role).findLast((one) => one !== null) ?? null;

@@ -11,7 +11,7 @@ export function consoleAddresses(facade: ServiceFacade): ConsoleAddress[] {
   const nodes = describeNodes(state);
   if (host === undefined)
     return nodes.flatMap(({ name }) => {
-      const url = urlOnThisMachine(facade.directory, name);
+      const url = urlOnThisHost(facade.directory, name);
       return url === null ? [] : [{ node: name, url }];
     });
   const urlOf = (address: string): string => apiUrl(address, host.apiPort);
@@ -30,7 +30,7 @@ export function apiUrl(address: string, port: number): string {
 }
 
 /** Each process of a cluster on one machine has a port of its own, and writes it down. */
-function urlOnThisMachine(directory: string, node: string): string | null {
+function urlOnThisHost(directory: string, node: string): string | null {
   try {
     const { url } = JSON.parse(readFileSync(clusterPaths.endpoint(directory, node), "utf8")) as { url: string | null };
     return url;

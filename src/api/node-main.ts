@@ -19,7 +19,7 @@ import { keptCertificate } from "../service/admission/secret-values.ts";
 import { clusterPaths, PUBLIC_SOCKET, readCluster } from "../service/directory/cluster-files.ts";
 import { readToken } from "../service/directory/key-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
-import { isRestartWithMachines, leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
+import { isRestartWithVms, leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
 import { ClusterService } from "../service/service.ts";
 import { createSecureServer } from "./secure-server.ts";
 import type { SecureServer } from "./secure-server.ts";
@@ -73,7 +73,7 @@ class NodeProcess {
   #service: ClusterService | null = null;
   #stopping = false;
   #leaving = false;
-  #keepMachines = false;
+  #keepVms = false;
 
   constructor(options: NodeProcessOptions) {
     this.#options = options;
@@ -131,13 +131,13 @@ class NodeProcess {
       { mode: 0o600 },
     );
     this.#log(`started; API at ${socket}${url === null ? "" : ` and ${url}`}`);
-    tell({ kind: "started", url, socket });
+    send({ kind: "started", url, socket });
     this.#options.observer?.ready(this.#service);
   }
 
   fail(error: MusterError): never {
     this.#log(`cannot start: ${error.message} ${error.next}`);
-    tell({ kind: "failed", error: error.toBody() });
+    send({ kind: "failed", error: error.toBody() });
     process.exitCode = error.exitCode;
     process.disconnect?.();
     process.exit();
@@ -184,13 +184,13 @@ class NodeProcess {
     this.#leaving = true;
     this.#options.observer?.stopping(reason);
     this.#log(`leaves: ${reason}`);
-    this.#keepMachines = this.#service !== null && (await isRestartWithMachines(this.#service));
+    this.#keepVms = this.#service !== null && (await isRestartWithVms(this.#service));
     if (this.#service !== null)
       await leaveInGoodOrder(
         this.#service,
         () => this.#stopping,
         (line) => this.#log(line),
-        this.#keepMachines,
+        this.#keepVms,
       );
     await this.#stop(reason);
   }
@@ -201,7 +201,7 @@ class NodeProcess {
     if (this.#service !== null) await untilEmpty(this.#service, () => this.#stopping);
     const configuration = readCluster(directory);
     if (configuration?.host === undefined) return this.#stop("the node was evicted");
-    const { forgetNode } = await import("../service/directory/farewell.ts");
+    const { forgetNode } = await import("../service/directory/forget-node.ts");
     await this.#stop("the node was evicted", () =>
       forgetNode(directory, configuration, node, (text) => this.#log(text)),
     );
@@ -212,7 +212,7 @@ class NodeProcess {
     this.#stopping = true;
     if (!this.#leaving) this.#options.observer?.stopping(reason);
     this.#log(`stops: ${reason}`);
-    await this.#service?.stop(reason, this.#keepMachines);
+    await this.#service?.stop(reason, this.#keepVms);
     for (const server of this.#servers) {
       server.close();
       server.closeAllConnections();
@@ -227,6 +227,6 @@ class NodeProcess {
   }
 }
 
-function tell(message: NodeProcessMessage): void {
+function send(message: NodeProcessMessage): void {
   if (process.send !== undefined && process.connected) process.send(message);
 }

@@ -28,7 +28,7 @@ export class OverviewStream {
   #health = "";
   #timer: NodeJS.Timeout | null = null;
   #dueMs = 0;
-  #toldMs = 0;
+  #sentMs = 0;
   #stop: (() => void) | null = null;
 
   constructor(facade: ServiceFacade, overviews: Overviews) {
@@ -56,7 +56,7 @@ export class OverviewStream {
       if (readAgain) this.#isInDoubt = true;
       if (readAgain || this.#changes.length + some.length > NAMED_MAX) this.#isIncomplete = true;
       else this.#changes.push(...some);
-      this.#soon(Math.max(TOGETHER_MS, this.#toldMs + PAUSE_MS - performance.now()));
+      this.#soon(Math.max(TOGETHER_MS, this.#sentMs + PAUSE_MS - performance.now()));
     });
     const pulse = setInterval(() => this.#beat(), PULSE_MS);
     this.#stop = () => {
@@ -93,15 +93,15 @@ export class OverviewStream {
     this.#dueMs = dueMs;
     this.#timer = setTimeout(() => {
       this.#timer = null;
-      this.#tell();
+      this.#report();
     }, afterMs);
   }
 
-  #tell(): void {
+  #report(): void {
     const changes = this.#isIncomplete ? null : this.#changes;
     this.#changes = [];
     this.#isIncomplete = false;
-    this.#toldMs = performance.now();
+    this.#sentMs = performance.now();
     const health = this.#health;
     const text = this.#news(this.#isInDoubt ? undefined : this.#at, changes);
     if (text !== "") this.#isInDoubt = false;

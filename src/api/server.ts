@@ -34,8 +34,6 @@ import { failoverRoutes } from "./routes/failovers.ts";
 import { historyRoutes } from "./routes/history.ts";
 import { JOIN_PATH, joiningRoutes, READY_PATH } from "./routes/joining.ts";
 import { keyRoutes } from "./routes/keys.ts";
-import { machineConsoleRoutes } from "./routes/machine-consoles.ts";
-import { machineRoutes } from "./routes/machines.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
 import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
 import { outputRoutes } from "./routes/output.ts";
@@ -47,6 +45,8 @@ import { supportRoutes } from "./routes/support.ts";
 import { typeRoutes } from "./routes/types.ts";
 import { unitRoutes } from "./routes/units.ts";
 import { validationRoutes } from "./routes/validation.ts";
+import { vmConsoleRoutes } from "./routes/vm-consoles.ts";
+import { vmRoutes } from "./routes/vms.ts";
 import { whatIfRoutes } from "./routes/what-if.ts";
 import { ClusterDocumentSchema } from "./schemas/document.ts";
 import { HypothesesSchema } from "./schemas/what-if.ts";
@@ -107,8 +107,8 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       queryRoutes(routes as ApiServer, facade);
       typeRoutes(routes as ApiServer, facade);
       diskRoutes(routes as ApiServer, facade);
-      machineRoutes(routes as ApiServer, facade);
-      machineConsoleRoutes(routes as ApiServer, facade, token);
+      vmRoutes(routes as ApiServer, facade);
+      vmConsoleRoutes(routes as ApiServer, facade, token);
       shareSessionRoutes(routes as ApiServer, facade);
       readinessRoutes(routes as ApiServer, facade);
       validationRoutes(routes as ApiServer, facade);
@@ -146,7 +146,7 @@ async function namespaces(): Promise<readonly Namespace[]> {
   const { failoverCluster } = await import("../providers/schema/cluster/index.ts");
   const { interop } = await import("../providers/schema/interop.ts");
   const { iscsiTarget } = await import("../providers/schema/iscsi.ts");
-  const { virtualization } = await import("../providers/schema/machines.ts");
+  const { virtualization } = await import("../providers/schema/vms.ts");
   const all = [failoverCluster, iscsiTarget, virtualization];
   return [...all, interop(all)];
 }

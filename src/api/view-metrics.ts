@@ -4,7 +4,6 @@ import type { DiskView } from "../model/disks.ts";
 import type { DomainView } from "../model/domain.ts";
 import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
-import type { MachineView } from "../model/machine-requests.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
 import type { UpdateRunSummary } from "../model/updates.ts";
@@ -16,11 +15,12 @@ import type {
   QuorumView,
   ResourceView,
 } from "../model/views.ts";
+import type { VmView } from "../model/vm-requests.ts";
 import { VOLUME_STATES } from "../model/volumes.ts";
 import type { VolumeView } from "../model/volumes.ts";
 import type { Outages } from "../service/events/event-figures.ts";
-import { machineFamilies } from "./machine-metrics.ts";
 import { updateFamilies } from "./update-metrics.ts";
+import { vmFamilies } from "./vm-metrics.ts";
 
 /** The cluster as all nodes of its view know it. */
 export interface ViewFigures {
@@ -29,7 +29,7 @@ export interface ViewFigures {
   readonly resources: readonly ResourceView[];
   readonly disks: readonly DiskView[];
   readonly iscsiTargets: readonly IscsiTargetView[];
-  readonly machines: readonly MachineView[];
+  readonly vms: readonly VmView[];
   readonly volumes: readonly VolumeView[];
   readonly fileServers: readonly FileServerView[];
   readonly domain: DomainView["joined"];
@@ -50,7 +50,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...readinessFamilies(view, own),
     copyFamily(view, own),
     ...iscsiFamilies(view, own),
-    ...machineFamilies(view.machines, own),
+    ...vmFamilies(view.vms, own),
     ...volumeFamilies(view, own),
     ...fileServerFamilies(view, own),
     domainFamily(view, own),

@@ -25,7 +25,7 @@ export interface Change {
 
 /** A value that is queried on every read. */
 export interface Value {
-  readonly words: string;
+  readonly description: string;
   /** Where it stands in the answer: "answeredBy.version". */
   readonly reads: string;
   /** The question, when it is not the one that describes the object. */
@@ -39,14 +39,14 @@ export interface Value {
 
 /** Properties by their names, read at once and written together. */
 export interface Bag {
-  readonly words: string;
+  readonly description: string;
   readonly reads: string;
   /** null = read-only. */
   readonly changes: Change | null;
 }
 
 export interface Collection {
-  readonly words: string;
+  readonly description: string;
   readonly object: ObjectName;
   /** The question that lists them. */
   readonly lists: QueryName;
@@ -70,7 +70,7 @@ export interface Creation {
 
 export interface Method {
   /** When the command's own words do not fit. */
-  readonly words?: string;
+  readonly description?: string;
   readonly command: CommandName;
   /** In the order in which they are given. */
   readonly fields: readonly string[];
@@ -82,12 +82,12 @@ export interface Method {
     | "DomainOutcome"
     | "ValidationReport"
     | "ProcedureOutcome"
-    | "readonly MachineSnapshot[]"
+    | "readonly VmSnapshot[]"
     | "{ readonly xml: string }";
 }
 
 export interface ObjectDeclaration {
-  readonly words: string;
+  readonly description: string;
   /** The question that describes one. */
   readonly asks: QueryName;
   /** The field of commands for its name; null = commands are about the only one. */

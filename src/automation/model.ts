@@ -1,9 +1,9 @@
 import type { AnswerOf } from "../client/queries.ts";
 import type { DomainOutcome } from "../model/domain.ts";
 import type { ShareSession } from "../model/file-servers.ts";
-import type { MachineSnapshot } from "../model/machine-requests.ts";
 import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import type { ValidationReport } from "../model/validation.ts";
+import type { VmSnapshot } from "../model/vm-requests.ts";
 import type { FieldsOf } from "./requests.ts";
 import type { Changes, Collection, Creates, Deletes, Everything, Indexed, Properties } from "./types.ts";
 
@@ -681,7 +681,7 @@ export interface VirtualMachine {
     disk?: FieldsOf<"vm resize">["disk"],
   ): Promise<ProcedureOutcome>;
   /** Its snapshots, oldest first. */
-  GetSnapshots(): Promise<readonly MachineSnapshot[]>;
+  GetSnapshots(): Promise<readonly VmSnapshot[]>;
   /**
    * Take a snapshot of all disks of a virtual machine at one instant, running or stopped. `snapshot`: the name of the
    * snapshot.

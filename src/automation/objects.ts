@@ -2,7 +2,7 @@ import type { ClusterClient } from "../client/cluster-client.ts";
 import { queries } from "../client/queries.ts";
 import { expectedOf, settle } from "../client/settle.ts";
 import type { Command } from "../model/commands/index.ts";
-import { namedCommands } from "../model/commands/words.ts";
+import { namedCommands } from "../model/commands/syntax.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
 import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
@@ -43,9 +43,9 @@ export function createCluster(client: ClusterClient): object {
   const cluster = Object.create(prototypes.get("Cluster")!) as object;
   places.set(cluster, { client, cluster, declaration: objects.Cluster, name: async () => "" });
   const everything: Everything = {
-    Ask: async (question, about) => {
-      if (!(question in queries)) throw invalid(question, "there is no such question");
-      return client.ask(question, about);
+    Ask: async (query, about) => {
+      if (!(query in queries)) throw invalid(query, "there is no such question");
+      return client.ask(query, about);
     },
     Run: async (command, fields) => {
       const answer = await runRequest(client, command, fields);

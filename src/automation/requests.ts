@@ -2,7 +2,7 @@ import type { ClusterClient } from "../client/cluster-client.ts";
 import { flag, name, optional, text } from "../model/commands/field.ts";
 import type { Fields, ValuesOf } from "../model/commands/field.ts";
 import type { FieldsOf as FieldsOfNamed, NameOfCommand } from "../model/commands/index.ts";
-import { namedCommands } from "../model/commands/words.ts";
+import { namedCommands } from "../model/commands/syntax.ts";
 import { invalid } from "../model/errors.ts";
 import { PROCEDURE_LIMIT_MS, routeOf } from "../model/procedures/declaration.ts";
 import type { Procedure } from "../model/procedures/declaration.ts";
@@ -18,13 +18,13 @@ import { ntHash } from "../security/nt-hash.ts";
 export interface Request {
   /** Method and path, as in the declaration of a command. */
   readonly api: string | null;
-  readonly words: string;
+  readonly description: string;
   readonly fields: Fields;
   /** Fields that go into the query string. */
   readonly inQuery?: readonly string[];
 }
 
-const line = (words: string) => text(words, 512);
+const line = (description: string) => text(description, 512);
 const password = line("only its NT hash is sent");
 const { "share user add": addUser, "share user set": setUser } = procedures;
 const { role: server, user, groups } = addUser.fields;
@@ -38,28 +38,36 @@ const sessions = {
 const ofVm = { group: name("the virtual machine") };
 
 export const requests = {
-  "share user add": { ...addUser, words: addUser.description, fields: { role: server, user, password, groups } },
+  "share user add": { ...addUser, description: addUser.description, fields: { role: server, user, password, groups } },
   "share user set": {
     ...setUser,
-    words: setUser.description,
+    description: setUser.description,
     fields: { role: server, user, password: optional(password), groups },
   },
   "share clients": {
     api: "GET /file-servers/:role/sessions",
-    words: "The connected SMB clients, each with its open files",
+    description: "The connected SMB clients, each with its open files",
     fields: sessions,
     inQuery: ["client", "user", "share", "file"],
   },
   "share close": {
     api: "POST /file-servers/:role/sessions/close",
-    words: "Disconnect the SMB clients that match, and return them. That closes all their files in the share",
+    description: "Disconnect the SMB clients that match, and return them. That closes all their files in the share",
     fields: sessions,
   },
-  "vm snapshot list": { api: "GET /machines/:group/snapshots", words: "Its snapshots, oldest first", fields: ofVm },
-  "vm export": { api: "GET /machines/:group/libvirt", words: "Its hardware as libvirt's domain XML", fields: ofVm },
+  "vm snapshot list": {
+    api: "GET /machines/:group/snapshots",
+    description: "Its snapshots, oldest first",
+    fields: ofVm,
+  },
+  "vm export": {
+    api: "GET /machines/:group/libvirt",
+    description: "Its hardware as libvirt's domain XML",
+    fields: ofVm,
+  },
   "cluster validate": {
     api: "POST /validations",
-    words: "Validate the cluster, and return the report",
+    description: "Validate the cluster, and return the report",
     fields: { fix: optional(flag("make the repairs that findings name")) },
   },
 } satisfies Readonly<Record<string, Request>>;
@@ -80,11 +88,11 @@ export function requestNamed(command: string): Request {
   if (Object.hasOwn(requests, command)) return requests[command as RequestName];
   if (isProcedure(command)) {
     const declaration: Procedure = procedures[command];
-    return { ...declaration, words: declaration.description, inQuery: routeOf(declaration).inQuery };
+    return { ...declaration, description: declaration.description, inQuery: routeOf(declaration).inQuery };
   }
   const found = namedCommands.get(command);
   if (found === undefined) throw invalid(command, "there is no such command");
-  return { ...found.declaration, words: found.named.words ?? found.declaration.words };
+  return { ...found.declaration, description: found.named.description ?? found.declaration.description };
 }
 
 type Values = Readonly<Record<string, unknown>>;

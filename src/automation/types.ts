@@ -38,7 +38,7 @@ export type Indexed<One> = Readonly<Record<string, One>>;
 /** Direct access to all queries and commands, for anything that the object model lacks. */
 export interface Everything {
   /** @param about the name of what the question is about; none for a list */
-  Ask<Name extends QueryName>(question: Name, about?: string): Promise<AnswerOf<Name>>;
+  Ask<Name extends QueryName>(query: Name, about?: string): Promise<AnswerOf<Name>>;
   /** @returns the outcome of a procedure, with its warnings */
   Run<Name extends CommandName>(
     command: Name,

@@ -44,7 +44,7 @@ export async function readFiles(paths: readonly string[], isOptional = false): P
     if (file.kind !== "directory") return;
     for (const name of (await readdir(path)).sort()) if (!isOwnFile(name)) await add(join(path, name), false);
   };
-  for (const path of paths) await inWords(path, add(path, true));
+  for (const path of paths) await withPathInError(path, add(path, true));
   return { paths, files: files.sort((one, other) => (one.path < other.path ? -1 : 1)) };
 }
 
@@ -107,7 +107,7 @@ function isSame(one: Stats, other: Stats): boolean {
   return (["ino", "size", "mtimeMs", "ctimeMs", "mode", "uid", "gid"] as const).every((key) => one[key] === other[key]);
 }
 
-async function inWords(path: string, reading: Promise<void>): Promise<void> {
+async function withPathInError(path: string, reading: Promise<void>): Promise<void> {
   try {
     await reading;
   } catch (error) {

@@ -4,7 +4,7 @@ import type { ConnectOptions } from "../host/endpoints.ts";
 import { duration, readDuration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Plan } from "../model/explanations.ts";
-import { data, json, list, table, talk } from "./output.ts";
+import { data, json, list, table, printNote } from "./output.ts";
 
 /** Helpers shared by all commands: how they find the cluster, print and wait. */
 
@@ -25,8 +25,8 @@ const WAIT_MAX_MS = 900_000;
 export const COMMON_OPTIONS = "Common options:";
 
 /** Help shows them below those of the command itself. */
-function common(flags: string, words: string): Option {
-  return new Option(flags, words).helpGroup(COMMON_OPTIONS);
+function common(flags: string, text: string): Option {
+  return new Option(flags, text).helpGroup(COMMON_OPTIONS);
 }
 
 /** Options of every command that prints. */
@@ -97,7 +97,7 @@ export function print(
 export function printPlan(options: CommonOptions, plan: Plan): void {
   if (options.json === true) json(plan);
   else data(planText(plan));
-  talk("Nothing was changed.");
+  printNote("Nothing was changed.");
 }
 
 export function planText(plan: Plan): string {
@@ -153,10 +153,10 @@ export async function until<Value>(
 }
 
 /** The program after "--", or null. */
-export function wordsAfterDashes(command: Program): readonly string[] | null {
+export function argsAfterDashes(command: Program): readonly string[] | null {
   let root = command;
   while (root.parent !== null) root = root.parent;
-  const words = (root as Program & { readonly rawArgs: readonly string[] }).rawArgs;
-  const at = words.indexOf("--");
-  return at < 0 || at === words.length - 1 ? null : words.slice(at + 1);
+  const args = (root as Program & { readonly rawArgs: readonly string[] }).rawArgs;
+  const at = args.indexOf("--");
+  return at < 0 || at === args.length - 1 ? null : args.slice(at + 1);
 }

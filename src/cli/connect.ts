@@ -6,14 +6,14 @@ import { otherNodes, ownDirectory } from "../host/credentials.ts";
 import { findEndpoints, parseAddress } from "../host/endpoints.ts";
 import type { ConnectOptions } from "../host/endpoints.ts";
 import { MusterError } from "../model/errors.ts";
-import { talk } from "./output.ts";
+import { printNote } from "./output.ts";
 
 export type { ConnectOptions } from "../host/endpoints.ts";
 
 const PROBE_TIMEOUT_MS = 3_000;
 /** The others are asked when this node has no view, and are mostly not reached then. */
 const OTHERS_TIMEOUT_MS = 1_500;
-const OWN_WORDS_TIMEOUT_MS = 500;
+const OWN_STATUS_TIMEOUT_MS = 500;
 
 /** The node that answers has no majority: what was printed is what it knew last. */
 export const LAST_KNOWN_EXIT_CODE = 4;
@@ -64,7 +64,7 @@ export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
     const answered = await Promise.allSettled(probes);
     const others = await firstActive(probe(othersThan(endpoints, options), OTHERS_TIMEOUT_MS)).catch(() => null);
     if (others !== null) {
-      talk(`This machine is in no active view: ${whyNot(answered[0]!)}. Another node answers.`);
+      printNote(`This machine is in no active view: ${whyNot(answered[0]!)}. Another node answers.`);
       return others;
     }
     const some = answered.find((result) => result.status === "fulfilled");
@@ -74,7 +74,7 @@ export async function connectAndSee(options: ConnectOptions): Promise<Seen> {
     isLastKnown = true;
     // A command that changes something is refused, and its error explains this.
     if (!("timeout" in options))
-      talk(
+      printNote(
         `${node} is in no active view (${reason ?? phase}), and shows its last known state. Next: muster why quorum`,
       );
     return some.value;
@@ -144,7 +144,7 @@ export async function askNodeItself(options: ConnectOptions, node: string): Prom
   if (endpoint === undefined) return null;
   try {
     const { answeredBy } = await new Client(endpoint).get<ClusterAnswer>("/v1/cluster", {
-      timeoutMs: OWN_WORDS_TIMEOUT_MS,
+      timeoutMs: OWN_STATUS_TIMEOUT_MS,
     });
     return answeredBy.phase === "active" ? null : answeredBy.reason;
   } catch (error) {

@@ -11,7 +11,7 @@ import { NAME_LENGTH_MAX } from "../model/commands/field.ts";
 import type { Field, JsonSchema } from "../model/commands/field.ts";
 import type { Command } from "../model/commands/index.ts";
 import { cliName } from "../model/commands/nouns.ts";
-import { findProperty, splitPair } from "../model/commands/property-words.ts";
+import { findProperty, splitPair } from "../model/commands/property-syntax.ts";
 import {
   NO_TYPES,
   bagsOf,
@@ -21,8 +21,8 @@ import {
   optionFields,
   optionOf,
   subjectOf,
-} from "../model/commands/words.ts";
-import type { KnownTypes, NamedCommand } from "../model/commands/words.ts";
+} from "../model/commands/syntax.ts";
+import type { KnownTypes, NamedCommand } from "../model/commands/syntax.ts";
 import { MusterError } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
 import { groupProperties } from "../model/properties.ts";
@@ -31,7 +31,7 @@ import { monotonicMs } from "../platform/clock.ts";
 import { changing, printPlan, timeoutMs, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
-import { data, json, talk } from "./output.ts";
+import { data, json, printNote } from "./output.ts";
 import { settle } from "./settle.ts";
 
 /** The commands that are declared in src/model/commands, as commands of this program. */
@@ -52,13 +52,13 @@ export function declaredCommands(noun: Program, but: readonly string[] = []): vo
 function renameCommand(noun: Program, set: NamedCommand): void {
   const subject = subjectOf(set.declaration);
   const isCluster = subject === null;
-  const what = isCluster ? "the cluster" : set.declaration.fields[subject]!.words;
+  const what = isCluster ? "the cluster" : set.declaration.fields[subject]!.description;
   const command = noun.command("rename").description(`rename ${what}`);
   if (!isCluster) command.argument("<name>", "its name or id");
   changing(command.argument("<new-name>")).action(async (...given: readonly unknown[]) => {
-    const words = given.slice(0, isCluster ? 1 : 2) as string[];
+    const args = given.slice(0, isCluster ? 1 : 2) as string[];
     const options = given.at(-2) as Options;
-    await runWords(set, words.slice(0, -1), { ...options, rename: words.at(-1)! });
+    await runArgs(set, args.slice(0, -1), { ...options, rename: args.at(-1)! });
   });
 }
 
@@ -67,33 +67,33 @@ export function declaredCommand(noun: Program, one: NamedCommand): Program {
   const { declaration, named } = one;
   const command = noun
     .command(named.name.split(" ")[1]!, { hidden: named.isHidden === true })
-    .description(named.words ?? declaration.words);
+    .description(named.description ?? declaration.description);
   const subject = subjectOf(declaration);
   const hasBags = bagsOf(declaration).length > 0;
   const makes = subject === "name";
   if (subject !== null) {
-    const { words } = declaration.fields[subject]!;
-    const label = words.replace(/^the /, "").split(",")[0]!.replaceAll(" ", "-");
+    const { description } = declaration.fields[subject]!;
+    const label = description.replace(/^the /, "").split(",")[0]!.replaceAll(" ", "-");
     command
-      .argument(`<${label}...>`, makes ? "its name" : `${words}, by name or id (one or more)`)
+      .argument(`<${label}...>`, makes ? "its name" : `${description}, by name or id (one or more)`)
       .usage(`<${label}...>${hasBags ? " [NAME=VALUE...]" : ""} [options]`);
   } else if (hasBags) command.argument("[properties...]", "NAME=VALUE");
   (declaration.settles === undefined ? changing : waiting)(command);
   for (const [name, field] of optionFields(one)) addOption(command, optionOf(name, field), field);
-  const takesWords = subject !== null || hasBags;
+  const takesArgs = subject !== null || hasBags;
   return command.action((...given: readonly unknown[]) =>
-    runWords(one, takesWords ? (given[0] as readonly string[]) : [], given.at(-2) as Options),
+    runArgs(one, takesArgs ? (given[0] as readonly string[]) : [], given.at(-2) as Options),
   );
 }
 
 function addOption(command: Program, option: string, field: Field): void {
-  const { written, words, opposite, isOptional, schema } = field;
+  const { written, description, opposite, isOptional, schema } = field;
   if (written === "flag") {
-    command.option(`--${option}`, words);
+    command.option(`--${option}`, description);
     if (opposite !== undefined) command.option(`--${opposite}`, `the opposite of --${option}`);
     return;
   }
-  const choices = typeof written === "object" && "words" in written ? Object.keys(written.words) : null;
+  const choices = typeof written === "object" && "choices" in written ? Object.keys(written.choices) : null;
   const value =
     written === "count"
       ? "number"
@@ -112,7 +112,7 @@ function addOption(command: Program, option: string, field: Field): void {
         : command.name() === "set" && option !== "addresses"
           ? "; with commas; +=A adds, -=A removes"
           : "; with commas";
-  const added = new Option(`--${option} <${value}>`, `${words}${form}`).hideHelp(option === "rename");
+  const added = new Option(`--${option} <${value}>`, `${description}${form}`).hideHelp(option === "rename");
   command.addOption(isOptional ? added : added.makeOptionMandatory());
 }
 
@@ -122,18 +122,18 @@ function valueWord(schema: JsonSchema): string {
 }
 
 /** Runs one command for each name that the words hold. */
-export async function runWords(one: NamedCommand, words: readonly string[], options: Options): Promise<void> {
+export async function runArgs(one: NamedCommand, args: readonly string[], options: Options): Promise<void> {
   const client = await connect(options);
-  const needsTypes = words.some(isPair) && one.named.name.startsWith("resource ");
+  const needsTypes = args.some(isPair) && one.named.name.startsWith("resource ");
   const types = needsTypes ? await knownTypes(client, options["type"]) : NO_TYPES;
-  if (one.named.name === "role set") await refuseResourceProperties(client, words);
-  await runCommands(client, one, commandsFor(one, words, options, types), options);
+  if (one.named.name === "role set") await refuseResourceProperties(client, args);
+  await runCommands(client, one, commandsFor(one, args, options, types), options);
 }
 
 /** `role create` takes the properties of its program, so people try them with `role set`. */
-async function refuseResourceProperties(client: ClusterClient, words: readonly string[]): Promise<void> {
-  const role = words.find((word) => !isPair(word));
-  const pair = words.find((word) => isPair(word) && findProperty(splitPair(word).name, groupProperties) === undefined);
+async function refuseResourceProperties(client: ClusterClient, args: readonly string[]): Promise<void> {
+  const role = args.find((word) => !isPair(word));
+  const pair = args.find((word) => isPair(word) && findProperty(splitPair(word).name, groupProperties) === undefined);
   if (role === undefined || pair === undefined) return;
   const { name } = splitPair(pair);
   const { resources } = await client.ask("role show", role);
@@ -151,12 +151,12 @@ async function refuseResourceProperties(client: ClusterClient, words: readonly s
 /** One command for each name that the words hold. @throws MusterError for what is missing or too much */
 export function commandsFor(
   one: NamedCommand,
-  words: readonly string[],
+  args: readonly string[],
   options: Options,
   types: KnownTypes = NO_TYPES,
 ): Command[] {
-  const names = words.filter((word) => !isPair(word));
-  return commandsOf(one, { names, pairs: words.filter(isPair), options: optionsOf(one, options) }, types);
+  const names = args.filter((word) => !isPair(word));
+  return commandsOf(one, { names, pairs: args.filter(isPair), options: optionsOf(one, options) }, types);
 }
 
 /** The options that were given, by their names on the command line. */
@@ -246,7 +246,7 @@ export async function runCommands(
   if (options.json === true && results.length > 0) json(commands.length === 1 ? results[0] : results);
   // The last one is reported as every error is.
   const last = failures.pop();
-  for (const failure of failures) talk(`${failure.message}\n${failure.next}`);
+  for (const failure of failures) printNote(`${failure.message}\n${failure.next}`);
   if (last !== undefined) throw last;
 }
 
@@ -279,14 +279,15 @@ async function finish(
   const name = subjectIn(one, command);
   const [noun = ""] = named.name.split(" ");
   const waits = pending !== null && options.wait !== false;
-  const tell = options.json === true ? undefined : talk;
-  const ended = waits ? await settle(client, pending, untilMs, tell) : "";
+  const onProgress = options.json === true ? undefined : printNote;
+  const ended = waits ? await settle(client, pending, untilMs, onProgress) : "";
   if (options.json !== true) {
     if (options.output === "name") data(name);
     else if (ended !== "") data(`${ended}.`);
-    const said = pending !== null && !waits ? "The cluster accepted the command." : fill(named.said, values);
-    if (done.changes !== undefined) await reportChanges(client, command, done, said);
-    else if (done.note !== null || ended === "") talk(done.note ?? said);
+    const doneMessage =
+      pending !== null && !waits ? "The cluster accepted the command." : fill(named.doneMessage, values);
+    if (done.changes !== undefined) await reportChanges(client, command, done, doneMessage);
+    else if (done.note !== null || ended === "") printNote(done.note ?? doneMessage);
   }
   // With --no-wait, return the command's result, because the object is still changing.
   if (isGone(declaration.api) || options.wait === false) return done;
@@ -294,16 +295,16 @@ async function finish(
 }
 
 /** Old and new values of a `set`, and which of them wait for a restart. */
-async function reportChanges(client: ClusterClient, command: Command, done: Done, said: string): Promise<void> {
+async function reportChanges(client: ClusterClient, command: Command, done: Done, doneMessage: string): Promise<void> {
   const { changes = [], note } = done;
-  talk(changes.length === 0 ? "Nothing was changed: it has these values already." : said);
-  for (const change of changes) talk(`  ${changeText(change)}`);
+  printNote(changes.length === 0 ? "Nothing was changed: it has these values already." : doneMessage);
+  for (const change of changes) printNote(`  ${changeText(change)}`);
   if (command.verb === "resource.set")
     for (const line of pendingLines(
       (await client.ask("resource show", command.name ?? command.resource)).restartPending,
     ))
-      talk(line);
-  if (note !== null) talk(note);
+      printNote(line);
+  if (note !== null) printNote(note);
 }
 
 function isGone(api: string | null): boolean {
@@ -312,8 +313,8 @@ function isGone(api: string | null): boolean {
 
 /** The result of `show`; null for a noun that has none. */
 async function viewOf(client: ClusterClient, noun: string, name: string): Promise<unknown> {
-  const question = `${noun} show`;
-  return question in queries ? client.ask(question as QueryName, name) : null;
+  const query = `${noun} show`;
+  return query in queries ? client.ask(query as QueryName, name) : null;
 }
 
 function fill(sentence: string, values: Readonly<Record<string, unknown>>): string {

@@ -3,7 +3,7 @@ import { MusterError } from "../model/errors.ts";
 import { sleepMs } from "../platform/clock.ts";
 import { connect } from "./connect.ts";
 import type { ConnectOptions } from "./connect.ts";
-import { talk } from "./output.ts";
+import { printNote } from "./output.ts";
 
 /** Attempts to find a node again after the one that was followed has gone. */
 const RECONNECTS_MAX = 120;
@@ -32,7 +32,7 @@ export async function follow<Item>(
       if (error instanceof MusterError && !["MUSTER_NOT_REACHABLE", "MUSTER_NO_QUORUM"].includes(error.code))
         throw error;
     }
-    if (failures === 0) talk("The node that answered is gone. Looking for another one.");
+    if (failures === 0) printNote("The node that answered is gone. Looking for another one.");
     await sleepMs(RECONNECT_DELAY_MS);
     client = await connect(options).catch(() => client);
   }

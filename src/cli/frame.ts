@@ -22,7 +22,7 @@ export function createFrame(): Program {
     if (output !== undefined) command.setOptionValue("json", output === "json");
   });
   program.hook("postAction", (_program, command) => {
-    if (process.exitCode === undefined && answersAreLastKnown() && isQuestion(command))
+    if (process.exitCode === undefined && answersAreLastKnown() && isQuery(command))
       process.exitCode = LAST_KNOWN_EXIT_CODE;
   });
   return program;
@@ -53,7 +53,7 @@ function refuseRepeatedOptions(command: Program): void {
 }
 
 /** It asks a cluster and changes nothing. */
-function isQuestion(command: Program): boolean {
+function isQuery(command: Program): boolean {
   const { timeout, dryRun } = command.opts<ChangeOptions>();
   const asksCluster = command.options.some(({ long }) => long === "--connect");
   return asksCluster && (timeout === undefined || dryRun === true);

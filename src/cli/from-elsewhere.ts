@@ -5,7 +5,7 @@
 
 export interface Known {
   /** The command in the other product. */
-  readonly words: string;
+  readonly foreign: string;
   /** The equivalent Muster commands, if any. */
   readonly commands: readonly string[];
   /** How the equivalent differs, or why there is none. */
@@ -23,8 +23,12 @@ function table(tool: string, text: string): Elsewhere {
     .trim()
     .split("\n")
     .map((line) => {
-      const [words = "", commands = "", note = ""] = line.split(" | ").map((part) => part.trim());
-      return { words, note, commands: commands === "-" ? [] : commands.split("; ").map((one) => `muster ${one}`) };
+      const [phrase = "", commands = "", note = ""] = line.split(" | ").map((part) => part.trim());
+      return {
+        foreign: phrase,
+        note,
+        commands: commands === "-" ? [] : commands.split("; ").map((one) => `muster ${one}`),
+      };
     });
   return { tool, known };
 }
@@ -443,12 +447,12 @@ export function findElsewhere(typed: string): readonly Known[] {
   const fold = (text: string): string => text.toLowerCase().replace(/\s+/g, " ").trim();
   const wanted = fold(typed);
   const all = elsewhere.flatMap(({ known }) => known);
-  const exact = all.filter(({ words }) => fold(words) === wanted);
+  const exact = all.filter(({ foreign: phrase }) => fold(phrase) === wanted);
   if (exact.length > 0) return exact;
-  const longer = all.filter(({ words }) => fold(words).startsWith(`${wanted} `));
+  const longer = all.filter(({ foreign: phrase }) => fold(phrase).startsWith(`${wanted} `));
   // "pcs resource move web node1"
   const shorter = all
-    .filter(({ words }) => wanted.startsWith(`${fold(words)} `))
-    .sort((left, right) => right.words.length - left.words.length);
+    .filter(({ foreign: phrase }) => wanted.startsWith(`${fold(phrase)} `))
+    .sort((left, right) => right.foreign.length - left.foreign.length);
   return shorter.length > 0 ? shorter.slice(0, 1) : longer;
 }

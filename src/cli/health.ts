@@ -8,7 +8,7 @@ export type CheckLevel = "broken" | "risk";
 const UNHEALTHY_EXIT_CODE = 1;
 const LINES_MAX = 12;
 
-export const LEVEL_WORDS: Readonly<Record<HealthLevel, string>> = {
+export const LEVEL_LABELS: Readonly<Record<HealthLevel, string>> = {
   broken: "is not healthy",
   atRisk: "is at risk",
   checking: "is being checked",

@@ -2,7 +2,7 @@ import type { Command as Program } from "commander";
 import { ClusterClient } from "../client/cluster-client.ts";
 import type { Command } from "../model/commands/index.ts";
 import { apiName } from "../model/commands/nouns.ts";
-import { namedCommands } from "../model/commands/words.ts";
+import { namedCommands } from "../model/commands/syntax.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import type { Hypothesis } from "../model/explanations.ts";
 import { resolveAliases } from "./aliases.ts";
@@ -34,8 +34,8 @@ export interface Rehearsing {
  * @returns null if the only step is a command that concerns a machine or load balancing, and has shown its own dry run
  * @throws MusterError naming the part that is not understood
  */
-export async function parseHypotheses(words: readonly string[], rehearsing: Rehearsing): Promise<Hypothesis[] | null> {
-  const steps = splitSteps(words);
+export async function parseHypotheses(args: readonly string[], rehearsing: Rehearsing): Promise<Hypothesis[] | null> {
+  const steps = splitSteps(args);
   const all: Hypothesis[] = [];
   for (const step of steps) {
     const found = assumedEvents(step) ?? (await commandsOf(inTodaysOrder(step), rehearsing));
@@ -47,9 +47,9 @@ export async function parseHypotheses(words: readonly string[], rehearsing: Rehe
 }
 
 /** The words of each step. */
-export function splitSteps(words: readonly string[]): string[][] {
+export function splitSteps(args: readonly string[]): string[][] {
   const steps: string[][] = [[]];
-  for (const word of words) {
+  for (const word of args) {
     if (word.toLowerCase() === "then") steps.push([]);
     else steps.at(-1)?.push(word);
   }
@@ -57,17 +57,17 @@ export function splitSteps(words: readonly string[]): string[][] {
 }
 
 /** @returns null if the words are not about something that happens to the cluster */
-export function assumedEvents(words: readonly string[]): Hypothesis[] | null {
-  const [noun = "", name = "", what = "", ...rest] = words;
+export function assumedEvents(args: readonly string[]): Hypothesis[] | null {
+  const [noun = "", name = "", what = "", ...rest] = args;
   if (noun === "cable" && rest.join() === "cut") return [{ what: "cableCut", node: name, network: what }];
   if (noun === "path" && rest.join() === "lost") return [{ what: "pathLost", node: name, disk: what }];
   if (noun === "storage" && what === "lost") {
     if (rest.length === 0) return [{ what: "storageLost", storage: name }];
     if (rest.length === 2 && rest[0] === "on") return [{ what: "storageLost", storage: name, node: rest[1]! }];
   }
-  if (words.length === 2 && noun === "witness" && (name === "lost" || name === "back"))
+  if (args.length === 2 && noun === "witness" && (name === "lost" || name === "back"))
     return [{ what: "witness", state: name }];
-  if (words.length === 3) {
+  if (args.length === 3) {
     const nodes = name.split(",");
     if (noun === "service" && what === "fails") return [{ what: "serviceFails", node: name }];
     if (noun === "resource" && (what === "fails" || what === "fail"))
@@ -81,13 +81,13 @@ export function assumedEvents(words: readonly string[]): Hypothesis[] | null {
 }
 
 /** Earlier releases also took "group web online", "group web move n2" and "set group web Priority=1". */
-export function inTodaysOrder(words: readonly string[]): readonly string[] {
-  const [first = "", second = "", third = "", ...rest] = words;
+export function inTodaysOrder(args: readonly string[]): readonly string[] {
+  const [first = "", second = "", third = "", ...rest] = args;
   const to = third === "move" && rest.length === 1 && !rest[0]!.startsWith("-") ? ["--to"] : [];
   const former = first === "set" ? [second, first, third, ...rest] : [first, third, second, ...to, ...rest];
-  const orders = [words, ...(first === "set" || third === "move" || rest.length === 0 ? [former] : [])];
+  const orders = [args, ...(first === "set" || third === "move" || rest.length === 0 ? [former] : [])];
   return (
-    orders.map(resolveAliases).find(([noun = "", verb = ""]) => namedCommands.has(apiName(`${noun} ${verb}`))) ?? words
+    orders.map(resolveAliases).find(([noun = "", verb = ""]) => namedCommands.has(apiName(`${noun} ${verb}`))) ?? args
   );
 }
 
@@ -113,14 +113,14 @@ class CollectingClient extends ClusterClient {
 
 /** Runs the command as a dry run. @returns what it would send; null if it has finished without sending anything */
 async function commandsOf(
-  words: readonly string[],
+  args: readonly string[],
   { create, options }: Rehearsing,
 ): Promise<readonly Hypothesis[] | null> {
   const notUnderstood = invalid(
     "what-if",
-    `'${words.join(" ")}' is not understood; write ${HYPOTHESES.map(([form]) => form).join("; ")}`,
+    `'${args.join(" ")}' is not understood; write ${HYPOTHESES.map(([form]) => form).join("; ")}`,
   );
-  if (words.length === 0) throw notUnderstood;
+  if (args.length === 0) throw notUnderstood;
   // Not as a word: after an option that lacks its value, --dry-run would be taken for that value.
   const asDryRun = (): Program =>
     create().hook("preAction", (_program, command) => {
@@ -128,7 +128,7 @@ async function commandsOf(
       for (const [name, value] of Object.entries({ ...options, dryRun: true })) command.setOptionValue(name, value);
     });
   try {
-    await withClient(CollectingClient, () => run(words, asDryRun));
+    await withClient(CollectingClient, () => run(args, asDryRun));
     return null;
   } catch (error) {
     const { cause, details } = MusterError.from(error);

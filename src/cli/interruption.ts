@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { talk } from "./output.ts";
+import { printNote } from "./output.ts";
 
 /** The conventional exit code after Ctrl-C. */
 export const INTERRUPTED = 128 + constants.signals.SIGINT;
@@ -9,9 +9,9 @@ export const INTERRUPTED = 128 + constants.signals.SIGINT;
  *
  * @param text whole sentences
  */
-export async function tellWhenInterrupted<Value>(text: string, work: () => Promise<Value>): Promise<Value> {
+export async function printWhenInterrupted<Value>(text: string, work: () => Promise<Value>): Promise<Value> {
   const stop = (): void => {
-    talk(text);
+    printNote(text);
     process.exit(INTERRUPTED);
   };
   process.on("SIGINT", stop);

@@ -2,7 +2,7 @@ import type { CommandResult } from "../lab/commands.ts";
 import type { Lab } from "../lab/lab.ts";
 import { ErrorCatalogue, MusterError } from "../model/errors.ts";
 import { sleepMs } from "../platform/clock.ts";
-import { talk } from "./output.ts";
+import { printNote } from "./output.ts";
 
 /** The cluster in a lab: made on its hosts as an administrator makes it on machines, with the command. */
 
@@ -21,7 +21,7 @@ export async function formCluster(lab: Lab, profile: string): Promise<void> {
   const [first, ...others] = lab.hosts;
   // All networks of a lab are 24 bits long; hosts are numbered from below, the client is .250.
   const own = first!.addresses[0]?.ipv4.replace(/\d+$/, `${ADDRESS_LAST}/24`);
-  talk(`Forming a cluster of ${lab.hosts.length} node${lab.hosts.length === 1 ? "" : "s"}…`);
+  printNote(`Forming a cluster of ${lab.hosts.length} node${lab.hosts.length === 1 ? "" : "s"}…`);
   await muster(
     lab,
     first!.name,
@@ -37,13 +37,13 @@ export async function formCluster(lab: Lab, profile: string): Promise<void> {
       readonly token: string;
     };
     await muster(lab, host.name, "node", "join", token);
-    talk(`${host.name} has joined.`);
+    printNote(`${host.name} has joined.`);
   }
 }
 
-async function muster(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
+async function muster(lab: Lab, host: string, ...args: readonly string[]): Promise<string> {
   const run = (): Promise<CommandResult> =>
-    lab.host(host).run([...lab.host(host).musterCommand, ...words], { timeoutMs: COMMAND_LIMIT_MS });
+    lab.host(host).run([...lab.host(host).musterCommand, ...args], { timeoutMs: COMMAND_LIMIT_MS });
   let result = await run();
   // On slow hosts, the view may still be forming after the previous join.
   for (let attempt = 1; attempt < ATTEMPTS_MAX && NO_VIEW.includes(result.code); attempt++) {
@@ -53,7 +53,7 @@ async function muster(lab: Lab, host: string, ...words: readonly string[]): Prom
   const { code, stdout, stderr } = result;
   if (code !== 0)
     throw new MusterError("MUSTER_INTERNAL", {
-      problem: `on ${host}, muster ${words.slice(0, 2).join(" ")} failed: ${stderr.trim()}`,
+      problem: `on ${host}, muster ${args.slice(0, 2).join(" ")} failed: ${stderr.trim()}`,
     });
   return stdout;
 }

@@ -2,4 +2,4 @@ import { createProgram } from "./program.ts";
 import { run } from "./run.ts";
 import { start } from "./start.ts";
 
-await start(process.argv.slice(2), (words) => run(words, createProgram));
+await start(process.argv.slice(2), (args) => run(args, createProgram));

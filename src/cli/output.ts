@@ -6,7 +6,7 @@ export function data(text: string): void {
   write(process.stdout, text.endsWith("\n") ? text : `${text}\n`);
 }
 
-export function talk(text: string): void {
+export function printNote(text: string): void {
   write(process.stderr, `${text}\n`);
 }
 
@@ -44,8 +44,8 @@ export function moment(wallTimeMs: number, isUtc = false): string {
 }
 
 /** @param what only they know: "its own events" */
-export function talkOfMissing(nodes: readonly string[], what: string): void {
-  for (const node of nodes) talk(`${node} does not answer: ${what} are missing.`);
+export function printMissing(nodes: readonly string[], what: string): void {
+  for (const node of nodes) printNote(`${node} does not answer: ${what} are missing.`);
 }
 
 /** "One sentence" lists: a, b and c. */

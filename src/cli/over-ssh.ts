@@ -4,7 +4,7 @@ import type { Command as Program } from "commander";
 import { quoteWord } from "../model/command-line.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorCode } from "../model/errors.ts";
-import { talk } from "./output.ts";
+import { printNote } from "./output.ts";
 
 /** Runs commands on other machines over ssh. */
 
@@ -18,7 +18,7 @@ export interface JoinOverSsh {
   /** Sent on ssh's standard input, to keep it out of the process list. */
   readonly token: string;
   /** Arguments of the remote muster command; it reads the token from its standard input. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** For people: the command that the same is done with on the machine itself. */
   readonly byHand: string;
 }
@@ -28,16 +28,16 @@ export function reaching(command: Program): Program {
 }
 
 /** The arguments of ssh. It passes those after the host to a remote shell as one line. */
-export function sshArguments(host: string, words: readonly string[], { sshOption = [], json }: SshOptions): string[] {
-  const line = ["muster", ...words, ...(json === true ? ["--json"] : [])].map(quoteWord);
+export function sshArguments(host: string, args: readonly string[], { sshOption = [], json }: SshOptions): string[] {
+  const line = ["muster", ...args, ...(json === true ? ["--json"] : [])].map(quoteWord);
   return [...sshOption.flatMap((option) => ["-o", option]), "--", host, ...line];
 }
 
 /** Runs a muster command on another machine. What it prints is printed here. @throws MusterError */
-export function runOverSsh(host: string, words: readonly string[], options: SshOptions): void {
-  talk(`Asking ${host} over ssh…`);
-  const { status } = spawnSsh(host, words, options, "");
-  if (status !== 0) throw failed(host, status, `muster ${words.join(" ")}`);
+export function runOverSsh(host: string, args: readonly string[], options: SshOptions): void {
+  printNote(`Asking ${host} over ssh…`);
+  const { status } = spawnSsh(host, args, options, "");
+  if (status !== 0) throw failed(host, status, `muster ${args.join(" ")}`);
 }
 
 /**
@@ -45,9 +45,9 @@ export function runOverSsh(host: string, words: readonly string[], options: SshO
  *
  * @throws MusterError MUSTER_PROGRAM_MISSING, or that the machine did not join
  */
-export function joinOverSsh({ host, token, words, byHand }: JoinOverSsh, options: SshOptions): void {
-  talk(`Asking ${host} over ssh to join…`);
-  const { status } = spawnSsh(host, words, options, `${token}\n`);
+export function joinOverSsh({ host, token, args, byHand }: JoinOverSsh, options: SshOptions): void {
+  printNote(`Asking ${host} over ssh to join…`);
+  const { status } = spawnSsh(host, args, options, `${token}\n`);
   if (status !== 0) throw failed(host, status, byHand);
 }
 
@@ -58,16 +58,16 @@ export function joinOverSsh({ host, token, words, byHand }: JoinOverSsh, options
  */
 export function askOverSsh<Answer>(
   host: string,
-  words: readonly string[],
+  args: readonly string[],
   options: SshOptions,
   expected: ErrorCode,
 ): Answer | null {
-  const { status, stdout, stderr } = spawnSsh(host, words, { ...options, json: true }, "", "pipe");
+  const { status, stdout, stderr } = spawnSsh(host, args, { ...options, json: true }, "", "pipe");
   // A login script may print other lines first.
   if (status === 0) return JSON.parse(stdout.slice(stdout.search(/^\{/m))) as Answer;
   if (stderr.includes(`"${expected}"`)) return null;
-  talk(stderr.trim());
-  throw failed(host, status, `muster ${words.join(" ")}`);
+  printNote(stderr.trim());
+  throw failed(host, status, `muster ${args.join(" ")}`);
 }
 
 /** The exit code of ssh when it cannot connect. Any other code is that of the remote command. */
@@ -88,12 +88,12 @@ function failed(host: string, status: number | null, byHand: string): MusterErro
 
 function spawnSsh(
   host: string,
-  words: readonly string[],
+  args: readonly string[],
   options: SshOptions,
   input: string,
   output: "inherit" | "pipe" = "inherit",
 ): SpawnSyncReturns<string> {
-  const done = spawnSync("ssh", sshArguments(host, words, options), {
+  const done = spawnSync("ssh", sshArguments(host, args, options), {
     input,
     stdio: ["pipe", output, output],
     encoding: "utf8",

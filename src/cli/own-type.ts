@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { FieldsOf } from "../model/commands/index.ts";
-import { isPair, namedCommands } from "../model/commands/words.ts";
+import { isPair, namedCommands } from "../model/commands/syntax.ts";
 import { invalid } from "../model/errors.ts";
 import type { ResourceTypeRecord } from "../model/objects.ts";
 import { commandsFor } from "./declared.ts";
@@ -28,12 +28,12 @@ const create = namedCommands.get("resource create")!;
 /** NAME=VALUE for a resource that has no name yet. @throws MusterError for what the type does not know */
 export function valuesFor(
   record: ResourceTypeRecord,
-  words: readonly string[],
+  args: readonly string[],
 ): Pick<FieldsOf<"resource create">, "properties" | "privateProperties"> {
-  const other = words.find((word) => !isPair(word));
+  const other = args.find((word) => !isPair(word));
   if (other !== undefined) throw invalid(other, "write properties as NAME=VALUE; it needs no name");
   const fields = { role: "trial", type: record.name };
   const types = { privateProperties: () => record.privateProperties, typeOf: () => record.name };
-  const [read] = commandsFor(create, ["trial", ...words], fields, types) as unknown as FieldsOf<"resource create">[];
+  const [read] = commandsFor(create, ["trial", ...args], fields, types) as unknown as FieldsOf<"resource create">[];
   return read!;
 }

@@ -26,8 +26,8 @@ async function readPassword(file: string | undefined, option: string, prompt: st
   const hidden = new Writable({ write: (_bytes, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: hidden, terminal: true });
   terminal.once("SIGINT", () => process.kill(process.pid, "SIGINT"));
-  const ask = (question: string): Promise<string> => {
-    process.stderr.write(question);
+  const ask = (text: string): Promise<string> => {
+    process.stderr.write(text);
     return terminal.question("").finally(() => process.stderr.write("\n"));
   };
   try {

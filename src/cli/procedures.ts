@@ -15,9 +15,9 @@ import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { changing, planText, timeoutMs, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
-import { tellWhenInterrupted } from "./interruption.ts";
+import { printWhenInterrupted } from "./interruption.ts";
 import { progressText } from "./operation-text.ts";
-import { data, json, talk } from "./output.ts";
+import { data, json, printNote } from "./output.ts";
 import { settle } from "./settle.ts";
 
 /** The procedures that are declared in src/model/procedures, as commands of this program. */
@@ -55,10 +55,10 @@ export function procedureCommands(
   for (let one = parent; one.parent !== null; one = one.parent) above.unshift(one.name());
   const below = (noun: Program, word: string): Program | undefined => noun.commands.find((one) => one.name() === word);
   for (const name of PROCEDURE_NAMES) {
-    const words = cliName(name).split(" ");
-    if (!above.every((word, at) => words[at] === word)) continue;
-    const verb = words.pop()!;
-    const noun = words.slice(above.length).reduce((one, word) => below(one, word) ?? one.command(word), parent);
+    const parts = cliName(name).split(" ");
+    if (!above.every((word, at) => parts[at] === word)) continue;
+    const verb = parts.pop()!;
+    const noun = parts.slice(above.length).reduce((one, word) => below(one, word) ?? one.command(word), parent);
     if (below(noun, verb) === undefined) define(noun.command(verb), name, adaptations[name] ?? {});
   }
 }
@@ -69,8 +69,8 @@ function define(command: Program, name: ProcedureName, adaptation: Adaptation): 
   const { replaces = [] } = adaptation;
   const positional = argumentsOf(declaration);
   for (const [at, field] of positional.entries()) {
-    const { placeholder = at === 0 ? "name" : field, isOptional, words } = fields[field]!;
-    command.argument(isOptional ? `[${placeholder}]` : `<${placeholder}>`, words);
+    const { placeholder = at === 0 ? "name" : field, isOptional, description } = fields[field]!;
+    command.argument(isOptional ? `[${placeholder}]` : `<${placeholder}>`, description);
   }
   const readOptions = defineOptions(command, name, replaces);
   adaptation.define?.(command);
@@ -117,15 +117,15 @@ export function defineOptions(command: Program, name: ProcedureName, without: re
 }
 
 function optionFor(name: string, field: Field): Option {
-  const { written, words, isOptional, isRepeated } = field;
+  const { written, description, isOptional, isRepeated } = field;
   const flag = `--${optionName(name, field)}`;
-  if (written === "flag") return new Option(flag, words);
+  if (written === "flag") return new Option(flag, description);
   const placeholder = field.placeholder ?? (typeof written === "string" ? (PLACEHOLDERS[written] ?? written) : "word");
   const form = isRepeated === true ? "; can be repeated" : written === "list" ? "; with commas" : "";
-  const option = new Option(`${flag} <${placeholder}>`, `${words}${form}`).makeOptionMandatory(!isOptional);
-  if (typeof written === "object" && "words" in written) {
+  const option = new Option(`${flag} <${placeholder}>`, `${description}${form}`).makeOptionMandatory(!isOptional);
+  if (typeof written === "object" && "choices" in written) {
     // Unlike Commander's own check, this one accepts them in any case.
-    option.choices(Object.keys(written.words)).argParser((word) => (readTexts([word], field, flag), word));
+    option.choices(Object.keys(written.choices)).argParser((word) => (readTexts([word], field, flag), word));
   }
   return isRepeated === true ? option.argParser((word, before: string[] = []) => [...before, word]) : option;
 }
@@ -169,7 +169,7 @@ export async function runProcedure<Name extends ProcedureName>(
     : "Stopped waiting. The cluster continues. See: muster operation list";
   const answered = new AbortController();
   if (!dryRun && options.json !== true) void printProgress(client, input, answered.signal);
-  const outcome: ProcedureOutcome = await tellWhenInterrupted(interrupted, () =>
+  const outcome: ProcedureOutcome = await printWhenInterrupted(interrupted, () =>
     client.procedure(name, input, { dryRun, wait, timeoutMs: limitMs }),
   ).finally(() => answered.abort());
   const { warnings, message, next = [], pending, unconfirmed } = outcome;
@@ -177,16 +177,16 @@ export async function runProcedure<Name extends ProcedureName>(
   const isWaiting = pending !== undefined && wait;
   if (print === undefined) printResult(outcome, options);
   else if (!isWaiting) await print(outcome, options, client);
-  for (const warning of warnings) talk(warning);
+  for (const warning of warnings) printNote(warning);
   // What can be undone is reported with its result: "Created role 'db': db is online on n1."
   const isReportedLate = isWaiting && undo !== undefined;
-  if (message !== undefined && !isReportedLate) talk(message);
-  const report = options.json === true ? undefined : talk;
+  if (message !== undefined && !isReportedLate) printNote(message);
+  const report = options.json === true ? undefined : printNote;
   const result = isWaiting ? await settle(client, { ...pending, undo }, monotonicMs() + limitMs, report) : "";
   if (isWaiting) await print?.(outcome, options, client);
-  if (result !== "") talk(isReportedLate ? `${message!.slice(0, -1)}: ${result}.` : `${result}.`);
-  for (const advice of next) talk(advice);
-  if (dryRun) talk("Nothing was changed.");
+  if (result !== "") printNote(isReportedLate ? `${message!.slice(0, -1)}: ${result}.` : `${result}.`);
+  for (const advice of next) printNote(advice);
+  if (dryRun) printNote("Nothing was changed.");
   return outcome as OutcomeOf<Name>;
 }
 
@@ -199,7 +199,7 @@ async function printProgress(client: ClusterClient, input: object, answered: Abo
       const { id, kind, status, title } = operation;
       const isOwn = kind === "procedure" && names.some((name) => title.toLowerCase().includes(name));
       const line = `Operation ${id} (${title}): ${progressText(operation)}`;
-      if (isOwn && status === "running" && !answered.aborted && !printed.has(line)) talk(line);
+      if (isOwn && status === "running" && !answered.aborted && !printed.has(line)) printNote(line);
       if (isOwn) printed.add(line);
     }
 }

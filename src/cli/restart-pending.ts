@@ -2,7 +2,7 @@ import type { ClusterClient } from "../client/cluster-client.ts";
 import { quoteWord } from "../model/quote.ts";
 import type { PendingChange } from "../model/restart-pending.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { talk } from "./output.ts";
+import { printNote } from "./output.ts";
 import { settle } from "./settle.ts";
 
 /**
@@ -21,12 +21,12 @@ export async function restartPending(
   for (const name of providersFirst(names, await client.ask("resource list"))) {
     const { restartPending: left, group } = await client.ask("resource show", name);
     if (left === undefined) continue;
-    talk(`muster resource restart ${quoteWord(name)}`);
+    printNote(`muster resource restart ${quoteWord(name)}`);
     const { at } = await client.command({ verb: "resource.restart", resource: name }, { timeoutMs: limitMs });
     const sent = { settled: "online", node: null, before: [], at } as const;
     const untilMs = monotonicMs() + limitMs;
-    await settle(client, { ...sent, noun: "resource", name }, untilMs, talk);
-    talk(`${await settle(client, { ...sent, noun: "role", name: group }, untilMs, talk)}.`);
+    await settle(client, { ...sent, noun: "resource", name }, untilMs, printNote);
+    printNote(`${await settle(client, { ...sent, noun: "role", name: group }, untilMs, printNote)}.`);
   }
 }
 

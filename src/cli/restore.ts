@@ -4,7 +4,7 @@ import { stateWord, whereIs } from "../client/where.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/backup.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
-import { data, json, list, table, talk } from "./output.ts";
+import { data, json, list, table, printNote } from "./output.ts";
 
 /** Carries out the plan of a restore as far as it goes, and reports what runs and what does not. */
 
@@ -20,14 +20,18 @@ export interface RestoreRun {
 }
 
 /** Prints what cannot be restored as it is. */
-export function sayObstacles(obstacles: readonly RestoreObstacle[]): void {
-  if (obstacles.length > 0) talk("Not everything can be restored as it was:");
-  for (const { what, problem, outcome } of obstacles) talk(`  ${what}: ${outcome}. ${problem}`);
+export function printObstacles(obstacles: readonly RestoreObstacle[]): void {
+  if (obstacles.length > 0) printNote("Not everything can be restored as it was:");
+  for (const { what, problem, outcome } of obstacles) printNote(`  ${what}: ${outcome}. ${problem}`);
 }
 
 /** Sets the exit code if something is missing. @throws MusterError if the cluster stops answering */
 export async function runRestore(client: ClusterClient, plan: RestorePlan, run: RestoreRun): Promise<void> {
-  const obstacles = await applyRestore(plan, (command) => client.command(command, { timeoutMs: run.limitMs }), talk);
+  const obstacles = await applyRestore(
+    plan,
+    (command) => client.command(command, { timeoutMs: run.limitMs }),
+    printNote,
+  );
   const roles = await settledRoles(client, run);
   const isWhole = obstacles.length === 0 && roles.every(({ wantedState, state }) => !isMissing(wantedState, state));
   if (run.isJson) json({ ...plan, obstacles, roles });
@@ -38,10 +42,11 @@ export async function runRestore(client: ClusterClient, plan: RestorePlan, run: 
         roles.map((role) => rowOf(role, obstacles)),
       ),
     );
-  if (isWhole) return talk(plan.commands.length === 0 ? "The cluster matches the backup." : "Everything is restored.");
+  if (isWhole)
+    return printNote(plan.commands.length === 0 ? "The cluster matches the backup." : "Everything is restored.");
   const missing = obstacles.filter(({ outcome }) => outcome.startsWith("not restored")).map(({ what }) => what);
-  if (missing.length > 0) talk(`Not restored: ${list(missing)}.`);
-  talk("The restore is incomplete. Fix what is listed, then repeat the command: it does only what is left.");
+  if (missing.length > 0) printNote(`Not restored: ${list(missing)}.`);
+  printNote("The restore is incomplete. Fix what is listed, then repeat the command: it does only what is left.");
   process.exitCode = INCOMPLETE_EXIT_CODE;
 }
 

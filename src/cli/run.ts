@@ -16,12 +16,12 @@ const SUGGESTIONS_MAX = 6;
  * @throws MusterError for everything that goes wrong; nothing when help was asked for
  */
 export async function run(typed: readonly string[], create: () => Program): Promise<void> {
-  const words = resolveAliases(typed);
+  const args = resolveAliases(typed);
   const program = create();
-  const listed = fullHelpTarget(program, words);
+  const listed = fullHelpTarget(program, args);
   if (listed !== undefined) return outputFullHelp(listed);
   try {
-    await program.parseAsync(words, { from: "user" });
+    await program.parseAsync(args, { from: "user" });
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return;
     // A noun without a verb: its help was shown.
@@ -29,17 +29,17 @@ export async function run(typed: readonly string[], create: () => Program): Prom
       process.exitCode = USAGE_EXIT_CODE;
       return;
     }
-    if (error instanceof CommanderError && error.code === "commander.unknownCommand") refuseBareVerb(program, words);
+    if (error instanceof CommanderError && error.code === "commander.unknownCommand") refuseBareVerb(program, args);
     const known = error instanceof CommanderError ? usageError(error) : MusterError.from(error);
-    throw withHelp(known, typedCommand(program, words));
+    throw withHelp(known, typedCommand(program, args));
   }
 }
 
 /** The command whose subcommands `muster [NOUN…] --help --all` lists. Undefined for any other command line. */
-function fullHelpTarget(program: Program, words: readonly string[]): Program | undefined {
-  if (!words.includes("--all")) return undefined;
+function fullHelpTarget(program: Program, args: readonly string[]): Program | undefined {
+  if (!args.includes("--all")) return undefined;
   let command: Program | undefined = program;
-  for (const word of words.filter((one) => !["--all", "--help", "-h"].includes(one)))
+  for (const word of args.filter((one) => !["--all", "--help", "-h"].includes(one)))
     command = command?.commands.find((one) => one.name() === word);
   return command?.commands.length === 0 ? undefined : command;
 }
@@ -65,9 +65,9 @@ function refuseBareVerb(program: Program, [verb = "", ...rest]: readonly string[
 }
 
 /** Whether the words have the options and the number of arguments that the command takes. Runs nothing. */
-function accepts(command: Program, words: readonly string[]): boolean {
+function accepts(command: Program, args: readonly string[]): boolean {
   try {
-    const { operands, unknown } = command.parseOptions([...words]);
+    const { operands, unknown } = command.parseOptions([...args]);
     const expected = command.registeredArguments;
     return (
       unknown.length === 0 &&
@@ -81,10 +81,10 @@ function accepts(command: Program, words: readonly string[]): boolean {
 }
 
 /** The command that was typed, as far as its words are commands: "muster role move". */
-function typedCommand(program: Program, words: readonly string[]): string {
+function typedCommand(program: Program, args: readonly string[]): string {
   const names = [program.name()];
   let command: Program | undefined = program;
-  for (const word of words) {
+  for (const word of args) {
     command = command.commands.find((one) => one.name() === word);
     if (command === undefined) break;
     names.push(word);

@@ -2,7 +2,7 @@ import { nextOf, settle as settleWith } from "../client/settle.ts";
 import type { Reader } from "../client/settle.ts";
 import type { Pending } from "../model/commands/declaration.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import { tellWhenInterrupted } from "./interruption.ts";
+import { printWhenInterrupted } from "./interruption.ts";
 
 /** With the command that undoes it, which is printed on Ctrl-C. */
 export type Sent = Pending & { readonly undo?: string };
@@ -11,5 +11,5 @@ export type Sent = Pending & { readonly undo?: string };
 export function settle(client: Reader, sent: Sent, untilMs: number, report?: (text: string) => void): Promise<string> {
   const undo = sent.undo === undefined ? "" : ` To undo it: ${sent.undo}`;
   const text = `Stopped waiting. The operation continues in the cluster. Check its progress: ${nextOf(sent)}${undo}`;
-  return tellWhenInterrupted(text, () => settleWith(client, sent, { limitMs: untilMs - monotonicMs(), report }));
+  return printWhenInterrupted(text, () => settleWith(client, sent, { limitMs: untilMs - monotonicMs(), report }));
 }

@@ -12,7 +12,7 @@ import type { GroupView, HoldView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { CommonOptions } from "./common.ts";
 import { askNodeItself, connectAndSee } from "./connect.ts";
-import { exitAsChecked, healthPart, LEVEL_WORDS, nextHelp } from "./health.ts";
+import { exitAsChecked, healthPart, LEVEL_LABELS, nextHelp } from "./health.ts";
 import type { CheckLevel } from "./health.ts";
 import { data, json, list, table } from "./output.ts";
 import { upgradeLines } from "./upgrade-lines.ts";
@@ -115,7 +115,7 @@ function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups:
     ...stopLines(cluster),
     ...upgradeLines(cluster),
     answeredBy.phase === "active"
-      ? `Cluster ${cluster.name} ${LEVEL_WORDS[health.level]}: ${counts}.`
+      ? `Cluster ${cluster.name} ${LEVEL_LABELS[health.level]}: ${counts}.`
       : `Cluster ${cluster.name} is not healthy: ${answeredBy.node} is in no active view.`,
     tableOfStates(
       ["NODE", "STATE", "ROLES"],
@@ -154,8 +154,8 @@ function tableOfStates(heading: readonly string[], rows: readonly (readonly stri
 }
 
 /** Only where something is to be explained: that a node is up needs no reason. */
-function whyOfNode({ state, reason, says, stopping }: AskedNode): string {
-  if (says !== null) return `${reason.text} It reports: ${says}`;
+function whyOfNode({ state, reason, says: ownReason, stopping }: AskedNode): string {
+  if (ownReason !== null) return `${reason.text} It reports: ${ownReason}`;
   const isThere = (state === "Up" && !stopping) || state === "Paused";
   return isThere && ["joined", "resumed"].includes(reason.rule) ? "" : reason.text;
 }

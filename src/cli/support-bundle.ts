@@ -14,7 +14,7 @@ import { print, timeoutMs } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
 import { INTERRUPTED, withInterruption } from "./interruption.ts";
-import { table, talk } from "./output.ts";
+import { table, printNote } from "./output.ts";
 import { parseTime } from "./times.ts";
 
 export interface BundleOptions extends ChangeOptions {
@@ -45,7 +45,7 @@ export async function supportBundle(given: string | undefined, options: BundleOp
     if (request.dryRun) {
       const nodes = await gather(plan, null, signal);
       print(options, { file, dryRun: true, ...about, nodes }, () => indexText(nodes));
-      return talk(`Nothing was written. The archive would be ${file}.`);
+      return printNote(`Nothing was written. The archive would be ${file}.`);
     }
     const nodes = await writeArchive(file, name, async (place) => {
       const found = await gather(plan, place, signal);
@@ -54,15 +54,15 @@ export async function supportBundle(given: string | undefined, options: BundleOp
       return found;
     });
     print(options, { file, ...about, nodes }, () => file);
-    talk("index.txt in the archive lists every part, and why any is missing.");
-    talk(
+    printNote("index.txt in the archive lists every part, and why any is missing.");
+    printNote(
       request.roleOutput
         ? "It has the output of roles, which may hold their own secrets. Read it before you share it."
         : "It has names and addresses. Secrets and the output of roles were left out.",
     );
   }).catch((error: unknown) => {
     if ((error as Error).name !== "AbortError") throw error;
-    talk("Interrupted. Nothing was written.");
+    printNote("Interrupted. Nothing was written.");
     process.exitCode = INTERRUPTED;
   });
 }
@@ -99,12 +99,12 @@ async function gather(plan: Plan, place: string | null, interrupted: AbortSignal
     errors.push(late.aborted ? new MusterError("MUSTER_TIMEOUT", { timeoutMs: limitMs }) : error);
     return late.aborted ? `it did not finish within ${duration(limitMs)} (--timeout)` : (error as Error).message;
   };
-  talk(`Asking ${nodes.join(", ")}, for at most ${duration(limitMs)}.`);
+  printNote(`Asking ${nodes.join(", ")}, for at most ${duration(limitMs)}.`);
   const found = await Promise.all(
     nodes.map(async (node) => {
       const lines = linesOf(node, AbortSignal.any([interrupted, late]));
       const result = await receive(node, lines, place === null ? null : join(place, node), explain);
-      if (!interrupted.aborted) talk(progressText(result));
+      if (!interrupted.aborted) printNote(progressText(result));
       return result;
     }),
   );

@@ -1,5 +1,5 @@
 import type { TokenOutcome } from "../model/procedures/tokens.ts";
-import { data, json, talk } from "./output.ts";
+import { data, json, printNote } from "./output.ts";
 import type { Adaptation } from "./procedures.ts";
 
 /** Prints only the token to the standard output, so that a script can capture it. @param advice how to use it */
@@ -9,7 +9,7 @@ export function printingToken(advice: (expiresAtWallMs: number) => string): Adap
       if (options.json === true) json({ token, expiresAtWallMs });
       if (options.dryRun === true) return;
       if (options.json !== true) data(token);
-      talk(advice(expiresAtWallMs));
+      printNote(advice(expiresAtWallMs));
     },
   };
 }

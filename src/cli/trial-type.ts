@@ -8,13 +8,13 @@ import type { OwnType } from "./own-type.ts";
 
 /** `try --type FILE`: the author of a resource type sees it fail over, and again after each change. */
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const RELOAD_LIMIT_MS = 70_000;
 
-/** The role's main resource, of this type: a resource of this type. @param words NAME=VALUE */
-export async function partOfType(file: string, words: readonly string[]): Promise<RolePart & OwnType> {
+/** The role's main resource, of this type: a resource of this type. @param args NAME=VALUE */
+export async function partOfType(file: string, args: readonly string[]): Promise<RolePart & OwnType> {
   const own = await loadOwnType(file, "--type");
-  const { properties, privateProperties = {} } = valuesFor(own.record, words);
+  const { properties, privateProperties = {} } = valuesFor(own.record, args);
   return { ...own, word: "resource", type: own.record.name, properties, privateProperties };
 }
 
@@ -33,7 +33,7 @@ export function followType(
   cluster: LocalCluster,
   { module }: OwnType,
   group: string,
-  say: (text: string) => void,
+  print: (text: string) => void,
 ): () => void {
   let last = Promise.resolve();
   const reload = async (): Promise<void> => {
@@ -42,12 +42,12 @@ export function followType(
       await loadOwnType(module, "--type");
       await reloadType(cluster, module);
       await cluster.client().run("role restart", { group });
-      say(`${module} has changed: '${group}' is restarted with it.`);
+      print(`${module} has changed: '${group}' is restarted with it.`);
     } catch (error) {
-      say(`${module} has changed, and is not used: ${error instanceof Error ? error.message : String(error)}`);
+      print(`${module} has changed, and is not used: ${error instanceof Error ? error.message : String(error)}`);
     }
   };
-  watchFile(module, { interval: LOOK_MS }, (now, before) => {
+  watchFile(module, { interval: POLL_MS }, (now, before) => {
     if (now.mtimeMs !== before.mtimeMs && now.mtimeMs > 0) last = last.then(reload);
   });
   return () => unwatchFile(module);

@@ -2,7 +2,7 @@ import type { ClusterClient } from "../client/cluster-client.ts";
 import type { UnitFix } from "../model/findings.ts";
 import { print } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
-import { list, table, talk } from "./output.ts";
+import { list, table, printNote } from "./output.ts";
 
 /** Services may take their time to stop. */
 const FIX_LIMIT_MS = 130_000;
@@ -31,7 +31,7 @@ export async function fix(client: ClusterClient, options: ChangeOptions): Promis
     () => worth.map(({ node }) => node),
   );
   for (const name of unasked)
-    talk(`${name} is down and was not checked. A copy may still run there. Next: muster node start ${name}`);
-  if (isDry) talk("Nothing was changed.");
+    printNote(`${name} is down and was not checked. A copy may still run there. Next: muster node start ${name}`);
+  if (isDry) printNote("Nothing was changed.");
   if (nodes.some(({ problems }) => problems.length > 0)) process.exitCode = 1;
 }

@@ -3,7 +3,7 @@ import { findShared, whyUnavailable } from "../client/disk-choice.ts";
 import type { DisksOfNode } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
-import { talk } from "./output.ts";
+import { printNote } from "./output.ts";
 
 /** The nodes read every device. */
 const SCAN_LIMIT_MS = 130_000;
@@ -26,6 +26,6 @@ export async function withDiskId<Witness extends { readonly properties: Property
   const able = disk.sightings.filter(({ drivers }) => drivers.includes("scsi")).map(({ node }) => node);
   // If no node can use it, the service reports why.
   for (const { node } of able.length === 0 ? [] : nodes.filter((one) => !able.includes(one.node)))
-    talk(`Warning: ${node} does not see this disk or has no sg_persist, and cannot use the vote of the witness.`);
+    printNote(`Warning: ${node} does not see this disk or has no sg_persist, and cannot use the vote of the witness.`);
   return { ...witness, properties: { ...witness.properties, Device: disk.id } };
 }

@@ -47,8 +47,8 @@ export class ClusterClient extends ApiClient {
    * @param about the name or id of what the question is about; none for a list
    * @throws MusterError MUSTER_…_NOT_FOUND, MUSTER_NO_QUORUM, MUSTER_NOT_REACHABLE
    */
-  ask<Name extends QueryName>(question: Name, about?: string, options: AskOptions = {}): Promise<AnswerOf<Name>> {
-    const path = queries[question].path.replace(/:\w+/, () => encodeURIComponent(about ?? ""));
+  ask<Name extends QueryName>(query: Name, about?: string, options: AskOptions = {}): Promise<AnswerOf<Name>> {
+    const path = queries[query].path.replace(/:\w+/, () => encodeURIComponent(about ?? ""));
     return this.get<AnswerOf<Name>>(`/v1${path}`, {
       query: { consistent: options.consistent === true ? "true" : undefined },
       timeoutMs: options.timeoutMs,
@@ -62,7 +62,7 @@ export class ClusterClient extends ApiClient {
    * @throws MusterError the refusal: nothing was changed; MUSTER_TIMEOUT when it may still take effect
    */
   async run<Name extends NameOfCommand>(name: Name, fields: FieldsOf<Name>, options: RunOptions = {}): Promise<Done> {
-    const { namedCommands } = await import("../model/commands/words.ts");
+    const { namedCommands } = await import("../model/commands/syntax.ts");
     const { verb, named } = namedCommands.get(name)!;
     return this.command({ ...named.sets, ...fields, verb } as unknown as Command, options);
   }

@@ -47,9 +47,9 @@ function checkApart(first: Device, second: Device): void {
 }
 
 /** The smaller comes first, because it sets the size. @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function copiesToCreate(scan: Scan, words: readonly string[], force: boolean): string[] {
-  if (words.length !== 2) throw invalid("--copy", "give it twice, once for each of two nodes");
-  const devices = words.map((word) => findDevice(scan, word));
+export function copiesToCreate(scan: Scan, args: readonly string[], force: boolean): string[] {
+  if (args.length !== 2) throw invalid("--copy", "give it twice, once for each of two nodes");
+  const devices = args.map((word) => findDevice(scan, word));
   checkApart(devices[0]!, devices[1]!);
   for (const device of devices) checkUsable(scan, device, force);
   return devices.sort((left, right) => left.sizeBytes - right.sizeBytes).map(({ copy }) => copy);
@@ -86,7 +86,7 @@ export function copyToReplace(
  * As {@link copyToReplace}, but a device with the id of the old copy is checked as well, unless DRBD already uses it:
  * on another machine, the same path is another device.
  */
-export function copyOnNewMachine(scan: Scan, disk: DiskView, word: string, force: boolean): string {
+export function copyOnNewHost(scan: Scan, disk: DiskView, word: string, force: boolean): string {
   const { node, problem } = findDevice(scan, word);
   const copies = disk.copies.map((one) => (one.node === node && problem === null ? { ...one, device: "" } : one));
   return copyToReplace(scan, { ...disk, copies }, word, undefined, force).copy;

@@ -13,7 +13,7 @@ export interface SharedDisk {
   readonly sightings: readonly (SeenDisk & { readonly node: string })[];
 }
 
-export interface DiskWish {
+export interface DiskRequest {
   readonly name: string;
   /** Its id, or the path of its device on a node. */
   readonly disk: string;
@@ -65,15 +65,15 @@ export function driversOf({ sightings }: SharedDisk): DiskDriverName[] {
 }
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function commandToAdd(nodes: readonly DisksOfNode[], wish: DiskWish): CommandOf<"disk.add"> {
-  const disk = findShared(nodes, wish.disk);
+export function commandToAdd(nodes: readonly DisksOfNode[], request: DiskRequest): CommandOf<"disk.add"> {
+  const disk = findShared(nodes, request.disk);
   const problem = whyUnavailable(disk);
   if (problem !== null) throw invalid("disk", problem);
   const able = driversOf(disk);
-  const driver = wish.driver ?? able[0];
+  const driver = request.driver ?? able[0];
   if (driver === undefined || !able.includes(driver))
     throw invalid("--driver", `this disk can be used with: ${able.join(", ") || "no driver"}`);
-  const { name, fileSystem, force } = wish;
+  const { name, fileSystem, force } = request;
   const { content } = disk.sightings[0]!;
   const command = { verb: "disk.add", name, id: disk.id, driver } as const;
   if (force === true || content.kind === "empty")

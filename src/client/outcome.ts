@@ -54,8 +54,8 @@ export function roleOutcome(
   if (role.queuedMoveTo !== null) return done(`The move of ${name} to ${role.queuedMoveTo} is queued: ${reason.text}`);
   if (role.wantedState === "Offline" && asked.settled === "online" && state === "Offline")
     return instead(`${name} is offline: ${reason.text}`);
-  if (isOnItsWay(seen, asked.settled)) return pending(standing(seen, "online", nowMs));
-  const where = `${name} is ${inWords(state)} on ${whereIs(role, "no node")}`;
+  if (isInTransition(seen, asked.settled)) return pending(standing(seen, "online", nowMs));
+  const where = `${name} is ${asText(state)} on ${whereIs(role, "no node")}`;
   if (state === "Failed") return failed(reason.text);
   const broken = resources.find((one) => one.state === "Failed");
   // The rest of the role works, and does not suffer from a resource that never has.
@@ -63,9 +63,9 @@ export function roleOutcome(
     return instead(`${where}: '${broken.name}' has failed. ${broken.reason.text}`);
   const nodes = placesOf(role);
   if (asked.node !== null && !nodes.some((node) => same(node, asked.node!)))
-    return instead(`${name} is not on ${asked.node}. It is ${inWords(state)} on ${whereIs(role, "no node")}`);
+    return instead(`${name} is not on ${asked.node}. It is ${asText(state)} on ${whereIs(role, "no node")}`);
   if (asked.settled === "moved" && asked.node === null && nodes.join() === before.join())
-    return instead(`${name} did not move. It is ${inWords(state)} on ${whereIs(role, "no node")}`);
+    return instead(`${name} did not move. It is ${asText(state)} on ${whereIs(role, "no node")}`);
   return done(where);
 }
 
@@ -90,7 +90,7 @@ function mayBeShortLived({ state, processId, reason, failures, privateProperties
   return reason.forMs < (isChecked ? CHECKED_STEADY_MS : STEADY_MS);
 }
 
-function isOnItsWay({ role, resources }: RoleSeen, settled: Settled): boolean {
+function isInTransition({ role, resources }: RoleSeen, settled: Settled): boolean {
   const { state, movingTo, reason } = role;
   if (movingTo !== null || state === "Pending" || state === "StateUnknown") return true;
   if (resources.some(mayBeShortLived)) return true;
@@ -132,7 +132,7 @@ function timeOfDay(wallMs: number): string {
 /** @param moves its role is on its way to another node */
 export function resourceOutcome(settled: Settled, one: ResourceView, moves: boolean, nowMs = Date.now()): Outcome {
   const { name, state, reason, wantedState } = one;
-  const where = `${name} is ${inWords(state)} on ${one.nodes.join(", ") || "no node"}`;
+  const where = `${name} is ${asText(state)} on ${one.nodes.join(", ") || "no node"}`;
   if (settled === "offline") {
     if (state === "Offline" || state === "Failed") return done(`${name} is offline`);
     return pending(`${name} is not offline yet: ${waitingFor(one, nowMs)}`);
@@ -142,8 +142,8 @@ export function resourceOutcome(settled: Settled, one: ResourceView, moves: bool
   if (state === "Online" && !isRestarting && !mayBeShortLived(one)) return done(where);
   if (state === "Failed" && !isRestarting && !moves) return failed(reason.text);
   if (state === "Offline" && wantedState === "Offline") return instead(`${name} is offline: ${reason.text}`);
-  const isUnderWay = state === "OnlinePending" || state === "OfflinePending";
-  return pending(`${name} is not online yet: ${isUnderWay ? waitingFor(one, nowMs) : reason.text}`);
+  const isInProgress = state === "OnlinePending" || state === "OfflinePending";
+  return pending(`${name} is not online yet: ${isInProgress ? waitingFor(one, nowMs) : reason.text}`);
 }
 
 /** @param left the roles that are still to leave the node, or to come back to it */
@@ -195,14 +195,14 @@ export function clusterStartOutcome(roles: readonly GroupView[]): Outcome {
   if (coming.length > 0) return pending(`Not online yet: ${list(missing.map(({ name }) => name))}`);
   const waiting = missing.filter(({ reason }) => reason.rule === "start order");
   const stuck = missing.find((role) => !waiting.includes(role));
-  if (stuck !== undefined) return instead(`${stuck.name} is ${inWords(stuck.state)}: ${stuck.reason.text}`);
+  if (stuck !== undefined) return instead(`${stuck.name} is ${asText(stuck.state)}: ${stuck.reason.text}`);
   return waiting.length === 0 ? done("") : pending(`Not online yet: ${list(waiting.map(({ name }) => name))}`);
 }
 
-function inWords(state: string): string {
-  const words: Readonly<Record<string, string>> = {
+function asText(state: string): string {
+  const labels: Readonly<Record<string, string>> = {
     PartialOnline: "partly online",
     StateUnknown: "in an unknown state",
   };
-  return words[state] ?? state.toLowerCase();
+  return labels[state] ?? state.toLowerCase();
 }

@@ -6,7 +6,6 @@ import type { DomainView } from "../model/domain.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
-import type { MachineView } from "../model/machine-requests.ts";
 import type { OperationView } from "../model/operations.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates.ts";
@@ -27,6 +26,7 @@ import type {
   ResourceTypeView,
   ResourceView,
 } from "../model/views.ts";
+import type { VmView } from "../model/vm-requests.ts";
 import type { VolumeView } from "../model/volumes.ts";
 
 /** The cluster as the answering node sees it. */
@@ -48,12 +48,12 @@ export interface Query<Answer = unknown> {
   /** Below /v1; a part with a colon is a name. */
   readonly path: string;
   /** Its summary: "All roles". */
-  readonly words: string;
+  readonly description: string;
   /** For the compiler alone: there is no such value. */
   readonly Answer?: Answer;
 }
 
-const query = <Answer>(path: string, words: string): Query<Answer> => ({ path, words });
+const query = <Answer>(path: string, text: string): Query<Answer> => ({ path, description: text });
 
 /** By noun and verb, as people know them: "role list". */
 export const queries = {
@@ -75,8 +75,8 @@ export const queries = {
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Explain the state of a resource"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
-  "vm list": query<readonly MachineView[]>("/machines", "All virtual machines"),
-  "vm show": query<MachineView>("/machines/:group", "One virtual machine, with its hardware"),
+  "vm list": query<readonly VmView[]>("/machines", "All virtual machines"),
+  "vm show": query<VmView>("/machines/:group", "One virtual machine, with its hardware"),
   "volume list": query<readonly VolumeView[]>("/volumes", "All shared volumes, with their state on each node"),
   "share list": query<readonly FileServerView[]>("/file-servers", "All file servers, with their shares and users"),
   "operation list": query<readonly OperationView[]>("/operations", "Running and recent operations, oldest first"),
@@ -113,5 +113,5 @@ export type AnswerOf<Name extends QueryName> = (typeof queries)[Name] extends Qu
 
 /** A client that can query a cluster, in a program or a page. */
 export interface Asker {
-  ask<Name extends QueryName>(question: Name, about?: string): Promise<AnswerOf<Name>>;
+  ask<Name extends QueryName>(queryName: Name, about?: string): Promise<AnswerOf<Name>>;
 }

@@ -20,16 +20,16 @@ export async function applyRestore(
   const obstacles = [...plan.obstacles];
   const incomplete = new Set<string>();
   const roleOfResource = new Map<string, string>();
-  for (const { command, words } of plan.commands) {
+  for (const { command, words: text } of plan.commands) {
     if (command.verb === "resource.create") roleOfResource.set(command.name, command.group);
     const role = roleOf(command, roleOfResource);
     if (command.verb.endsWith(".online") && role !== undefined && incomplete.has(role)) continue;
-    report(words);
+    report(text);
     await send(command).catch((error: unknown) => {
       const { code, message } = MusterError.from(error);
       if (FATAL.has(code)) throw error;
       report(`  failed: ${message}`);
-      obstacles.push({ what: words, problem: message, outcome: "not restored" });
+      obstacles.push({ what: text, problem: message, outcome: "not restored" });
       if (role !== undefined) incomplete.add(role);
     });
   }

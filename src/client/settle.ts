@@ -2,7 +2,7 @@ import type { Pending, Settled } from "../model/commands/declaration.ts";
 import type { Declaration } from "../model/commands/declaration.ts";
 import { commands } from "../model/commands/index.ts";
 import type { Command } from "../model/commands/index.ts";
-import { subjectOf } from "../model/commands/option-words.ts";
+import { subjectOf } from "../model/commands/option-syntax.ts";
 import { duration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 import { EventCatalogue } from "../model/events.ts";
@@ -92,7 +92,7 @@ export async function settle(client: Reader, sent: Pending, options: WaitOptions
   const failures = options.report && new Failures(client, sent, report);
   for (;;) {
     const isProgressDue = performance.now() >= progressMs;
-    const { kind, text } = await look(client, sent, isLate || isProgressDue);
+    const { kind, text } = await lastCheck(client, sent, isLate || isProgressDue);
     const { noun, name } = sent;
     await failures?.report(kind !== "pending");
     if (kind === "done") {
@@ -132,14 +132,14 @@ async function untilMounted(client: Asker, name: string, untilMs: number, signal
 class Failures {
   readonly #client: Reader;
   readonly #sent: Pending;
-  readonly #tell: (text: string) => void;
+  readonly #report: (text: string) => void;
   readonly #reported = new Set<string>();
   #askMs = performance.now() + FAILURES_EVERY_MS;
 
-  constructor(client: Reader, sent: Pending, tell: (text: string) => void) {
+  constructor(client: Reader, sent: Pending, report: (text: string) => void) {
     this.#client = client;
     this.#sent = sent;
-    this.#tell = tell;
+    this.#report = report;
   }
 
   /** @param isLast the command has finished, so it asks even if it has just asked */
@@ -151,7 +151,7 @@ class Failures {
     for (const { id, code, text } of events) {
       if (code !== EventCatalogue.ResourceFailed.code || this.#reported.has(id)) continue;
       this.#reported.add(id);
-      this.#tell(text);
+      this.#report(text);
     }
   }
 }
@@ -174,15 +174,15 @@ export function nextOf({ noun, name }: Pending): string {
 }
 
 /** @param isWhole also fetch details that only the report needs */
-function look(client: Reader, { settled, noun, name, node, before }: Pending, isWhole: boolean): Promise<Outcome> {
+function lastCheck(client: Reader, { settled, noun, name, node, before }: Pending, isWhole: boolean): Promise<Outcome> {
   const asked: Asked = { settled, node };
   switch (noun) {
     case "role":
       return roleSeen(client, name, isWhole).then((seen) => roleOutcome(asked, before, seen));
     case "resource":
-      return lookAtResource(client, settled, name);
+      return checkResource(client, settled, name);
     case "node":
-      return lookAtNode(client, settled, name, isWhole);
+      return checkNode(client, settled, name, isWhole);
     default:
       if (settled === "started") return client.ask("role list").then(clusterStartOutcome);
       return client.ask("cluster show").then(settled === "stopped" ? clusterStopOutcome : holdOutcome);
@@ -197,13 +197,13 @@ async function roleSeen(client: Reader, name: string, isWhole: boolean): Promise
   return { role: await client.ask("role show", name), resources };
 }
 
-async function lookAtResource(client: Reader, settled: Settled, name: string): Promise<Outcome> {
+async function checkResource(client: Reader, settled: Settled, name: string): Promise<Outcome> {
   const one = await client.ask("resource show", name);
   const moves = one.state === "Failed" && (await client.ask("role show", one.group)).movingTo !== null;
   return resourceOutcome(settled, one, moves);
 }
 
-async function lookAtNode(client: Reader, settled: Settled, name: string, isWhole: boolean): Promise<Outcome> {
+async function checkNode(client: Reader, settled: Settled, name: string, isWhole: boolean): Promise<Outcome> {
   const node = await client.ask("node show", name);
   if (!isWhole) return nodeOutcome(settled, node, []);
   const comes = ({ movingTo }: GroupView): boolean => movingTo !== null && same(movingTo, node.name);

@@ -38,7 +38,7 @@ const SQLITE_IOERR_SHORT_READ = 522;
 /** A checkpoint is made when the write-ahead log has about this many pages of 4 KiB. */
 const CHECKPOINT_PAGES = 1000;
 /** The number of commits between two checks of the log's length. */
-const CHECKPOINT_LOOK_COMMITS = 64;
+const COMMITS_PER_CHECKPOINT_CHECK = 64;
 
 /** A damaged file, and a race with another process over it, and one more. */
 const OPEN_ATTEMPTS = 3;
@@ -60,7 +60,7 @@ export class Store {
   readonly #statements: Statements;
   /** The write-ahead log, open to be synced: it is the same file for as long as the store is open. */
   readonly #log: number;
-  #commitsSinceLook = 0;
+  #commitsSinceCheck = 0;
   /** The last entry that was stored: the next one follows it. */
   #newest: { readonly sequence: number; readonly epoch: number } | null = null;
 
@@ -136,8 +136,8 @@ export class Store {
    * @throws MusterError when the disk failed. A full disk is not a failure here: the log keeps everything
    */
   checkpointIfDue(): void {
-    if (++this.#commitsSinceLook < CHECKPOINT_LOOK_COMMITS) return;
-    this.#commitsSinceLook = 0;
+    if (++this.#commitsSinceCheck < COMMITS_PER_CHECKPOINT_CHECK) return;
+    this.#commitsSinceCheck = 0;
     try {
       const length = this.#database.prepare("PRAGMA wal_checkpoint(NOOP)").get() as { log: number };
       if (length.log >= CHECKPOINT_PAGES) this.#database.exec("PRAGMA wal_checkpoint(PASSIVE)");

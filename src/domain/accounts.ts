@@ -19,7 +19,7 @@ const WORKSTATION = 0x1000;
 /** The container for new computers, wherever an administrator has redirected it. */
 const COMPUTERS_GUID = "aa312825768811d1aded00c04fd8d5cd";
 
-export interface AccountWish {
+export interface AccountRequest {
   /** In upper case, without `$`. */
   readonly name: string;
   /** Becomes its description, by which its owner recognizes it later. */
@@ -29,7 +29,7 @@ export interface AccountWish {
 }
 
 /** The plan of {@link claimAccount}. */
-export interface Claim extends Pick<AccountWish, "name" | "mark"> {
+export interface Claim extends Pick<AccountRequest, "name" | "mark"> {
   readonly dn: string;
   /** Its userAccountControl when it was checked; null = it does not exist. */
   readonly flags: number | null;
@@ -56,7 +56,7 @@ export function isMarked(account: Entry, mark: string): boolean {
  *
  * @throws MusterError MUSTER_DOMAIN_NAME_IN_USE, MUSTER_DOMAIN_RIGHT_MISSING, MUSTER_INVALID_ARGUMENT
  */
-export async function planClaim(session: Session, { name, mark, container }: AccountWish): Promise<Claim> {
+export async function planClaim(session: Session, { name, mark, container }: AccountRequest): Promise<Claim> {
   const lacks = (right: string, object: string): MusterError =>
     new MusterError("MUSTER_DOMAIN_RIGHT_MISSING", { user: session.user, right, object, name });
   const account = await findAccount(session, name);
@@ -151,7 +151,7 @@ export async function provisionMember(session: Session, { name }: Claim, workgro
     `savefile=${file}`,
     `--option=workgroup=${workgroup}`,
     `--option=netbios name=${name}`,
-    ...session.sambaWords,
+    ...session.sambaArgs,
     // Samba 4.22 would ignore KRB5CCNAME here, and try to log on as root.
     `--use-krb5-ccache=${session.ticketCache}`,
   ]);

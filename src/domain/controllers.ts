@@ -22,8 +22,8 @@ export async function findController(domain: string): Promise<Controller> {
   const unreachable = (problem: string): MusterError =>
     new MusterError("MUSTER_DOMAIN_UNREACHABLE", { domain, problem });
   // Node's own resolver rejects the SRV records of Samba's name server (EBADRESP).
-  const words = ["+short", "+time=2", "+tries=2", `_ldap._tcp.dc._msdcs.${domain}.`, "SRV"];
-  const { isOk, output } = await runDomainProgram("dig", words, {}, "");
+  const args = ["+short", "+time=2", "+tries=2", `_ldap._tcp.dc._msdcs.${domain}.`, "SRV"];
+  const { isOk, output } = await runDomainProgram("dig", args, {}, "");
   const listed = [...output.matchAll(/^(\d+) \d+ (\d+) (\S+)\.$/gm)]
     .map(([, priority, port, name]) => ({ priority: Number(priority), port: Number(port), name: name! }))
     .filter(({ name }) => isDomainName(name))

@@ -17,7 +17,7 @@ export async function findEntry(
   attributes: readonly string[],
 ): Promise<Entry | null> {
   const scope = filter === null ? ["--scope=base", "(objectClass=*)"] : ["--scope=sub", filter];
-  const result = await session.run("ldbsearch", [...wordsOf(session), `--basedn=${base}`, ...scope, ...attributes]);
+  const result = await session.run("ldbsearch", [...argsOf(session), `--basedn=${base}`, ...scope, ...attributes]);
   if (result.isOk) return readEntries(result.output)[0] ?? null;
   if (/LDAP_NO_SUCH_OBJECT|LDAP_INVALID_DN_SYNTAX|LDAP_REFERRAL|invalid basedn/.test(result.output + result.problem))
     return null;
@@ -32,7 +32,7 @@ export async function writeEntry(
   lines: readonly string[],
 ): Promise<void> {
   const ldif = [line("dn", dn), `changetype: ${type}`, ...lines, ""].join("\n");
-  const { isOk, problem } = await session.run("ldbmodify", wordsOf(session), ldif);
+  const { isOk, problem } = await session.run("ldbmodify", argsOf(session), ldif);
   if (!isOk) throw session.refusal(`${type} ${dn}`, problem);
 }
 
@@ -44,6 +44,6 @@ export async function readWorkgroup(session: Session): Promise<string> {
   return checkWorkgroup("domain", entry?.["netbiosname"]?.[0] ?? "");
 }
 
-function wordsOf(session: Session): string[] {
-  return [...session.sambaWords, `--url=ldap://${session.controller.name}`];
+function argsOf(session: Session): string[] {
+  return [...session.sambaArgs, `--url=ldap://${session.controller.name}`];
 }

@@ -35,12 +35,12 @@ export function requirePrograms(): void {
 /** @param input the only way to give a program a secret */
 export async function runDomainProgram(
   program: Program,
-  words: readonly string[],
+  args: readonly string[],
   environment: Readonly<Record<string, string>>,
   input: string,
 ): Promise<ProgramResult> {
   const options = { directory: "/", environment: { ...environment, PATH: SYSTEM_PATH, LC_ALL: "C.UTF-8" }, input };
-  const result = await runProgram(program, words, LIMIT_MS, options).catch((error: Error) => error);
+  const result = await runProgram(program, args, LIMIT_MS, options).catch((error: Error) => error);
   if (result instanceof Error) return { isOk: false, output: "", problem: result.message };
   const { code, killedFor, output, errors } = result;
   const message = (errors.trim() || output.trim()).replaceAll(/\s+/g, " ").slice(-PROBLEM_MAX);

@@ -46,7 +46,7 @@ export class Session {
   }
 
   /** The options that make a program of Samba use the ticket. */
-  get sambaWords(): readonly string[] {
+  get sambaArgs(): readonly string[] {
     return [`--configfile=${join(this.directory, "smb.conf")}`, "--use-kerberos=required"];
   }
 
@@ -54,20 +54,20 @@ export class Session {
   async logOn(user: string, password: string): Promise<void> {
     const { domain } = this;
     const principal = `${user}@${domain.toUpperCase()}`;
-    const { isOk, problem: said } = await this.run("kinit", ["-l", "15m", "--", principal], `${password}\n`);
-    const problem = said.replace(/^kinit: | while getting initial credentials.*$/g, "");
+    const { isOk, problem: output } = await this.run("kinit", ["-l", "15m", "--", principal], `${password}\n`);
+    const problem = output.replace(/^kinit: | while getting initial credentials.*$/g, "");
     if (/Cannot contact any KDC|did not exit/.test(problem))
       throw new MusterError("MUSTER_DOMAIN_UNREACHABLE", { domain, problem });
     if (!isOk) throw new MusterError("MUSTER_DOMAIN_LOGON", { domain, user, principal, problem });
     this.#user = user;
   }
 
-  run(program: Program, words: readonly string[], input = ""): Promise<ProgramResult> {
+  run(program: Program, args: readonly string[], input = ""): Promise<ProgramResult> {
     const environment = {
       KRB5_CONFIG: join(this.directory, "krb5.conf"),
       KRB5CCNAME: this.ticketCache,
     };
-    return runDomainProgram(program, words, environment, input);
+    return runDomainProgram(program, args, environment, input);
   }
 
   /** @param action continues "The controller did not" */

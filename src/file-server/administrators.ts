@@ -37,8 +37,8 @@ export class Administrators {
   }
 
   async #apply(): Promise<string | null> {
-    const rights = (...words: string[]): Promise<string> =>
-      runSambaTool(this.#site.layout, "net", ["sam", "rights", ...words, PRIVILEGE]);
+    const rights = (...args: string[]): Promise<string> =>
+      runSambaTool(this.#site.layout, "net", ["sam", "rights", ...args, PRIVILEGE]);
     const holders = (await rights("list")).toLowerCase().split("\n").filter(Boolean);
     const wanted = new Map(this.entries.map((entry) => [this.#sambaNameOf(entry).toLowerCase(), entry]));
     // An account that no longer has a name is listed by its SID, and can no longer log in.

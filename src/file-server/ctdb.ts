@@ -172,8 +172,8 @@ export class Ctdb {
     }
   }
 
-  #ask(...words: readonly string[]): Promise<ToolResult> {
-    return runTool(...inNamespace(this.#layout, ["ctdb", ...words]), CTDB_LIMIT_MS);
+  #ask(...args: readonly string[]): Promise<ToolResult> {
+    return runTool(...inNamespace(this.#layout, ["ctdb", ...args]), CTDB_LIMIT_MS);
   }
 
   async #whyNotJoined(): Promise<string | null> {

@@ -15,10 +15,10 @@ export class Daemon {
   #isStopping = false;
 
   /** @param name for messages */
-  constructor(context: ResourceContext, name: string, [program, words]: readonly [string, readonly string[]]) {
+  constructor(context: ResourceContext, name: string, [program, args]: readonly [string, readonly string[]]) {
     this.#context = context;
     const environment = { PATH: TOOL_PATH, LC_ALL: "C.UTF-8" };
-    this.#process = context.spawn(program, words, { environment, isBare: true, currentDirectory: "/" });
+    this.#process = context.spawn(program, args, { environment, isBare: true, currentDirectory: "/" });
     void this.#process.exited.then(({ code, signal }) => {
       // A killed program has no last words, and the output is that of all programs of the server.
       const line = signal === "SIGKILL" ? null : context.lastOutputLine(INFORMATIVE);

@@ -57,8 +57,8 @@ export class Ganesha {
       return;
     }
     mkdirSync(this.#site.recoveryRoot, { recursive: true });
-    const words = ["-F", "-L", "STDOUT", "-f", file, "-p", `${run}/ganesha.pid`];
-    const daemon = new Daemon(this.#context, PROGRAM, [PROGRAM, words]);
+    const args = ["-F", "-L", "STDOUT", "-f", file, "-p", `${run}/ganesha.pid`];
+    const daemon = new Daemon(this.#context, PROGRAM, [PROGRAM, args]);
     await daemon.untilReady(() => probeNfs(this.#site.address));
     this.#daemon = daemon;
   }

@@ -98,8 +98,8 @@ export class Membership {
     const { layout } = this.#site;
     writeWhole(`${layout.etc}/krb5.conf`, kerberosConfiguration(this.#domain, null), READABLE);
     if (this.#hasFirstPassword) await this.#takeFirstPassword();
-    const words = ["winbindd", "--foreground", "--no-process-group", "--debug-stdout", "--configfile", layout.smbConf];
-    this.#winbindd = new Daemon(this.#context, "winbindd", inNamespace(layout, words));
+    const args = ["winbindd", "--foreground", "--no-process-group", "--debug-stdout", "--configfile", layout.smbConf];
+    this.#winbindd = new Daemon(this.#context, "winbindd", inNamespace(layout, args));
     await this.#winbindd.untilReady(async () =>
       (await this.#wbinfo("--ping")) === null ? null : "winbindd is starting",
     );
@@ -145,18 +145,8 @@ export class Membership {
     if (this.#winbindd === null) return false;
     const { layout } = this.#site;
     // Kerberos alone, because Samba's other commands skip a controller that has just failed.
-    const words = [
-      "env",
-      "KRB5CCNAME=MEMORY:",
-      "net",
-      "--configfile",
-      layout.smbConf,
-      "ads",
-      "kerberos",
-      "kinit",
-      "-P",
-    ];
-    const { code, output, errors } = await runTool(...inNamespace(layout, words), LOGON_LIMIT_MS);
+    const args = ["env", "KRB5CCNAME=MEMORY:", "net", "--configfile", layout.smbConf, "ads", "kerberos", "kinit", "-P"];
+    const { code, output, errors } = await runTool(...inNamespace(layout, args), LOGON_LIMIT_MS);
     return code !== 0 && REFUSED.test(output + errors);
   }
 
@@ -165,9 +155,9 @@ export class Membership {
     const { layout } = this.#site;
     const file = `${layout.run}/domain-join`;
     writeWhole(file, Buffer.from(`\ufeff${this.#join}\0`, "utf16le"));
-    const words = ["net", "--configfile", layout.smbConf, "offlinejoin", "requestodj", `loadfile=${file}`, "--no-pass"];
+    const args = ["net", "--configfile", layout.smbConf, "offlinejoin", "requestodj", `loadfile=${file}`, "--no-pass"];
     try {
-      await this.#once("its domain account cannot be set up", "taken", words);
+      await this.#once("its domain account cannot be set up", "taken", args);
     } finally {
       rmSync(file, { force: true });
     }
@@ -176,8 +166,8 @@ export class Membership {
   /** @param what for the error @throws Error if the command fails */
   async #once(what: string, step: "taken" | "changed", command: readonly string[]): Promise<void> {
     const { layout, joinNote } = this.#site;
-    const words = [joinNote, this.#digest, step, ...inNamespace(layout, command).flat()];
-    await runScript(what, ONCE_SCRIPT, words, ONCE_LIMIT_MS);
+    const args = [joinNote, this.#digest, step, ...inNamespace(layout, command).flat()];
+    await runScript(what, ONCE_SCRIPT, args, ONCE_LIMIT_MS);
   }
 
   get #digest(): string {

@@ -42,6 +42,6 @@ export function removeNamespace({ run }: Layout): void {
 }
 
 /** The program and arguments that run a command as the server sees the machine. */
-export function inNamespace({ run }: Layout, command: readonly string[]): [program: string, words: string[]] {
+export function inNamespace({ run }: Layout, command: readonly string[]): [program: string, args: string[]] {
   return ["unshare", ["--mount", "--propagation", "slave", "sh", `${run}/enter`, ...command]];
 }

@@ -119,8 +119,8 @@ export class Samba {
     );
     await this.membership?.start();
     // It needs a session of its own, which the monitor gives it, and also the option.
-    const words = ["smbd", "--foreground", "--no-process-group", "--debug-stdout", "--configfile", layout.smbConf];
-    this.#smbd = new Daemon(this.#context, "smbd", inNamespace(layout, words));
+    const args = ["smbd", "--foreground", "--no-process-group", "--debug-stdout", "--configfile", layout.smbConf];
+    this.#smbd = new Daemon(this.#context, "smbd", inNamespace(layout, args));
     await this.#smbd.untilReady(() => this.problem());
   }
 
@@ -153,8 +153,8 @@ export class Samba {
     this.#written.set(file, text);
   }
 
-  #control(...words: readonly string[]): Promise<string> {
-    return runSambaTool(this.#site.layout, "smbcontrol", words);
+  #control(...args: readonly string[]): Promise<string> {
+    return runSambaTool(this.#site.layout, "smbcontrol", args);
   }
 
   /** Samba checks rights only when a client connects, and reads a user's groups only at the login. */

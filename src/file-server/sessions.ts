@@ -23,8 +23,8 @@ export type SmbStatus = Readonly<Record<string, unknown>>;
 export class TooMuchOutput extends Error {}
 
 /** Runs one of Samba's tools for the server. @throws Error if it fails */
-export async function runSambaTool(layout: Layout, program: string, words: readonly string[]): Promise<string> {
-  const command = inNamespace(layout, [program, "--configfile", layout.smbConf, ...words]);
+export async function runSambaTool(layout: Layout, program: string, args: readonly string[]): Promise<string> {
+  const command = inNamespace(layout, [program, "--configfile", layout.smbConf, ...args]);
   const { code, output, errors } = await runTool(...command, LIMIT_MS, { outputMax: OUTPUT_MAX });
   if (code !== 0) throw new Error(`${program} has failed (${errors})`);
   if (output.length >= OUTPUT_MAX) throw new TooMuchOutput(`${program} lists more than ${OUTPUT_MAX / 1024 ** 2} MiB`);

@@ -54,11 +54,11 @@ export async function checkSharePaths(
 ): Promise<SharePaths> {
   const rootOf = ({ path }: Share): string | undefined => roots.find((root) => isBelow(path, root));
   const inside = shares.filter((share) => rootOf(share) !== undefined);
-  const words = inside.flatMap((share) => {
+  const args = inside.flatMap((share) => {
     const root = rootOf(share)!;
     return [root, share.path.slice(root.length), ...(isNew(share) ? NEW_DIRECTORY[share.protocol] : ["", ""])];
   });
-  const output = words.length === 0 ? "" : await runScript("its shares cannot be read", SCRIPT, words, LIMIT_MS);
+  const output = args.length === 0 ? "" : await runScript("its shares cannot be read", SCRIPT, args, LIMIT_MS);
   const answers = output.split("\n");
   const found: SharePaths = { problems: new Map(), modes: new Map(), identities: new Map(), closed: new Set() };
   for (const share of shares) {

@@ -16,7 +16,7 @@ export interface WorkerOptions {
   readonly eventLimits: HistoryLimits;
 }
 
-export type Question =
+export type HistoryRequest =
   | { readonly what: "list"; readonly query: HistoryQuery }
   | { readonly what: "find"; readonly id: string }
   | { readonly what: "replayable"; readonly atMs: number }
@@ -39,7 +39,7 @@ export type ToWorker =
       readonly events: readonly ClusterEvent[];
       readonly snapshot: string | null;
     }
-  | { readonly type: "ask"; readonly number: number; readonly question: Question }
+  | { readonly type: "ask"; readonly number: number; readonly request: HistoryRequest }
   | { readonly type: "close" };
 
 export type FromWorker =

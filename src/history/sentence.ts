@@ -1,11 +1,11 @@
 import { commands } from "../model/commands/index.ts";
 import type { Command } from "../model/commands/index.ts";
-import { typedLine } from "../model/commands/words.ts";
+import { typedLine } from "../model/commands/syntax.ts";
 import type { HistoryEntry } from "../model/history.ts";
 import type { CoreInput, ReportedState } from "../model/inputs.ts";
 import { builtInDurations } from "../model/resource-types.ts";
 
-const stateWords: Readonly<Record<ReportedState, string>> = {
+const stateLabels: Readonly<Record<ReportedState, string>> = {
   online: "online",
   offline: "offline",
   failed: "failed",
@@ -47,7 +47,7 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
       if (input.command.verb === "domain.record") return "A node recorded the cluster's account in the domain.";
       return `${typed(input.command)} was carried out.`;
     case "report":
-      return `${nameOf(input.from.node)} reports that '${nameOf(input.resource)}' is ${stateWords[input.state]}.`;
+      return `${nameOf(input.from.node)} reports that '${nameOf(input.resource)}' is ${stateLabels[input.state]}.`;
     case "inventory":
       return `${nameOf(input.from.node)} reports what it runs: ${input.resources.length} resources.`;
     case "due":

@@ -9,7 +9,7 @@ import { EVENT_LIMITS, HISTORY_LIMITS, WAITING_MAX } from "./contract.ts";
 import type { HistoryLimits, HistoryQuery, HistoryStore, Replayable } from "./contract.ts";
 import type { EventQuery } from "./events.ts";
 import { asidePathOf } from "./messages.ts";
-import type { Answer, FromWorker, Question, ToWorker, WorkerOptions } from "./messages.ts";
+import type { Answer, FromWorker, HistoryRequest, ToWorker, WorkerOptions } from "./messages.ts";
 import { HistoryThread } from "./thread.ts";
 import type { FailoverQuery } from "./waterfall.ts";
 
@@ -42,7 +42,7 @@ export function createHistory(options: HistoryOptions): HistoryStore {
 
 class ThreadedHistory implements HistoryStore {
   readonly #options: HistoryOptions;
-  readonly #questions = new Map<
+  readonly #requests = new Map<
     number,
     { readonly resolve: (answer: Answer) => void; readonly reject: (error: Error) => void }
   >();
@@ -95,13 +95,13 @@ class ThreadedHistory implements HistoryStore {
         this.#under -= message.count;
         return;
       case "answer":
-        this.#questions.get(message.number)?.resolve(message.answer);
-        this.#questions.delete(message.number);
+        this.#requests.get(message.number)?.resolve(message.answer);
+        this.#requests.delete(message.number);
         return;
       case "failed":
         if (message.number === null) return this.#fail(message.error.message);
-        this.#questions.get(message.number)?.reject(MusterError.fromBody(message.error));
-        this.#questions.delete(message.number);
+        this.#requests.get(message.number)?.reject(MusterError.fromBody(message.error));
+        this.#requests.delete(message.number);
         return;
       default:
     }
@@ -114,8 +114,8 @@ class ThreadedHistory implements HistoryStore {
     this.#gap = { last: null };
     this.#unsent = [];
     this.#unsentEvents = [];
-    for (const { reject } of this.#questions.values()) reject(unavailable(problem));
-    this.#questions.clear();
+    for (const { reject } of this.#requests.values()) reject(unavailable(problem));
+    this.#requests.clear();
     if (this.#thread !== null) this.#options.onFailure(problem);
   }
 
@@ -177,21 +177,21 @@ class ThreadedHistory implements HistoryStore {
     if (this.#failure === null) this.#thread?.post(message);
   }
 
-  async #ask(question: Question): Promise<Answer> {
+  async #ask(request: HistoryRequest): Promise<Answer> {
     if (this.#failure !== null || this.#thread === null) throw unavailable(this.#failure ?? "the history is not open");
     this.#send(null);
     const number = (this.#lastNumber += 1);
     let timer: NodeJS.Timeout | undefined;
     const answered = new Promise<Answer>((resolve, reject) => {
-      this.#questions.set(number, { resolve, reject });
+      this.#requests.set(number, { resolve, reject });
       timer = setTimeout(() => reject(new MusterError("MUSTER_TIMEOUT", { timeoutMs: ANSWER_MS })), ANSWER_MS);
     });
-    this.#post({ type: "ask", number, question });
+    this.#post({ type: "ask", number, request });
     try {
       return await answered;
     } finally {
       clearTimeout(timer);
-      this.#questions.delete(number);
+      this.#requests.delete(number);
     }
   }
 

@@ -6,7 +6,7 @@ import { EventFile } from "./event-file.ts";
 import { readFailovers } from "./failovers.ts";
 import { HistoryFile } from "./file.ts";
 import { asidePathOf } from "./messages.ts";
-import type { Answer, FromWorker, Question, ToWorker, WorkerOptions } from "./messages.ts";
+import type { Answer, FromWorker, HistoryRequest, ToWorker, WorkerOptions } from "./messages.ts";
 
 /** The history thread: the only one that touches the file, so that nothing of the cluster waits for it. */
 
@@ -66,7 +66,7 @@ function handle(files: Files, message: ToWorker): void {
         files.history.record(message.entries, message.snapshot);
         return send({ type: "recorded", count: message.entries.length });
       case "ask":
-        return send({ type: "answer", number: message.number, answer: answer(files, message.question) });
+        return send({ type: "answer", number: message.number, answer: answer(files, message.request) });
       case "close":
         if (settling !== null) clearTimeout(settling);
         files.history.close();
@@ -92,19 +92,19 @@ function recordEvents(file: EventFile, events: readonly ClusterEvent[]): void {
   settling = setTimeout(() => file.settle(), SETTLE_MS);
 }
 
-function answer({ history, events }: Files, question: Question): Answer {
-  switch (question.what) {
+function answer({ history, events }: Files, request: HistoryRequest): Answer {
+  switch (request.what) {
     case "list":
-      return history.list(question.query);
+      return history.list(request.query);
     case "find":
-      return history.find(question.id);
+      return history.find(request.id);
     case "replayable":
-      return history.replayable(question.atMs);
+      return history.replayable(request.atMs);
     case "lastEntry":
-      return history.lastEntry(question.atMs);
+      return history.lastEntry(request.atMs);
     case "events":
-      return events.select(question.query);
+      return events.select(request.query);
     case "failovers":
-      return readFailovers({ history, events }, question.query);
+      return readFailovers({ history, events }, request.query);
   }
 }

@@ -3,7 +3,7 @@ import { networkInterfaces } from "node:os";
 import { ApiClient } from "../client/api-client.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import { version } from "../model/version.ts";
-import { machineAdapters } from "../network/adapters.ts";
+import { hostAdapters } from "../network/adapters.ts";
 import type { Adapter } from "../network/adapters.ts";
 import { virtualAddresses } from "../nlb/core/parameters.ts";
 import type { ClusterParameters, HostId, HostParameters } from "../nlb/core/parameters.ts";
@@ -25,7 +25,7 @@ import { programPath } from "../platform/programs.ts";
 import { fingerprint } from "../security/certificates.ts";
 import { parseJoinToken } from "../security/join-token.ts";
 import { Daemon } from "./daemon.ts";
-import { openTeller } from "./notify.ts";
+import { openNotifier } from "./notify.ts";
 
 /** This machine as a host of a load balancing cluster: becoming one, running, and no longer being one. */
 
@@ -52,7 +52,7 @@ export function newBalancingCluster(
 ): { readonly file: BalancedHost; readonly addresses: readonly string[] } {
   refuseHost(host.directory);
   const cluster = validateCluster(given);
-  refuseOwnAddresses(virtualAddresses(cluster), machineAdapters.adapters());
+  refuseOwnAddresses(virtualAddresses(cluster), hostAdapters.adapters());
   const addresses = addressesOf(host.adapter, cluster);
   return {
     file: {
@@ -162,7 +162,7 @@ export async function runHost(directory: string): Promise<void> {
   balancedHost(directory);
   if (!isLean()) becomeLean(process.argv.slice(1));
   await daemonOf(directory).claim();
-  const observer = await openTeller(process.env, (line) => process.stdout.write(`${line}\n`));
+  const observer = await openNotifier(process.env, (line) => process.stdout.write(`${line}\n`));
   writeFileSync(hostPaths.process(directory), String(process.pid), { mode: 0o600 });
   const { runBalancedHost } = await import("../nlb/api/host-main.ts");
   await runBalancedHost(directory, observer);
@@ -193,7 +193,7 @@ export function isHostRunning(directory: string): Promise<boolean> {
  *
  * @returns false if it was not running
  */
-export async function removeHost(directory: string, say: (line: string) => void): Promise<boolean> {
+export async function removeHost(directory: string, print: (line: string) => void): Promise<boolean> {
   // A stopped host cannot notify the others. They list it as missing until it is removed there too.
   await new ApiClient({ socket: hostPaths.socket(directory) })
     .send("POST", "/v1/nlb/leaving", { timeoutMs: LEAVING_LIMIT_MS })
@@ -203,10 +203,10 @@ export async function removeHost(directory: string, say: (line: string) => void)
   await daemonOf(directory).claim();
   const { clearLeftovers } = await import("../nlb/host/leftovers.ts");
   try {
-    await clearLeftovers(directory, say);
+    await clearLeftovers(directory, print);
   } catch (error) {
     // It is no longer a host anyway: an adapter that is gone has nothing left.
-    say(`what the host left in the kernel cannot be removed: ${MusterError.from(error).message}`);
+    print(`what the host left in the kernel cannot be removed: ${MusterError.from(error).message}`);
   }
   forgetBalancedHost(directory);
   return ran;

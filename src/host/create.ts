@@ -48,18 +48,18 @@ export async function createHostCluster(options: NewCluster): Promise<ClusterCon
   const authority = { certificate: keys.authority, key: keys.authorityKey };
   const { key, request } = await createRequest(node);
   const certificate = await certify(authority, clusterId, request, node, addresses);
-  const machine = fingerprintOfKey(certificate);
+  const fingerprint = fingerprintOfKey(certificate);
   const store = randomUUID();
   const configuration: ClusterConfiguration = {
     format: 1,
     level: PROTOCOL_VERSION,
     clusterId,
     clusterName,
-    nodes: [{ id: 1, name: node, store, addresses, machine }],
+    nodes: [{ id: 1, name: node, store, addresses, machine: fingerprint }],
     host: { node, id: 1, tokenMs, ...defaultPorts },
   };
   writeMembership(directory, configuration, {
-    members: { tokenMs, nodes: [{ id: 1, name: node, addresses, machine }] },
+    members: { tokenMs, nodes: [{ id: 1, name: node, addresses, machine: fingerprint }] },
     keys,
     certificate,
     certificateKey: key,
@@ -121,6 +121,6 @@ export async function forgetOwnMembership(directory: string, onProblem: (text: s
   const found = readCluster(directory);
   if (found?.host === undefined) throw new MusterError("MUSTER_NOT_MEMBER", { path: directory });
   // The kernel's bindings are loaded by those who need them alone.
-  const { forgetNode } = await import("../service/directory/farewell.ts");
+  const { forgetNode } = await import("../service/directory/forget-node.ts");
   await forgetNode(directory, found, found.host.node, onProblem);
 }

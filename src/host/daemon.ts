@@ -30,7 +30,7 @@ const SYSTEMD_DIRECTORY = "/run/systemd/system";
 const START_LIMIT_MS = 60_000;
 /** A service that systemd has just started needs a moment to announce itself. */
 const START_GRACE_MS = 10_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 export class Daemon {
   readonly #plan: DaemonPlan;
@@ -69,14 +69,14 @@ export class Daemon {
   /**
    * Starts it and waits until it answers.
    *
-   * @param words its program for Node, and the arguments, where systemd does not
+   * @param args its program for Node, and the arguments, where systemd does not
    * @throws MusterError MUSTER_SERVICE_RUNS, MUSTER_TIMEOUT, MUSTER_SERVICE_ENDED with the last line of its log
    */
-  async start(words: readonly string[]): Promise<void> {
+  async start(args: readonly string[]): Promise<void> {
     await this.refuseRunning();
     let child: ChildProcess | null = null;
     if (this.#isUnitInstalled()) this.#systemctl("start");
-    else child = this.#spawn(words);
+    else child = this.#spawn(args);
     const log = child === null ? `journalctl -u ${this.#plan.unit}` : this.#plan.log;
     const startedMs = Date.now();
     while (!(await answers(this.#plan.socket))) {
@@ -85,7 +85,7 @@ export class Daemon {
           timeoutMs: START_LIMIT_MS,
           next: `${this.#plan.name} is still starting, so do not repeat the command. Its log: ${log}`,
         });
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       // For a child process, exit is detected directly, however slowly a busy machine loads it.
       const hasEnded =
         child === null
@@ -114,14 +114,14 @@ export class Daemon {
     const deadlineMs = Date.now() + limitMs;
     while (await this.isRunning()) {
       if (Date.now() > deadlineMs) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs: limitMs });
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
     return true;
   }
 
-  #spawn(words: readonly string[]): ChildProcess {
+  #spawn(args: readonly string[]): ChildProcess {
     const log = openSync(this.#plan.log, "a", 0o600);
-    const child = spawn(process.execPath, [...LEAN_NODE_OPTIONS, ...words], {
+    const child = spawn(process.execPath, [...LEAN_NODE_OPTIONS, ...args], {
       detached: true,
       cwd: "/",
       stdio: ["ignore", log, log],

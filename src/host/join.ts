@@ -67,11 +67,20 @@ export async function joinCluster(options: JoinOptions): Promise<ClusterConfigur
     level: answer.foundingLevel,
     host: answer.host,
   };
-  const { members, certificate, generation, formerKeys, machines, engineKey, authority, authorityKey } = answer;
+  const {
+    members,
+    certificate,
+    generation,
+    formerKeys,
+    machines: fingerprints,
+    engineKey,
+    authority,
+    authorityKey,
+  } = answer;
   const keys = {
     generation,
     formerKeys,
-    machines,
+    machines: fingerprints,
     engineKey,
     authority,
     authorityKey,

@@ -43,18 +43,21 @@ export async function observeForSupervisor(
   environment: NodeJS.ProcessEnv,
   log: (line: string) => void,
 ): Promise<NodeObserver | null> {
-  const teller = await openTeller(environment, log);
-  return teller === null ? null : observerOf(teller);
+  const notifier = await openNotifier(environment, log);
+  return notifier === null ? null : observerOf(notifier);
 }
 
 /** The notifier of any program that systemd started; null as above. */
-export async function openTeller(environment: NodeJS.ProcessEnv, log: (line: string) => void): Promise<Teller | null> {
+export async function openNotifier(
+  environment: NodeJS.ProcessEnv,
+  log: (line: string) => void,
+): Promise<Notifier | null> {
   const supervisor = takeSupervisor(environment, process.pid);
   if (supervisor === null) return null;
   try {
     // Only where it is needed: every command would load the library with it.
     const { openDatagram } = await import("../platform/datagram.ts");
-    return createTeller(openDatagram(supervisor.socket), supervisor.watchdogMs);
+    return createNotifier(openDatagram(supervisor.socket), supervisor.watchdogMs);
   } catch (error) {
     log(`systemd cannot be notified: ${error instanceof Error ? error.message : String(error)}`);
     return null;
@@ -62,46 +65,46 @@ export async function openTeller(environment: NodeJS.ProcessEnv, log: (line: str
 }
 
 export function createObserver(datagram: Pick<Datagram, "send">, watchdogMs: number | null): NodeObserver {
-  return observerOf(createTeller(datagram, watchdogMs));
+  return observerOf(createNotifier(datagram, watchdogMs));
 }
 
-function observerOf(teller: Teller): NodeObserver {
+function observerOf(notifier: Notifier): NodeObserver {
   return {
     ready(service) {
-      teller.ready(statusLine(service.status));
-      teller.hold(service.isOnHold);
+      notifier.ready(statusLine(service.status));
+      notifier.hold(service.isOnHold);
       service.onChange(() => {
-        teller.say(statusLine(service.status));
-        teller.hold(service.isOnHold);
+        notifier.setStatus(statusLine(service.status));
+        notifier.hold(service.isOnHold);
       });
     },
-    stopping: (reason) => teller.stopping(reason),
+    stopping: (reason) => notifier.stopping(reason),
   };
 }
 
 /** Sends notifications to systemd. */
-export interface Teller {
+export interface Notifier {
   ready(status: string): void;
-  say(status: string): void;
+  setStatus(status: string): void;
   /** On hold, a restart would stop the roles for the rest of the hold. null = not known at the moment. */
   hold(isOnHold: boolean | null): void;
   stopping(reason: string): void;
 }
 
-function createTeller(datagram: Pick<Datagram, "send">, watchdogMs: number | null): Teller {
-  let told = "";
+function createNotifier(datagram: Pick<Datagram, "send">, watchdogMs: number | null): Notifier {
+  let reported = "";
   let wasOnHold = false;
   return {
     ready(status) {
-      told = oneLine(status);
-      datagram.send(`READY=1\nSTATUS=${told}`);
+      reported = oneLine(status);
+      datagram.send(`READY=1\nSTATUS=${reported}`);
       // Only from the main loop: one that hangs must be detected.
       if (watchdogMs !== null) setInterval(() => datagram.send("WATCHDOG=1"), watchdogMs / 2);
     },
-    say(status) {
-      if (oneLine(status) === told) return;
-      told = oneLine(status);
-      datagram.send(`STATUS=${told}`);
+    setStatus(status) {
+      if (oneLine(status) === reported) return;
+      reported = oneLine(status);
+      datagram.send(`STATUS=${reported}`);
     },
     hold(isOnHold) {
       if (watchdogMs === null || isOnHold === null || isOnHold === wasOnHold) return;
@@ -110,8 +113,8 @@ function createTeller(datagram: Pick<Datagram, "send">, watchdogMs: number | nul
     },
     stopping(reason) {
       const extend = (): void => datagram.send(`EXTEND_TIMEOUT_USEC=${EXTENSION_MS * 1_000}`);
-      told = oneLine(`Stopping: ${reason}`);
-      datagram.send(`STOPPING=1\nSTATUS=${told}`);
+      reported = oneLine(`Stopping: ${reason}`);
+      datagram.send(`STOPPING=1\nSTATUS=${reported}`);
       extend();
       setInterval(extend, EXTENSION_EVERY_MS);
     },

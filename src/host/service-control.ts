@@ -29,7 +29,7 @@ export function ownMembership(directory: string): ClusterConfiguration & { reado
  */
 export async function runService(directory: string, how: StartHow): Promise<void> {
   await daemonOf(directory).refuseRunning();
-  becomeLean(serviceWords(directory, how));
+  becomeLean(serviceArgs(directory, how));
 }
 
 /**
@@ -46,7 +46,7 @@ export async function cleanAfterService(directory: string): Promise<readonly num
 }
 
 /** The words of the command stay in it: administrators and their scripts find the process by them. */
-function serviceWords(directory: string, how: StartHow): readonly string[] {
+function serviceArgs(directory: string, how: StartHow): readonly string[] {
   return [programPath("service"), "service", "run", directory, ...(how === undefined ? [] : [how])];
 }
 
@@ -108,11 +108,11 @@ export async function startService(directory: string, how: StartHow): Promise<vo
   const { unit } = await checkStart(directory);
   // An earlier request that came to nothing is over.
   forgetStartOnce(directory);
-  const words = serviceWords(directory, how);
-  if (how === undefined || unit === null) return daemonOf(directory).start(words);
+  const args = serviceArgs(directory, how);
+  if (how === undefined || unit === null) return daemonOf(directory).start(args);
   writeStartOnce(directory, how);
   try {
-    await daemonOf(directory).start(words);
+    await daemonOf(directory).start(args);
   } catch (error) {
     // A forced start that did not happen must not happen later. A node that may only join, may.
     if (how === "force") forgetStartOnce(directory);

@@ -4,7 +4,7 @@ import { detectionText, PROFILES } from "../model/heartbeat.ts";
 import type { Profile } from "../model/heartbeat.ts";
 import { isVirtual, VIRTUAL_PROFILE } from "../model/hypervisors.ts";
 import { isInside, parseSubnet, refuseReservedAddress } from "../model/subnets.ts";
-import { machineAdapters } from "../network/adapters.ts";
+import { hostAdapters } from "../network/adapters.ts";
 import type { Adapter } from "../network/adapters.ts";
 import { describedAdapters, inwardAdapters } from "../network/outward-adapters.ts";
 import type { AdapterDescription } from "../network/outward-adapters.ts";
@@ -92,7 +92,7 @@ export function linkAddresses(adapters: readonly Adapter[], described: readonly 
 
 /** {@link linkAddresses} of this machine. @throws MusterError when there is none */
 export function ownAddresses(): LinkAddresses {
-  const own = linkAddresses(machineAdapters.adapters(), describedAdapters());
+  const own = linkAddresses(hostAdapters.adapters(), describedAdapters());
   if (own.addresses.length > 0) return own;
   const problem = "this machine has no address that other machines can reach. Add one, or specify it";
   throw invalid("--network", own.leftOut.length === 0 ? problem : `${problem}. ${leftOutText(own.leftOut)}`);
@@ -109,7 +109,7 @@ export function leftOutText(leftOut: readonly LeftOut[]): string {
  *
  * @throws MusterError MUSTER_ADDRESS_IN_USE, MUSTER_ADDRESS_NO_ADAPTER
  */
-export function checkClusterAddress(address: string, adapters: readonly Adapter[] = machineAdapters.adapters()): void {
+export function checkClusterAddress(address: string, adapters: readonly Adapter[] = hostAdapters.adapters()): void {
   const own = adapters.flatMap((one) =>
     one.addresses.map((text) => ({ adapter: one.adapter, text, subnet: parseSubnet(text) })),
   );

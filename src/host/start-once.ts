@@ -79,13 +79,13 @@ export function keepUntilInView(directory: string, observer: NodeObserver | null
   return {
     ready: (service) => {
       observer?.ready(service);
-      const look = (): void => {
+      const check = (): void => {
         if (service.status.phase !== "active") return;
         end();
         forgetStartOnce(directory);
       };
-      end = service.onChange(look);
-      look();
+      end = service.onChange(check);
+      check();
     },
     stopping: (reason) => {
       observer?.stopping(reason);

@@ -1,5 +1,5 @@
 import type { ValidationReport } from "../model/validation.ts";
-import { machineAdapters } from "../network/adapters.ts";
+import { hostAdapters } from "../network/adapters.ts";
 import { describedAdapters } from "../network/outward-adapters.ts";
 import { clusterPaths, readCluster, readMembers } from "../service/directory/cluster-files.ts";
 import { portsOf } from "../service/validation.ts";
@@ -19,7 +19,7 @@ export function ownExaminer(): Examiner {
   const node = clusterIn(directory)?.node ?? null;
   const addresses = (): readonly string[] =>
     (node === null ? [] : readMembers(directory, readCluster(directory)!).nodes).find(({ name }) => name === node)
-      ?.addresses ?? linkAddresses(machineAdapters.adapters(), describedAdapters()).addresses;
+      ?.addresses ?? linkAddresses(hostAdapters.adapters(), describedAdapters()).addresses;
   return new Examiner(() => ({ directory, linkAddresses: addresses(), watchdog: "" }), node !== null);
 }
 
@@ -29,14 +29,14 @@ export function ownReports(): Reports {
 }
 
 /** Validates this machine together with the others. */
-export async function validateMachines(others: readonly Contact[], fix: boolean): Promise<ValidationReport> {
+export async function validateHosts(others: readonly Contact[], fix: boolean): Promise<ValidationReport> {
   const examiner = ownExaminer();
   try {
     return await validate(
       {
         contacts: [{ name: ownName(), answer: (step) => examiner.answer(step) }, ...others],
         reports: ownReports(),
-        links: (machines) => proposedLinks(machines, portsOf(defaultPorts)),
+        links: (hosts) => proposedLinks(hosts, portsOf(defaultPorts)),
         cluster: async () => null,
       },
       fix,

@@ -7,10 +7,10 @@ export const orNull = <Schema extends TSchema>(schema: Schema) => Type.Union([sc
 export const names = <Key extends string>(states: Readonly<Record<Key, number>>) =>
   Type.Unsafe<Key>({ type: "string", enum: Object.keys(states) });
 /** One of a list of words. */
-export const choice = <const Words extends readonly string[]>(words: Words, description?: string) =>
-  Type.Unsafe<Words[number]>({
+export const choice = <const Choices extends readonly string[]>(choices: Choices, description?: string) =>
+  Type.Unsafe<Choices[number]>({
     type: "string",
-    enum: [...words],
+    enum: [...choices],
     ...(description === undefined ? {} : { description }),
   });
 

@@ -12,7 +12,7 @@ import { LabError } from "./errors.ts";
 const FILES = { library: "/etc/muster-lab-clock.so", stopped: "/etc/muster-lab-clock" } as const;
 
 /** A program that has this variable reads the machine's clock, so that it can compare times between hosts. */
-export const MACHINE_CLOCK_VARIABLE = "MUSTER_LAB_MACHINE_CLOCK";
+export const HOST_CLOCK_VARIABLE = "MUSTER_LAB_MACHINE_CLOCK";
 
 /** Part of HOST_SCRIPT, once /etc is the host's own. The files outlast a power-off. */
 export const INSTALL_CLOCK_SCRIPT = `
@@ -47,7 +47,7 @@ static const volatile int64_t *stopped;
 __attribute__((constructor)) static void map(void) {
   if (stopped) return;
   int saved = errno;
-  int file = getenv("${MACHINE_CLOCK_VARIABLE}") ? -1 : open("${FILES.stopped}", O_RDONLY | O_CLOEXEC);
+  int file = getenv("${HOST_CLOCK_VARIABLE}") ? -1 : open("${FILES.stopped}", O_RDONLY | O_CLOEXEC);
   void *mapped = file < 0 ? MAP_FAILED : mmap(0, sizeof never, PROT_READ, MAP_SHARED, file, 0);
   if (file >= 0) close(file);
   stopped = mapped == MAP_FAILED ? &never : mapped;

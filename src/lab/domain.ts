@@ -58,7 +58,7 @@ until PASSWD=${password} net rpc info -S dc.${name} -U alice --use-kerberos=requ
 export class ControllerHost extends LabHost {
   protected override async boot(): Promise<void> {
     await super.boot();
-    const words = ["sh", "-c", script(this.addresses[0]!.ipv4)];
-    checkResult("Starting the domain controller", await this.run(words, { timeoutMs: START_LIMIT_MS }));
+    const args = ["sh", "-c", script(this.addresses[0]!.ipv4)];
+    checkResult("Starting the domain controller", await this.run(args, { timeoutMs: START_LIMIT_MS }));
   }
 }

@@ -39,6 +39,6 @@ function millisecondsOf(text: string): number {
   );
 }
 
-function nft(initProcessId: number, words: readonly string[], input?: string): Promise<string> {
-  return command(["nsenter", `--net=/proc/${initProcessId}/ns/net`, "nft", ...words], input);
+function nft(initProcessId: number, args: readonly string[], input?: string): Promise<string> {
+  return command(["nsenter", `--net=/proc/${initProcessId}/ns/net`, "nft", ...args], input);
 }

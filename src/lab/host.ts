@@ -20,12 +20,12 @@ import {
   hasOwnRoot,
   labPaths,
   readCables,
-  readMachinePause,
+  readHostPause,
   readProcess,
   writeJson,
   processorEnvironment,
 } from "./record.ts";
-import type { LabRecord, MachinePause } from "./record.ts";
+import type { LabRecord, HostPause } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
 import { startHost } from "./start.ts";
 import { Switch } from "./switch.ts";
@@ -152,11 +152,11 @@ export class LabHost {
   /** Starts a program in the namespaces of the host. */
   protected enter(argv: readonly string[], options: SpawnOptions): ChildProcess {
     const { stdio = "pipe", detached = false } = options;
-    const { words, environment } = this.commandOf(argv, options);
+    const { args, environment } = this.commandOf(argv, options);
     const { processId } = this.#needInit();
     const inside = ["--target", String(processId), "--mount", "--net", "--uts", "--ipc", "--"];
     return withProcessNamespaceOf(processId, () =>
-      spawn("nsenter", [...inside, ...words], { cwd: "/", env: environment, stdio, detached }),
+      spawn("nsenter", [...inside, ...args], { cwd: "/", env: environment, stdio, detached }),
     );
   }
 
@@ -170,9 +170,9 @@ export class LabHost {
   protected commandOf(
     argv: readonly string[],
     { environment = {}, workingDirectory }: SpawnOptions,
-  ): { readonly words: readonly string[]; readonly environment: Readonly<Record<string, string>> } {
+  ): { readonly args: readonly string[]; readonly environment: Readonly<Record<string, string>> } {
     if (argv.length === 0) throw new TypeError("there must be a program to run");
-    const words = workingDirectory === undefined ? argv : ["env", `--chdir=${workingDirectory}`, "--", ...argv];
+    const args = workingDirectory === undefined ? argv : ["env", `--chdir=${workingDirectory}`, "--", ...argv];
     const commands = this.hasOwnRoot ? [] : [fileURLToPath(packageUrl("bin"))];
     const env = {
       // The same Node as outside comes first: the machine's own may be older than what Muster needs.
@@ -189,7 +189,7 @@ export class LabHost {
       ...environment,
       [LAB_VARIABLE]: this.record.id,
     };
-    return { words, environment: env };
+    return { args, environment: env };
   }
 
   /** Numbers, on this machine, of the host's processes, its first one left out; none when it is off. */
@@ -250,15 +250,15 @@ export class LabHost {
    *
    * @throws LabError when the host is off, or its clock cannot be stopped; MusterError MUSTER_TIMEOUT
    */
-  async pause({ machine = false, clockRuns = false }: PauseOptions = {}): Promise<void> {
+  async pause({ machine: isWholeHost = false, clockRuns = false }: PauseOptions = {}): Promise<void> {
     const { processId } = this.#needInit();
     const lab = this.record.name;
-    if (clockRuns && !machine) throw invalid("--clock-runs", "it needs --machine");
-    if (machine && !clockRuns && this.record.hasOwnClocks !== true) throw clockCannotStop(lab, this.name);
-    if (machine && this.isPaused) throw hostIsPaused(lab, this.name);
+    if (clockRuns && !isWholeHost) throw invalid("--clock-runs", "it needs --machine");
+    if (isWholeHost && !clockRuns && this.record.hasOwnClocks !== true) throw clockCannotStop(lab, this.name);
+    if (isWholeHost && this.isPaused) throw hostIsPaused(lab, this.name);
     writeFileSync(labPaths.paused(lab, this.name), "");
-    if (!machine) return this.freeze();
-    const remember = (pause: MachinePause): void => writeJson(labPaths.machinePause(lab, this.name), pause);
+    if (!isWholeHost) return this.freeze();
+    const remember = (pause: HostPause): void => writeJson(labPaths.hostPause(lab, this.name), pause);
     // First, so that `resume` also undoes a pause that was interrupted.
     remember({ clock: null });
     // The first process may be systemd, which has timers. Only a signal from outside stops it.
@@ -277,7 +277,7 @@ export class LabHost {
   /** Undoes either kind of pause. @throws LabError when the host is off; MusterError MUSTER_TIMEOUT */
   async resume(): Promise<void> {
     const { processId } = this.#needInit();
-    const pause = await this.#endMachinePause();
+    const pause = await this.#endHostPause();
     if (pause !== null && pause.clock !== null) {
       await restoreSlots(processId, pause.clock.slots);
       setClockBack(processId, monotonicMs() - pause.clock.stoppedAtMs);
@@ -288,11 +288,11 @@ export class LabHost {
   }
 
   /** Reconnects a host that was paused as a whole machine. @returns that pause; null = there was none */
-  async #endMachinePause(): Promise<MachinePause | null> {
-    const pause = readMachinePause(this.record.name, this.name);
+  async #endHostPause(): Promise<HostPause | null> {
+    const pause = readHostPause(this.record.name, this.name);
     if (pause === null) return null;
     await this.#switch().unsilence(this.name);
-    rmSync(labPaths.machinePause(this.record.name, this.name));
+    rmSync(labPaths.hostPause(this.record.name, this.name));
     return pause;
   }
 
@@ -316,7 +316,7 @@ export class LabHost {
     rmSync(labPaths.paused(this.record.name, this.name), { force: true });
     const switchProcess = readProcess(labPaths.switchProcess(this.record.name));
     if (switchProcess === null) throw switchIsGone(this.record.name);
-    await this.#endMachinePause();
+    await this.#endHostPause();
     const init = await startHost(this.record, this.plan, switchProcess.processId);
     writeJson(labPaths.init(this.record.name, this.name), init);
     await this.boot().catch(async (error: unknown) => {

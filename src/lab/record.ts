@@ -91,7 +91,7 @@ export interface CableState {
 export const WHOLE_CABLE: CableState = { unplugged: false, delayMs: null, rateBitsPerSecond: null, lossPercent: null };
 
 /** What `resume` must undo for a host that was paused as a whole machine. */
-export interface MachinePause {
+export interface HostPause {
   /** Since when its clock is stopped (CLOCK_MONOTONIC), and its gate's slots at that time; null = the clock runs. */
   readonly clock: { readonly stoppedAtMs: number; readonly slots: string } | null;
 }
@@ -113,7 +113,7 @@ export const labPaths = {
   rebooter: (name: string, host: string): string => join(ROOT, name, "hosts", host, "rebooter.json"),
   rebootLog: (name: string, host: string): string => join(ROOT, name, "hosts", host, "reboot.log"),
   paused: (name: string, host: string): string => join(ROOT, name, "hosts", host, "paused"),
-  machinePause: (name: string, host: string): string => join(ROOT, name, "hosts", host, "machine-pause.json"),
+  hostPause: (name: string, host: string): string => join(ROOT, name, "hosts", host, "machine-pause.json"),
 };
 
 /** Takes the name: of two who want it at once, one gets it. @throws LabError when it is taken */
@@ -171,8 +171,8 @@ export function readCables(name: string, host: string): Readonly<Record<string, 
 }
 
 /** @returns null unless the host is paused as a whole machine */
-export function readMachinePause(name: string, host: string): MachinePause | null {
-  return readJson<MachinePause>(labPaths.machinePause(name, host));
+export function readHostPause(name: string, host: string): HostPause | null {
+  return readJson<HostPause>(labPaths.hostPause(name, host));
 }
 
 /** By the name of the disk. */

@@ -147,7 +147,7 @@ async function start(
 
 function ready(child: ChildProcess, what: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    let said = "";
+    let output = "";
     let complaint = "";
     const limit = setTimeout(
       () => reject(failed(what, `it was not ready within ${START_LIMIT_MS / 1000} s. ${complaint}`)),
@@ -165,8 +165,8 @@ function ready(child: ChildProcess, what: string): Promise<number> {
       complaint = `${complaint}${piece.toString()}`.slice(-4_000);
     });
     (child.stdio[3] as NodeJS.ReadableStream).on("data", (piece: Buffer) => {
-      said += piece.toString();
-      const found = /^ready (\d+)\n/.exec(said);
+      output += piece.toString();
+      const found = /^ready (\d+)\n/.exec(output);
       if (found !== null) settle(() => resolve(Number(found[1])));
     });
   });

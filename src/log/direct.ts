@@ -2,7 +2,7 @@ import type { Member, NodeId } from "../model/identifiers.ts";
 import { isGathering } from "./gathering.ts";
 import type { Direct, LogState, View } from "./state.ts";
 import { send, sendDirectly } from "./state.ts";
-import { countRound, createThrift, owe, quickFor, takeTurnToTell } from "./thrift.ts";
+import { countRound, createStreaming, owe, quickFor, takeTurnToNotify } from "./streaming.ts";
 import type { LogEntry, LogMessage } from "./types.ts";
 import { ENTRIES_BYTES_MAX, ENTRIES_PER_MESSAGE_MAX } from "./types.ts";
 
@@ -55,7 +55,7 @@ export function createDirect(): Direct {
     unanswered: new Map(),
     multicastUntilMs: Number.NEGATIVE_INFINITY,
     backOffMs: BACK_OFF_MIN_MS,
-    thrift: createThrift(),
+    streaming: createStreaming(),
   };
 }
 
@@ -87,9 +87,9 @@ export function flush(state: LogState): void {
 
 function sendRound(state: LogState, view: View, entries: readonly LogEntry[]): void {
   const quick = quickFor(view, entries);
-  const isTelling = takeTurnToTell(state, view);
-  if (isTelling || view.direct.thrift.owed?.sentTo !== quick) sendOwed(state);
-  for (const message of messagesOf(view, entries, isTelling))
+  const isNotifying = takeTurnToNotify(state, view);
+  if (isNotifying || view.direct.streaming.owed?.sentTo !== quick) sendOwed(state);
+  for (const message of messagesOf(view, entries, isNotifying))
     sendDirectly(state, message, quick === null ? {} : { only: quick });
   if (quick !== null) owe(state, view, entries);
 }
@@ -101,10 +101,10 @@ function sendRound(state: LogState, view: View, entries: readonly LogEntry[]): v
  */
 export function sendOwed(state: LogState, from?: number): void {
   const { view } = state;
-  if (view === null || view.direct.thrift.owed === null) return;
-  const { sentTo, entries } = view.direct.thrift.owed;
+  if (view === null || view.direct.streaming.owed === null) return;
+  const { sentTo, entries } = view.direct.streaming.owed;
   if (from !== undefined && from !== entries[0]!.index) return;
-  view.direct.thrift.owed = null;
+  view.direct.streaming.owed = null;
   const only = view.install.members.map(({ node }) => node).filter((node) => !sentTo.includes(node));
   for (const message of messagesOf(view, entries, true)) sendDirectly(state, message, { only });
 }
@@ -155,7 +155,7 @@ export function noteAnswer(view: View, node: NodeId): void {
  * Called before a tick's content is recorded: when acknowledgements of a member do not arrive here, a writer that waits
  * for one waits for its ticks.
  */
-export function noteToldByTick(state: LogState, view: View, node: NodeId, index: number): void {
+export function noteSentByTick(state: LogState, view: View, node: NodeId, index: number): void {
   const { direct } = view;
   if (index <= (view.acknowledged.get(node) ?? -1) || countUpTo(direct, index) === 0) return;
   const times = (direct.unanswered.get(node) ?? 0) + 1;
@@ -180,7 +180,7 @@ function multicast(state: LogState, view: View, entries: readonly LogEntry[]): v
   const { direct } = view;
   const all = [...direct.unconfirmed.splice(0).map(({ entry }) => entry), ...entries];
   direct.unconfirmedBytes = 0;
-  direct.thrift.owed = null;
+  direct.streaming.owed = null;
   for (const message of messagesOf(view, all)) send(state, message);
   direct.multicastIndex = all.at(-1)!.index;
   direct.multicastAtMs = state.clock.nowMs;
@@ -214,15 +214,15 @@ function mayGoDirectly(state: LogState, view: View, entries: readonly LogEntry[]
   return install.members.every((member) => view.acknowledged.has(member.node));
 }
 
-/** @param isTelling they also carry the commit index */
-function messagesOf(view: View, entries: readonly LogEntry[], isTelling = false): LogMessage[] {
-  const told = isTelling ? { committed: view.committedIndex } : {};
+/** @param isNotifying they also carry the commit index */
+function messagesOf(view: View, entries: readonly LogEntry[], isNotifying = false): LogMessage[] {
+  const reported = isNotifying ? { committed: view.committedIndex } : {};
   let hash = view.newestHash;
   const messages: LogMessage[] = [];
   let batch: LogEntry[] = [];
   let bytes = 0;
   const close = (): void => {
-    if (batch.length > 0) messages.push({ kind: "entries", epoch: view.epoch, entries: batch, hash, ...told });
+    if (batch.length > 0) messages.push({ kind: "entries", epoch: view.epoch, entries: batch, hash, ...reported });
     hash = null;
     batch = [];
     bytes = 0;

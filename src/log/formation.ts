@@ -12,7 +12,7 @@ import {
   noteOverdue,
   postponeProposal,
   propose,
-  sayHow,
+  announceStatus,
   startForming,
 } from "./proposing.ts";
 import type { Ballot, Installing, LogState } from "./state.ts";
@@ -321,7 +321,7 @@ function fetchAfter(state: LogState, install: Install): number {
 }
 
 /** Repeated by a node without a view: no node may be thought dead, or keep another one out, for ever. */
-function sayPresent(state: LogState): void {
+function announcePresence(state: LogState): void {
   const isFetching = fetchesWhatItLacks(state);
   const isWaiting = state.status.phase === "waiting" && state.clock.nowMs >= state.presentAtMs;
   // An incarnation that has not been in a view yet runs nothing: the others can be patient with it.
@@ -329,7 +329,7 @@ function sayPresent(state: LogState): void {
   if (!isFetching && !isWaiting && !isNew) return;
   state.presentAtMs = state.clock.nowMs + PRESENT_EVERY * state.options.silenceMs;
   if (isFetching) postponeProposal(state);
-  sayHow(state, isFetching ? "fetching" : "waiting");
+  announceStatus(state, isFetching ? "fetching" : "waiting");
 }
 
 /** Deadlines of the formation; called on every tick. */
@@ -337,7 +337,7 @@ export function formationTick(state: LogState): void {
   forcedTick(state);
   claimingTick(state);
   leaveOutSilent(state);
-  sayPresent(state);
+  announcePresence(state);
   const installing = state.installing;
   if (installing !== null) {
     const epoch = installing.install.epoch;

@@ -31,7 +31,7 @@ import {
   receive,
   replicationTick,
 } from "./replication.ts";
-import type { LogState, View, Way } from "./state.ts";
+import type { LogState, View, Channel } from "./state.ts";
 import { clusterNowMs, createLogState, includes, isOrderer } from "./state.ts";
 import { longestTakeoverWaits } from "./takeover-waits.ts";
 import { noteDirectTick, restMs } from "./ticking.ts";
@@ -256,8 +256,13 @@ function onDirectTick(state: LogState, view: View, from: Member, tick: Extract<L
   if (isMembers && noteDirectTick(state, view, from, tick)) onTick(state, from, tick, "direct");
 }
 
-function takeEntries(state: LogState, view: View, message: Extract<LogMessage, { kind: "entries" }>, way: Way): void {
-  receive(state, view, message.entries, way);
+function takeEntries(
+  state: LogState,
+  view: View,
+  message: Extract<LogMessage, { kind: "entries" }>,
+  channel: Channel,
+): void {
+  receive(state, view, message.entries, channel);
   if (state.view !== view) return;
   advanceCommit(state, view, message.committed);
   drain(state, view);

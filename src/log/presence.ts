@@ -2,11 +2,11 @@ import type { Member } from "../model/identifiers.ts";
 import { sameMember } from "../model/identifiers.ts";
 import { GAP_MAX_MS } from "../model/running-time.ts";
 import { isViewQuorum, newestOfQuorum } from "../quorum/weights.ts";
-import { noteToldByTick } from "./direct.ts";
+import { noteSentByTick } from "./direct.ts";
 import { fetchesWhatItLacks, postponeProposal, startForming } from "./proposing.ts";
 import { finishReads } from "./reads.ts";
 import { noteAcknowledged } from "./replication.ts";
-import type { LogState, View, Way } from "./state.ts";
+import type { LogState, View, Channel } from "./state.ts";
 import { includes, isExcluded, isOrderer, leaveIfLeftOut, send } from "./state.ts";
 import { spreadTick } from "./ticking.ts";
 import { timesOf } from "./times.ts";
@@ -125,7 +125,12 @@ export function onPresent(state: LogState, from: Member, message: Extract<LogMes
     postponeProposal(state);
 }
 
-export function onTick(state: LogState, from: Member, message: Extract<LogMessage, { kind: "tick" }>, way: Way): void {
+export function onTick(
+  state: LogState,
+  from: Member,
+  message: Extract<LogMessage, { kind: "tick" }>,
+  channel: Channel,
+): void {
   const { view, installing } = state;
   // As long as the view runs and this node still fetches what it needs, there is nothing to hurry.
   if (
@@ -144,11 +149,11 @@ export function onTick(state: LogState, from: Member, message: Extract<LogMessag
   )
     return;
   view.heardAtMs.set(from.node, state.clock.nowMs);
-  noteToldByTick(state, view, from.node, message.acknowledged);
+  noteSentByTick(state, view, from.node, message.acknowledged);
   noteAcknowledged(state, view, from.node, message.acknowledged);
   if (state.view !== view) return;
   // A datagram overtakes the group.
-  if (way === "group" && message.sent > view.appended && sameMember(from, view.install.orderer)) {
+  if (channel === "group" && message.sent > view.appended && sameMember(from, view.install.orderer)) {
     startForming(state, "an entry is missing");
     return;
   }

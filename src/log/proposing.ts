@@ -21,7 +21,7 @@ export function startForming(state: LogState, reason: string): void {
   if (rank(state) === 0) propose(state, candidates(state));
   else state.proposeAtMs = state.clock.nowMs + rank(state) * state.options.silenceMs;
   // The others may continue without noticing: before they take this node for silent, they have to form a view with it.
-  if (tookPart && rank(state) > 0) sayHow(state, "over");
+  if (tookPart && rank(state) > 0) announceStatus(state, "over");
 }
 
 /** Before a view closes: the silence of a member so far counts towards its detection. */
@@ -57,7 +57,7 @@ export function postponeProposal(state: LogState): void {
   state.proposeAtMs = state.clock.nowMs + (rank(state) + 10) * state.options.silenceMs;
 }
 
-export function sayHow(state: LogState, how: PresentState): void {
+export function announceStatus(state: LogState, how: PresentState): void {
   send(state, { kind: "present", epoch: state.promised, state: how, leftOut: reachableExclusions(state) });
 }
 

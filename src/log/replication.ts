@@ -7,9 +7,9 @@ import { AHEAD_MAX, confirm, flush, noteAnswer, resendOverdue } from "./direct.t
 import { expectWriters } from "./gathering.ts";
 import { takeInOthers, startForming } from "./proposing.ts";
 import { finishReads, askAgain } from "./reads.ts";
-import type { LogState, View, Way } from "./state.ts";
+import type { LogState, View, Channel } from "./state.ts";
 import { clusterNowMs, isOrderer, persist, send, sendDirectly } from "./state.ts";
-import { noteQuorum } from "./thrift.ts";
+import { noteQuorum } from "./streaming.ts";
 import { settledWeights } from "./times.ts";
 import type { EntryBody, LogEntry, LogMessage, Origin } from "./types.ts";
 import { PENDING_ENTRIES_MAX } from "./types.ts";
@@ -102,23 +102,23 @@ function number(state: LogState, view: View, durable: boolean, origin: Origin | 
 /**
  * Appends entries of the active epoch in index order; a hole in what the group carries closes the epoch here (rule 8).
  */
-export function receive(state: LogState, view: View, entries: readonly LogEntry[], way: Way): void {
+export function receive(state: LogState, view: View, entries: readonly LogEntry[], channel: Channel): void {
   const durable: LogEntry[] = [];
   let hole = false;
   let haveAlready = 0;
-  if (way === "group") view.answers = "group";
+  if (channel === "group") view.answers = "group";
   for (const entry of withThoseAhead(view, entries)) {
     if (entry.index <= view.appended) continue;
     if (entry.index !== view.appended + 1) {
-      hole = way === "group";
+      hole = channel === "group";
       // Past the group nothing is in order: those before it are on their way, or the group will bring them.
-      if (way === "direct" && view.ahead.size < AHEAD_MAX) view.ahead.set(entry.index, entry);
+      if (channel === "direct" && view.ahead.size < AHEAD_MAX) view.ahead.set(entry.index, entry);
       if (hole) break;
       continue;
     }
     view.appended = entry.index;
     // One that comes again, maybe sent from a recording, does not prove that this way is open.
-    view.answers = way;
+    view.answers = channel;
     view.pending.push(entry);
     state.clusterTimeMs = Math.max(state.clusterTimeMs, entry.clusterTimeMs);
     if (entry.sequence === null) continue;
@@ -218,10 +218,10 @@ export function confirmView(state: LogState, view: View): void {
  *
  * `told` comes from the orderer, which has seen them first.
  */
-export function advanceCommit(state: LogState, view: View, told = -1): void {
+export function advanceCommit(state: LogState, view: View, reported = -1): void {
   const weights = state.entries.weightsInForce(state.committed);
   const before = view.committedIndex;
-  view.committedIndex = Math.max(before, Math.min(told, view.appended));
+  view.committedIndex = Math.max(before, Math.min(reported, view.appended));
   for (const acknowledged of view.acknowledged.values()) {
     // What lies beyond the entries that are here may hold new weights, which would count as well.
     const index = Math.min(acknowledged, view.appended);

@@ -140,7 +140,7 @@ export interface Installing {
 }
 
 /** How a message came: in the order of the group, or past it. */
-export type Way = "group" | "direct";
+export type Channel = "group" | "direct";
 
 /** An active view. */
 export interface View {
@@ -159,7 +159,7 @@ export interface View {
   durableIndex: number;
   readonly acknowledged: Map<NodeId, number>;
   /** The way that the newest entries came, and acknowledgements go. */
-  answers: Way;
+  answers: Channel;
   /** Came past the group before those that precede them. */
   readonly ahead: Map<number, LogEntry>;
   /** State hashes of this node in a ring by index, and the orderer's that is still to be compared. */
@@ -400,11 +400,11 @@ export interface Direct {
   /** Until then the group carries everything: datagrams did not arrive. */
   multicastUntilMs: number;
   backOffMs: number;
-  readonly thrift: Thrift;
+  readonly streaming: Streaming;
 }
 
 /** Orderer only: the members that get a stream of entries immediately. */
-export interface Thrift {
+export interface Streaming {
   /** The number of rounds that have followed each other closely. */
   rounds: number;
   /** The members of the last quorum, and the orderer. The same array for as long as they are the same. */
@@ -412,7 +412,7 @@ export interface Thrift {
   /** Entries not yet sent to the other members. */
   owed: { readonly sentTo: readonly NodeId[]; readonly entries: LogEntry[] } | null;
   /** When entries last carried the commit index. */
-  toldAtMs: number;
+  commitSentAtMs: number;
 }
 
 interface Sent {

@@ -16,9 +16,9 @@ const QUIET_TICKS = 1.5;
 /** After ticks that did not come back, the group carries all of them for so long. */
 const BY_GROUP_MS = 10_000;
 /** What the group has carried is named in its order as well, for so long after it. */
-const TOLD_MS = 1_000;
+const NOTIFIED_MS = 1_000;
 /** And now and then, should the ticks of that time have been lost. */
-const TOLD_AGAIN_MS = 10_000;
+const RESEND_MS = 10_000;
 
 export function createTicking(members: readonly Member[], self: Member): Ticking {
   return {
@@ -73,7 +73,7 @@ function needsGroup(state: LogState, view: View): boolean {
   const quietMs = QUIET_TICKS * timesOf(state).tickMs;
   const isQuiet = others.some((node) => nowMs - (ticking.heardAtMs.get(node) ?? Number.NEGATIVE_INFINITY) > quietMs);
   if (isQuiet || nowMs < ticking.groupUntilMs) return true;
-  return isOrderer(state) && (nowMs - direct.multicastAtMs < TOLD_MS || nowMs - ticking.groupAtMs >= TOLD_AGAIN_MS);
+  return isOrderer(state) && (nowMs - direct.multicastAtMs < NOTIFIED_MS || nowMs - ticking.groupAtMs >= RESEND_MS);
 }
 
 /** @returns false for one that was overtaken: a newer one of the same member supersedes it */

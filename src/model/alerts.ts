@@ -75,8 +75,8 @@ export function changeTarget(to: string, change: (secret: string) => string): st
   const each = (text: string): string => (text === "" ? "" : change(text));
   const [, scheme, login, host = "", path = ""] = ADDRESS.exec(to) ?? [];
   if (scheme !== undefined) return `${scheme}${login === undefined ? "" : `${each(login)}@`}${host}${each(path)}`;
-  const [, program = to, words = ""] = PROGRAM.exec(to) ?? [];
-  return program + each(words);
+  const [, program = to, phrase = ""] = PROGRAM.exec(to) ?? [];
+  return program + each(phrase);
 }
 
 /** No message repeats it: it may hold a secret. @throws MusterError MUSTER_INVALID_ARGUMENT */

@@ -1,6 +1,6 @@
 import { clusterErrors } from "./errors/cluster.ts";
 import { domainErrors } from "./errors/domain.ts";
-import { machineErrors } from "./errors/machine.ts";
+import { hostErrors } from "./errors/host.ts";
 import { networkErrors } from "./errors/network.ts";
 import { nlbErrors } from "./errors/nlb.ts";
 import { requestsErrors } from "./errors/requests.ts";
@@ -18,7 +18,7 @@ export const ErrorCatalogue = {
   ...nlbErrors,
   ...networkErrors,
   ...domainErrors,
-  ...machineErrors,
+  ...hostErrors,
   ...toolErrors,
 } as const;
 

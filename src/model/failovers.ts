@@ -6,7 +6,7 @@ export const FAILOVER_STEPS = ["silence", "view", "stop", "lease", "wait", "star
 export type FailoverStepKind = (typeof FAILOVER_STEPS)[number];
 
 /** For people, once for the command and the console. */
-const failoverStepWords: Readonly<Record<FailoverStepKind, string>> = {
+const failoverStepLabels: Readonly<Record<FailoverStepKind, string>> = {
   silence: "silence: the node stopped responding",
   view: "a new view without the node",
   stop: "stopped where it was",
@@ -51,7 +51,7 @@ export const FAILOVERS_MAX = 200;
 
 /** "web address: address taken over" */
 export function stepText({ what, resource }: FailoverStep): string {
-  return resource === null ? failoverStepWords[what] : `${resource}: ${failoverStepWords[what]}`;
+  return resource === null ? failoverStepLabels[what] : `${resource}: ${failoverStepLabels[what]}`;
 }
 
 /** null = not known, or it has not finished. */

@@ -16,7 +16,7 @@ export function isVirtual(hypervisor: string): boolean {
 }
 
 /** "virtual (kvm)", "physical" or "unknown". */
-export function machineKindText(hypervisor: string): string {
+export function hostKindText(hypervisor: string): string {
   if (isVirtual(hypervisor)) return `virtual (${hypervisor})`;
   return hypervisor === NO_HYPERVISOR ? "physical" : UNKNOWN_HYPERVISOR;
 }

@@ -47,7 +47,7 @@ export interface KeysView {
 }
 
 /** A description of each phase. */
-export const KEY_PHASE_WORDS: Readonly<Record<KeyPhase, string>> = {
+export const KEY_PHASE_LABELS: Readonly<Record<KeyPhase, string>> = {
   requested: "new keys are being made",
   distributing: "the nodes fetch the new keys",
   switching: "the nodes switch to the new keys",

@@ -12,4 +12,4 @@ export interface LoadReport {
 }
 
 /** Guests in one report. Further ones count as other load. */
-export const LOAD_MACHINES_MAX = 1_024;
+export const LOAD_VMS_MAX = 1_024;

@@ -14,11 +14,11 @@ export function wholeNumber(text: string, field: string, minimum: number, maximu
 }
 
 /** A choice, in any case. */
-export function wordOf<Word extends string>(text: string, field: string, words: readonly Word[]): Word {
-  const found = words.find((word) => word.toLowerCase() === text.toLowerCase());
+export function wordOf<Word extends string>(text: string, field: string, choices: readonly Word[]): Word {
+  const found = choices.find((word) => word.toLowerCase() === text.toLowerCase());
   if (found !== undefined) return found;
-  const meant = closest(text, words);
-  throw notAllowed(field, text, `${words.join(", ")}${meant === null ? "" : `. Did you mean ${meant}?`}`);
+  const meant = closest(text, choices);
+  throw notAllowed(field, text, `${choices.join(", ")}${meant === null ? "" : `. Did you mean ${meant}?`}`);
 }
 
 export function yesOrNo(text: string, field: string): boolean {
@@ -42,8 +42,8 @@ export function timeIn(unitMs: number, text: string, field: string, minimum: num
 }
 
 /** Names with commas, or as several words. */
-export function listOf(words: readonly string[]): string[] {
-  return words
+export function listOf(args: readonly string[]): string[] {
+  return args
     .flatMap((word) => word.split(","))
     .map((word) => word.trim())
     .filter((word) => word !== "");

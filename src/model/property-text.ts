@@ -44,7 +44,7 @@ export function describeRange(definition: PropertyDefinition): string {
 }
 
 function describeNumbers(definition: PropertyDefinition): string {
-  const { minimum = 0, maximum = Number.MAX_SAFE_INTEGER, unit, unset, unsetWord, words } = definition;
+  const { minimum = 0, maximum = Number.MAX_SAFE_INTEGER, unit, unset, unsetWord, words: named } = definition;
   const others = [...(unset === undefined ? [] : [unset]), ...(unsetWord === undefined ? [] : [unsetWord])];
   const or = others.length === 0 ? "" : `, or ${others.join(", ")}`;
   const unitMs = unitMsOf(definition);
@@ -54,7 +54,7 @@ function describeNumbers(definition: PropertyDefinition): string {
     return `a duration ${range}, in whole ${UNIT_NAMES[unit!] ?? unit}${or}`;
   }
   if (unit === "bytes") return `a size from ${writeSize(minimum)} to ${writeSize(maximum)}${or}`;
-  const choices = words === undefined ? (isFlag(definition) ? ["yes", "no"] : []) : Object.keys(words);
+  const choices = named === undefined ? (isFlag(definition) ? ["yes", "no"] : []) : Object.keys(named);
   const numbers = `a whole number from ${minimum} to ${maximum}${unit === undefined ? "" : ` (${unit})`}${or}`;
   return choices.length === 0 ? numbers : `${choices.join(", ")}, or ${numbers}`;
 }

@@ -1,7 +1,7 @@
 import { MusterError } from "./errors.ts";
 import type { ResourceId } from "./identifiers.ts";
-import { machineSpecOf } from "./machines.ts";
 import type { PropertyBag } from "./property-definition.ts";
+import { vmSpecOf } from "./vms.ts";
 
 /** Virtual machines that keep running on a node without a permit (docs/safety.md, "Isolated machines"). */
 
@@ -21,7 +21,7 @@ export type Periods = Readonly<Record<ResourceId, number>>;
  */
 export function whyNotFenced(values: PropertyBag): string | null {
   try {
-    const { disks, stateDirectory } = machineSpecOf(values);
+    const { disks, stateDirectory } = vmSpecOf(values);
     const writable = disks.filter(({ media }) => media === "disk");
     const other = writable.find(({ kind }) => kind !== "rbd");
     if (other !== undefined) return `its disk '${other.name}' is not an RBD image`;

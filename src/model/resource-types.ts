@@ -3,7 +3,6 @@ import { PHYSICAL_DISK } from "./disks.ts";
 import { unitMsOf } from "./durations.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers.ts";
 import { ISCSI_TARGET_SERVER, iscsiTargetProperties } from "./iscsi.ts";
-import { VIRTUAL_MACHINE } from "./machines.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
 import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
@@ -20,6 +19,7 @@ import { volumeAccessProperties, volumeServerProperties } from "./properties/vol
 import type { PropertyBag, PropertyTable } from "./property-definition.ts";
 import type { ProtectionClass } from "./states.ts";
 import { STORAGE_CHECK_MS } from "./storage-outage.ts";
+import { VIRTUAL_MACHINE } from "./vms.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER } from "./volumes.ts";
 
 /**

@@ -49,7 +49,7 @@ export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name);
 }
 
-function looksSecret(name: string, text: string): boolean {
+function seemsSecret(name: string, text: string): boolean {
   return (
     isSecretName(name) || SECRET_VALUE.test(text) || text.startsWith(SECRET_MARK) || isSealed(text) || text === HIDDEN
   );
@@ -73,13 +73,13 @@ export function mapSecrets(
       return mapText(
         value,
         name,
-        secret === true || (secret === "byName" ? looksSecret(name, value) : isSealed(value)),
+        secret === true || (secret === "byName" ? seemsSecret(name, value) : isSealed(value)),
       );
     if (!Array.isArray(value)) return value;
     return (value as readonly string[]).map((pair) => {
       const [, variable, text = ""] = /^([^=]*)=([^]+)$/.exec(pair) ?? [];
       if (variable === undefined) return pair;
-      const isSecret = secret === true || (secret === "byName" ? looksSecret(variable, text) : isSealed(text));
+      const isSecret = secret === true || (secret === "byName" ? seemsSecret(variable, text) : isSealed(text));
       return `${variable}=${mapText(text, `${name}: ${variable}`, isSecret)}`;
     });
   };

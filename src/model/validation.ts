@@ -41,7 +41,7 @@ export interface CheckResult {
 }
 
 /** One line of the inventory. */
-export interface MachineSummary {
+export interface HostSummary {
   readonly name: string;
   /** null = it did not answer. */
   readonly description: string | null;
@@ -54,7 +54,7 @@ export interface ValidationSummary {
   readonly cluster: string | null;
   readonly startedAtWallMs: number;
   readonly durationMs: number;
-  readonly machines: readonly MachineSummary[];
+  readonly machines: readonly HostSummary[];
   /** How many checks had each outcome. */
   readonly counts: Readonly<Record<CheckOutcome, number>>;
 }

@@ -19,7 +19,7 @@ export class LimitExceededError extends Error {
    * @param details what else is known, with its punctuation
    */
   constructor(what: string, limit: ExceededLimit, limitMs: number, details = "") {
-    super(`${what} within ${limit} (${inWords(limitMs)})${details}`);
+    super(`${what} within ${limit} (${asText(limitMs)})${details}`);
     this.limit = limit;
   }
 }
@@ -45,11 +45,11 @@ export function pendingLimit(
 
 /** The limit of a call that no property of the resource names. */
 export function fixedLimit(entry: string, limitMs: number): CallLimit {
-  return { ms: () => limitMs, exceeded: () => new Error(`${entry} did not answer within ${inWords(limitMs)}`) };
+  return { ms: () => limitMs, exceeded: () => new Error(`${entry} did not answer within ${asText(limitMs)}`) };
 }
 
 /** A length of time as people write it: 180 s, 400 ms. */
-export function inWords(ms: number): string {
+export function asText(ms: number): string {
   return ms >= 1000 && ms % 1000 === 0 ? `${ms / 1000} s` : `${ms} ms`;
 }
 

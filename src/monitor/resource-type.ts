@@ -148,7 +148,7 @@ export interface ResourceContext {
    * @throws MusterError MUSTER_COMMAND_NOT_FOUND, MUSTER_INVALID_ARGUMENT (directory), or an Error when the
    *   resource may no longer start anything
    */
-  spawn(command: string, words: readonly string[], options?: SpawnOptions): RoleProcess;
+  spawn(command: string, args: readonly string[], options?: SpawnOptions): RoleProcess;
   /**
    * To be called last thing before something is started in another way than by `spawn`.
    *

@@ -10,7 +10,7 @@ export interface Choice {
   readonly prefixLength: number;
 }
 
-export interface Wish {
+export interface AddressRequest {
   readonly address: string;
   /** null = that of the adapter's own subnet. */
   readonly prefixLength: number | null;
@@ -26,7 +26,7 @@ export interface Wish {
  * @throws MusterError MUSTER_ADDRESS_NO_ADAPTER, with what there is
  */
 export function chooseAdapter(
-  { address, prefixLength, anyNetwork }: Wish,
+  { address, prefixLength, anyNetwork }: AddressRequest,
   links: readonly Link[],
   all: readonly LinkAddress[],
   inward: () => readonly string[] = () => [],

@@ -43,7 +43,7 @@ export interface KnownHosts {
   isInside(address: string): boolean;
 }
 
-export const machineAdapters: AdapterReader = {
+export const hostAdapters: AdapterReader = {
   adapters: () => adaptersFrom(networkInterfaces(), readText("/proc/net/route")),
   isLinkDown: (adapter) =>
     ["down", "lowerlayerdown", "notpresent", "dormant"].includes(

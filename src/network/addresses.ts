@@ -291,7 +291,7 @@ export class AddressTable {
     // What went unnoticed. Until here it stays: it must not be taken for gone in between.
     for (const index of this.#links.keys()) if (!seen.has(String(index))) this.#links.delete(index);
     for (const key of this.#addresses.keys()) if (!seen.has(key)) this.#addresses.delete(key);
-    this.#tell();
+    this.#report();
   }
 
   /** @throws SystemCallError with what the kernel answered */
@@ -338,10 +338,10 @@ export class AddressTable {
       } else if (message.kind === "route") this.#requests.get(message.sequence)?.onRoute?.(message.body);
       else this.#finish(message.sequence, message.errno === 0 ? null : new SystemCallError("netlink", message.errno));
     }
-    if (messages.some(({ kind }) => kind === "link" || kind === "address")) this.#tell();
+    if (messages.some(({ kind }) => kind === "link" || kind === "address")) this.#report();
   }
 
-  #tell(): void {
+  #report(): void {
     const lacking = [...this.#links.values()].filter((link) => link.lacksCarrier === true);
     this.#withoutCarrier = new Map(lacking.map(({ name }) => [name, this.#withoutCarrier.get(name) ?? monotonicMs()]));
     for (const listener of this.#listeners) listener();
@@ -352,7 +352,7 @@ export class AddressTable {
     const again = error.code === "ENOBUFS" ? this.#readAll() : Promise.reject(error);
     again.catch((problem: Error) => {
       this.#problem = `the kernel no longer reports changes of addresses: ${problem.message}`;
-      this.#tell();
+      this.#report();
     });
   }
 }

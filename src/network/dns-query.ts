@@ -7,8 +7,8 @@ import type { ServerName } from "./dns-text.ts";
 
 /** Questions to one server, without any cache in between. */
 
-const QUESTION_LIMIT_MS = 1_000;
-const QUESTION_TRIES = 2;
+const REQUEST_LIMIT_MS = 1_000;
+const QUERY_TRIES = 2;
 const NOTHING_THERE = ["ENODATA", "ENOTFOUND"];
 
 type Resolver = InstanceType<typeof dns.Resolver>;
@@ -17,7 +17,7 @@ type Resolver = InstanceType<typeof dns.Resolver>;
  * A new one each time: a resolver remembers which servers did not answer. Its questions are given up with the signal.
  */
 function newResolver(server: ServerName | null, signal: AbortSignal): Resolver {
-  const resolver = new dns.Resolver({ timeout: QUESTION_LIMIT_MS, tries: QUESTION_TRIES });
+  const resolver = new dns.Resolver({ timeout: REQUEST_LIMIT_MS, tries: QUERY_TRIES });
   if (server !== null) resolver.setServers([printServer(server)]);
   signal.addEventListener("abort", () => resolver.cancel(), { once: true });
   return resolver;

@@ -1,4 +1,4 @@
-import { machineAdapters } from "./adapters.ts";
+import { hostAdapters } from "./adapters.ts";
 import type { Adapter } from "./adapters.ts";
 import { listenToGroups } from "./netlink-groups.ts";
 import { WATCHED_GROUPS } from "./netlink-messages.ts";
@@ -20,7 +20,7 @@ export class KeptAdapters {
     const forget = (): void => this.forget();
     // Listening comes first: a change while they are read must not be missed.
     this.#socket ??= listenToGroups(WATCHED_GROUPS | ROUTES, forget, forget);
-    return (this.#adapters ??= machineAdapters.adapters());
+    return (this.#adapters ??= hostAdapters.adapters());
   }
 
   /** Must also be called before the thread exits. */

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 /** Machines beside the cluster's own that an adapter reaches: its gateway, and those that it spoke with lately. */
 
 /** This machine's neighbors; none when the kernel does not show them. */
-export function machineNeighbours(adapter: string, by: "gateway" | "neighbour"): readonly string[] {
+export function hostNeighbours(adapter: string, by: "gateway" | "neighbour"): readonly string[] {
   try {
     const table = by === "gateway" ? "" : readFileSync("/proc/net/arp", "utf8");
     return neighboursOf(adapter, readFileSync("/proc/net/route", "utf8"), table);

@@ -8,7 +8,7 @@ import type { LinkAddress } from "./netlink-messages.ts";
  * Kernels since 5.18 show the mark that Muster puts on the addresses of roles, and marks of their own. As long as there
  * is no mark at all, the kernel may be older, and any address may be a role's.
  */
-export function machineAddresses(addresses: readonly LinkAddress[]): readonly string[] {
+export function hostAddresses(addresses: readonly LinkAddress[]): readonly string[] {
   return addresses.some(({ protocol }) => protocol !== 0)
     ? addresses.filter(({ protocol }) => protocol !== ADDRESS_PROTOCOL).map(({ address }) => address)
     : [];

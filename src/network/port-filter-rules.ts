@@ -98,7 +98,7 @@ function impostors(match: string, route: Route): Pick<Rules, "sent" | "forwarded
 function routeRules(route: Route): string[] {
   const from = `${headerOf(route)} saddr ${setOf(nodesOf(route))}`;
   const named = route.adapters.filter((name) => QUOTABLE.test(name)).map((name) => `"${name}"`);
-  const ways = [
+  const routes = [
     // The adapter that has the address now, even if the cluster has not yet heard that it has moved to a bridge.
     "fib daddr . iif type local",
     ...(named.length === 0 ? [] : [`iifname ${setOf(named)}`]),
@@ -108,7 +108,7 @@ function routeRules(route: Route): string[] {
   const rerouted = (route.rerouted ?? [])
     .filter(({ adapter }) => QUOTABLE.test(adapter))
     .map(({ peer, adapter }) => `${headerOf(route)} saddr ${peer} iifname "${adapter}" accept`);
-  return ['iif "lo" accept', ...ways.map((way) => `${from} ${way} accept`), ...rerouted];
+  return ['iif "lo" accept', ...routes.map((path) => `${from} ${path} accept`), ...rerouted];
 }
 
 function nodesOf({ address, peers }: Route): string[] {

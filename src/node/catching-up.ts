@@ -17,7 +17,7 @@ export type StateReply = { readonly position: RuntimePosition; readonly applied:
 /** The copy from which a peer answers. */
 interface Copy {
   readonly log: ReplicatedLog;
-  readonly machine: StateMachine<unknown>;
+  readonly stateMachine: StateMachine<unknown>;
   /** Sequence up to which the machine has the durable entries. */
   readonly applied: number;
 }
@@ -43,18 +43,18 @@ export function changesBetween(former: readonly Row[], fetched: readonly Row[]):
 }
 
 function logFor(
-  { log, machine, applied }: Copy,
+  { log, stateMachine, applied }: Copy,
   { after, upTo }: Extract<FetchRequest, { readonly what: "log" }>,
 ): LogReply {
   const entries = log.readLog(after, upTo);
   if (entries !== null) return { entries, copy: null };
   return {
     entries: log.readLog(applied, upTo) ?? [],
-    copy: { upTo: applied, ...log.describeCopy(applied), rows: machine.rows() },
+    copy: { upTo: applied, ...log.describeCopy(applied), rows: stateMachine.rows() },
   };
 }
 
-function stateOf({ log, machine, applied }: Copy): StateReply | null {
+function stateOf({ log, stateMachine, applied }: Copy): StateReply | null {
   const position = log.runtime;
-  return position === null ? null : { position, applied, state: machine.snapshot() };
+  return position === null ? null : { position, applied, state: stateMachine.snapshot() };
 }

@@ -8,25 +8,25 @@ type Committed = Extract<LogEffect, { kind: "committed" }>;
  * does.
  */
 export class CommitNotes {
-  #told: Committed | null = null;
+  #reported: Committed | null = null;
 
   /** To be written with this commit. */
   of(committed: Committed): { readonly metadata?: Readonly<Record<string, string>> } {
-    const told = this.#told;
+    const reported = this.#reported;
     const { weights, lastActive } = committed;
     if (
-      told !== null &&
-      told.lastActive === lastActive &&
-      told.weights.sequence === weights.sequence &&
-      told.weights.weights === weights.weights
+      reported !== null &&
+      reported.lastActive === lastActive &&
+      reported.weights.sequence === weights.sequence &&
+      reported.weights.weights === weights.weights
     )
       return {};
-    this.#told = committed;
+    this.#reported = committed;
     return { metadata: { [WEIGHTS_KEY]: JSON.stringify(weights), [LAST_ACTIVE_KEY]: String(lastActive) } };
   }
 
   /** Something else has been written in its place. */
   forget(): void {
-    this.#told = null;
+    this.#reported = null;
   }
 }

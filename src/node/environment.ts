@@ -12,8 +12,8 @@ import type { MonitorOrder } from "../monitor/contract.ts";
 import type { AdapterReader } from "../network/adapters.ts";
 import type { ClaimRequest } from "../quorum/claims.ts";
 import type { ClaimOutcome, Witness } from "../quorum/witness.ts";
-import type { Handled } from "./core-machine.ts";
-import type { CarriedCore } from "./leveled-machine.ts";
+import type { Handled } from "./core-state-machine.ts";
+import type { CarriedCore } from "./leveled-state-machine.ts";
 
 /** The environment of one incarnation of a node. The service gives it the real one, the simulator a model. */
 

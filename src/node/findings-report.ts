@@ -11,11 +11,11 @@ export interface FindingsReportOptions {
   readonly state: () => ClusterState;
   /** This node's current findings. */
   readonly found: () => readonly NodeFinding[];
-  readonly say: (input: FindingsInput) => void;
+  readonly submit: (input: FindingsInput) => void;
 }
 
 /** The check interval. A report that the state does not show by the next check is sent again. */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** A finding must persist this long to appear or clear: a busy machine is not a broken one. */
 const SETTLE_MS = 3_000;
 /** If no node sees the witness, the node that monitors it reports that. It checks every ten seconds. */
@@ -25,7 +25,7 @@ const FIRST_MS = 10_000;
 
 interface Sighting {
   /** The finding to report to the cluster; null = none. */
-  told: NodeFinding | null;
+  reported: NodeFinding | null;
   /** How it looked last, and since when. */
   seen: NodeFinding | null;
   sinceMs: number;
@@ -38,7 +38,7 @@ export class FindingsReport {
   readonly #options: FindingsReportOptions;
   readonly #sightings = new Map<FindingCode, Sighting>();
   #begunMs: number | null = null;
-  #lookAtMs = Number.NEGATIVE_INFINITY;
+  #checkAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: FindingsReportOptions) {
     this.#options = options;
@@ -46,36 +46,36 @@ export class FindingsReport {
 
   /** To be called often. */
   tick(nowMs: number): void {
-    if (nowMs < this.#lookAtMs) return;
-    this.#lookAtMs = nowMs + LOOK_MS;
-    this.#look(nowMs);
+    if (nowMs < this.#checkAtMs) return;
+    this.#checkAtMs = nowMs + POLL_MS;
+    this.#check(nowMs);
     if (this.#options.status().phase !== "active") return;
     this.#begunMs ??= nowMs;
-    this.#tell(nowMs - this.#begunMs < FIRST_MS);
+    this.#report(nowMs - this.#begunMs < FIRST_MS);
   }
 
-  #look(nowMs: number): void {
+  #check(nowMs: number): void {
     const found = new Map(
       this.#options.found().map((one) => [one.code, { ...one, text: one.text.slice(0, FINDING_TEXT_MAX) }]),
     );
     for (const code of new Set([...this.#sightings.keys(), ...found.keys()])) {
       const seen = found.get(code) ?? null;
-      const known = this.#sightings.get(code) ?? { told: null, seen: null, sinceMs: nowMs, turnedMs: nowMs };
+      const known = this.#sightings.get(code) ?? { reported: null, seen: null, sinceMs: nowMs, turnedMs: nowMs };
       this.#sightings.set(code, known);
       if ((known.seen === null) !== (seen === null)) known.turnedMs = nowMs;
       if (known.seen?.text !== seen?.text) known.sinceMs = nowMs;
       known.seen = seen;
       // A finding whose text keeps changing is still reported.
-      const isNews = (known.told === null) !== (seen === null);
+      const isNews = (known.reported === null) !== (seen === null);
       if (nowMs - (isNews ? known.turnedMs : known.sinceMs) >= (code === "witness" ? WITNESS_SETTLE_MS : SETTLE_MS))
-        known.told = seen;
-      if (known.told === null && seen === null) this.#sightings.delete(code);
+        known.reported = seen;
+      if (known.reported === null && seen === null) this.#sightings.delete(code);
     }
   }
 
-  #tell(isStarting: boolean): void {
-    const { self, state, say } = this.#options;
-    const own = [...this.#sightings.values()].flatMap(({ told }) => told ?? []);
+  #report(isStarting: boolean): void {
+    const { self, state, submit } = this.#options;
+    const own = [...this.#sightings.values()].flatMap(({ reported }) => reported ?? []);
     const shown = state().tables.findings.get(String(self.node))?.findings ?? [];
     // Without real-time priority, a busy node may never stay a member for FIRST_MS. That finding cannot wait.
     const urgent = own.filter(({ code }) => code === "realTime" && !shown.some((one) => one.code === code));
@@ -85,6 +85,6 @@ export class FindingsReport {
     if (findings.length + shown.length === 0) return;
     const key = (all: readonly NodeFinding[]): string =>
       JSON.stringify(all.map(({ code, text, command }) => [code, text, command]));
-    if (key(findings) !== key(shown)) say({ kind: "findings", from: self, findings });
+    if (key(findings) !== key(shown)) submit({ kind: "findings", from: self, findings });
   }
 }

@@ -2,7 +2,7 @@ import { createState, durableRows } from "../core/index.ts";
 import type { Genesis } from "../core/index.ts";
 import { commands } from "../model/commands/index.ts";
 import { PROTOCOL_VERSION } from "../model/version.ts";
-import { CoreMachine } from "./core-machine.ts";
+import { CoreStateMachine } from "./core-state-machine.ts";
 import type { Row } from "./state-machine.ts";
 
 /**
@@ -12,7 +12,7 @@ import type { Row } from "./state-machine.ts";
 export const frozenCore = {
   level: PROTOCOL_VERSION as number,
   genesisRows: (genesis: Genesis): readonly Row[] => durableRows(createState(genesis)),
-  machine: (rows: readonly Row[], profileTokenMs: number | null) => new CoreMachine(rows, profileTokenMs),
+  machine: (rows: readonly Row[], profileTokenMs: number | null) => new CoreStateMachine(rows, profileTokenMs),
   /** The fields of a command; null = there is no such command. */
   fieldsOf: (verb: string): readonly string[] | null =>
     Object.hasOwn(commands, verb) ? Object.keys(commands[verb as keyof typeof commands].fields) : null,

@@ -8,7 +8,7 @@ import { Releases } from "./releases.ts";
 /** A level is sent again when it was not seen in an entry for that long. */
 const RESEND_MS = 500;
 
-interface Way {
+interface Options {
   readonly hypervisor?: string | undefined;
   nowMs(): number;
   /** The resources that the monitor runs now. */
@@ -27,7 +27,7 @@ interface Way {
  */
 export class Levels {
   readonly #self: Member;
-  readonly #way: Way;
+  readonly #options: Options;
   /** Not yet seen in an entry. */
   readonly #reports = new Map<ResourceId, ReportInput>();
   readonly #releases: Releases;
@@ -36,9 +36,9 @@ export class Levels {
   #inventories = { sent: 0, seen: 0, outdated: 0 };
   #lastSentMs = 0;
 
-  constructor(self: Member, way: Way) {
+  constructor(self: Member, options: Options) {
     this.#self = self;
-    this.#way = way;
+    this.#options = options;
     this.#releases = new Releases(self.node);
   }
 
@@ -61,11 +61,11 @@ export class Levels {
       ...(report.stopProblem === undefined ? {} : { stopProblem: report.stopProblem }),
     };
     this.#reports.set(resource, level);
-    if (this.#way.isWithdrawingMount()) return;
+    if (this.#options.isWithdrawingMount()) return;
     // All know the order, and an entry that it has begun would be in the way of the next one: it can wait for the
     // next repetition, if it still holds then.
     const isOnlyBegun = state === "offlinePending" || (state === "onlinePending" && processId === null);
-    if (!isOnlyBegun || status !== undefined || waits !== undefined) this.#way.submit(level);
+    if (!isOnlyBegun || status !== undefined || waits !== undefined) this.#options.submit(level);
   }
 
   /** Whether a report is on its way to the log that nothing runs after this order, or after a later one. */
@@ -76,7 +76,7 @@ export class Levels {
 
   /** Nothing is left of an incarnation of another node: no node needs to wait for it. @returns whether it is news */
   release(released: ReleasedMember): boolean {
-    if (!this.#releases.add(released, this.#way.nowMs())) return false;
+    if (!this.#releases.add(released, this.#options.nowMs())) return false;
     this.#submitReleases();
     return true;
   }
@@ -84,7 +84,7 @@ export class Levels {
   /** A monitor died with its resources. Reports that, and then the full inventory. */
   monitorDied(reason: string, lost: readonly InventoryItem[]): void {
     // What another monitor has started since is not lost.
-    const again = new Set(this.#way.inventory().map(({ resource }) => resource));
+    const again = new Set(this.#options.inventory().map(({ resource }) => resource));
     for (const { resource, generation, effect, state } of lost) {
       if (again.has(resource)) continue;
       // A report that the resource has stopped is still true, and may already be on its way.
@@ -112,19 +112,19 @@ export class Levels {
   }
 
   get isTimeToSend(): boolean {
-    return this.#way.nowMs() - this.#lastSentMs >= RESEND_MS;
+    return this.#options.nowMs() - this.#lastSentMs >= RESEND_MS;
   }
 
   /** @param isActive whether there is a view to send it to */
   sendAgain(isActive: boolean): void {
-    this.#lastSentMs = this.#way.nowMs();
-    if (!isActive || this.#way.isWithdrawingMount()) return;
+    this.#lastSentMs = this.#options.nowMs();
+    if (!isActive || this.#options.isWithdrawingMount()) return;
     if (this.#inventoryWanted) {
       this.#inventories.sent++;
-      const holdOver = this.#way.holdOver();
-      const resources = this.#way.inventory();
-      const { hypervisor } = this.#way;
-      this.#way.submit({
+      const holdOver = this.#options.holdOver();
+      const resources = this.#options.inventory();
+      const { hypervisor } = this.#options;
+      this.#options.submit({
         kind: "inventory",
         from: this.#self,
         resources,
@@ -133,13 +133,13 @@ export class Levels {
         ...(holdOver === null ? {} : { holdOver }),
       });
     }
-    for (const level of this.#reports.values()) this.#way.submit(level);
+    for (const level of this.#reports.values()) this.#options.submit(level);
     this.#submitReleases();
   }
 
   #submitReleases(): void {
-    for (const released of this.#releases.toSay(this.#way.nowMs()))
-      this.#way.submit({ kind: "released", from: this.#self, released });
+    for (const released of this.#releases.toReport(this.#options.nowMs()))
+      this.#options.submit({ kind: "released", from: this.#self, released });
   }
 
   /** An entry was handled: its content need not be sent again. */

@@ -14,7 +14,7 @@ import { PORT } from "../model/references.ts";
 import type { MonitorOrder } from "../monitor/contract.ts";
 import { providerNews } from "./provider-news.ts";
 
-interface Way {
+interface Options {
   nowMs(): number;
   state(): ClusterState;
   inventory(): readonly InventoryItem[];
@@ -28,7 +28,7 @@ const HOLD_TABLES: readonly string[] = ["cluster", "groups", "resources"];
 /** Orders for this node's monitor. Starts wait until there is a permit for them. */
 export class MonitorOrders {
   readonly #node: NodeId;
-  readonly #way: Way;
+  readonly #options: Options;
   #deferredStarts: Extract<MonitorOrder, { kind: "online" }>[] = [];
   #permitUntilMs = 0;
   /**
@@ -36,9 +36,9 @@ export class MonitorOrders {
    */
   #held: string | null = null;
 
-  constructor(node: NodeId, way: Way) {
+  constructor(node: NodeId, options: Options) {
     this.#node = node;
-    this.#way = way;
+    this.#options = options;
   }
 
   get permitUntilMs(): number {
@@ -49,16 +49,16 @@ export class MonitorOrders {
   permit(untilMs: number, freezeAtMs: number): void {
     if (untilMs <= this.#permitUntilMs) return;
     this.#permitUntilMs = untilMs;
-    this.#way.order({ kind: "permit", untilMs, freezeAtMs });
+    this.#options.order({ kind: "permit", untilMs, freezeAtMs });
     const held = this.#deferredStarts;
     this.#deferredStarts = [];
-    for (const order of held) this.#way.order({ ...order, startBeforeMs: untilMs });
+    for (const order of held) this.#options.order({ ...order, startBeforeMs: untilMs });
   }
 
   /** After a hold, or when this node was left out: what was permitted before no longer counts. */
   replacePermit(untilMs: number, freezeAtMs: number): void {
     this.#permitUntilMs = untilMs;
-    this.#way.order({ kind: "permit", untilMs, freezeAtMs, replaces: true });
+    this.#options.order({ kind: "permit", untilMs, freezeAtMs, replaces: true });
   }
 
   /** The view is over: what it ordered and was not begun is ordered again, or not. */
@@ -69,7 +69,7 @@ export class MonitorOrders {
   /** Must follow every report of the monitor: a start that waits for a permit may be the repetition of a failed one. */
   forgetAnsweredStarts(): void {
     this.#deferredStarts = this.#deferredStarts.filter(
-      ({ resource, effect }) => !this.#way.isReportingStopped(resource.id, effect),
+      ({ resource, effect }) => !this.#options.isReportingStopped(resource.id, effect),
     );
   }
 
@@ -77,10 +77,10 @@ export class MonitorOrders {
     const { id, action, generation, resource, reason, migration } = effect;
     if (action === "online" || action === "receive") return this.#start(effect);
     if (action === "send" || action === "cancel" || action === "takeBack")
-      return this.#way.order({ kind: "migrate", step: action, resource: resource.id, generation, ...migration! });
+      return this.#options.order({ kind: "migrate", step: action, resource: resource.id, generation, ...migration! });
     this.#deferredStarts = this.#deferredStarts.filter((order) => order.resource.id !== resource.id);
-    const stopMode = action === "offline" ? stopModeOf(this.#way.state(), resource) : null;
-    this.#way.order({
+    const stopMode = action === "offline" ? stopModeOf(this.#options.state(), resource) : null;
+    this.#options.order({
       kind: action,
       effect: id,
       generation,
@@ -94,11 +94,11 @@ export class MonitorOrders {
     const { id, generation, resource, providers, groupName, reason, handover, migration } = effect;
     // A new monitor would take a repeated order for a new one. The cluster would then read the report of the first
     // attempt, conclude that nothing runs, and move the role without stopping it (docs/safety.md, rule 14).
-    if (this.#way.isReportingStopped(resource.id, id)) return;
-    const type = agentTypeOf(this.#way.state(), resource.type);
-    const address = runningAddressOf(this.#way.state(), resource);
-    const diskConsent = diskConsentOf(this.#way.state(), resource);
-    const memo = this.#way.state().tables.memos.get(resource.id)?.text;
+    if (this.#options.isReportingStopped(resource.id, id)) return;
+    const type = agentTypeOf(this.#options.state(), resource.type);
+    const address = runningAddressOf(this.#options.state(), resource);
+    const diskConsent = diskConsentOf(this.#options.state(), resource);
+    const memo = this.#options.state().tables.memos.get(resource.id)?.text;
     const optional = {
       ...(migration === undefined ? {} : { incoming: { address: migration.address! } }),
       ...(memo === undefined ? {} : { memo }),
@@ -107,7 +107,7 @@ export class MonitorOrders {
       ...(type === undefined ? {} : { type }),
       ...(providers === undefined ? {} : { providers }),
       ...(handover === undefined ? {} : { handover }),
-      ...instanceInfo(this.#way.state(), effect),
+      ...instanceInfo(this.#options.state(), effect),
     };
     const order = {
       kind: "online",
@@ -119,14 +119,14 @@ export class MonitorOrders {
       startBeforeMs: this.#permitUntilMs,
       ...optional,
     } as const;
-    if (this.#permitUntilMs > this.#way.nowMs()) this.#way.order(order);
+    if (this.#permitUntilMs > this.#options.nowMs()) this.#options.order(order);
     else this.#deferredStarts.push(order);
   }
 
   /** The monitor watches with the new poll intervals and health checks at once. */
   followConfiguration(result: StepResult): void {
     for (const { table, key, value } of result.changes) {
-      if (table !== "resources" || value === null || !this.#way.inventory().some((item) => item.resource === key))
+      if (table !== "resources" || value === null || !this.#options.inventory().some((item) => item.resource === key))
         continue;
       this.#update(JSON.parse(value) as ResourceRecord);
       this.#reportProviders(key);
@@ -137,19 +137,19 @@ export class MonitorOrders {
   followHolds(input: CoreInput, { changes }: StepResult): void {
     const isOwnInventory = input.kind === "inventory" && input.from.node === this.#node;
     if (!isOwnInventory && !changes.some(({ table }) => HOLD_TABLES.includes(table))) return;
-    const resources = heldResourcesOn(this.#way.state(), this.#node);
+    const resources = heldResourcesOn(this.#options.state(), this.#node);
     if (String(resources) === this.#held) return;
     this.#held = String(resources);
-    this.#way.order({ kind: "hold", resources });
+    this.#options.order({ kind: "hold", resources });
   }
 
   /** Health checks keep using the port that the program was started with. */
   #update(resource: ResourceRecord): void {
-    const startedWith = this.#way.state().tables.resourceRuntime.get(resource.id)?.startedWith;
-    if (startedWith === undefined) return this.#way.order({ kind: "update", resource });
+    const startedWith = this.#options.state().tables.resourceRuntime.get(resource.id)?.startedWith;
+    if (startedWith === undefined) return this.#options.order({ kind: "update", resource });
     const port = startedWith[PORT];
     const privateProperties = { ...resource.privateProperties, ...(port === undefined ? {} : { [PORT]: port }) };
-    this.#way.order({ kind: "update", resource: { ...resource, privateProperties }, startedWith });
+    this.#options.order({ kind: "update", resource: { ...resource, privateProperties }, startedWith });
   }
 
   /**
@@ -159,16 +159,16 @@ export class MonitorOrders {
   followProviders(input: CoreInput): void {
     if (input.kind !== "report" || input.from.node !== this.#node) return;
     if (input.state === "onlinePending" || input.state === "offlinePending") return;
-    for (const dependent of this.#way.state().dependentIdsOf(input.resource)) this.#reportProviders(dependent);
+    for (const dependent of this.#options.state().dependentIdsOf(input.resource)) this.#reportProviders(dependent);
   }
 
   /** A resource that publishes what it depends on (a network name) learns what came and went of it. */
   #reportProviders(id: ResourceId): void {
-    const news = providerNews(this.#way.state(), id, this.#node);
+    const news = providerNews(this.#options.state(), id, this.#node);
     if (news === null) return;
     this.#deferredStarts = this.#deferredStarts.map((order) =>
       order.resource.id === id ? { ...order, providers: news.providers } : order,
     );
-    this.#way.order(news);
+    this.#options.order(news);
   }
 }

@@ -17,7 +17,7 @@ import type { Adapter, AdapterReader, KnownHosts } from "../network/adapters.ts"
 /** The machine is asked this often; also when a view begins, and when a carrier comes or goes. */
 const READ_MS = 5_000;
 /** A report that the state does not show is sent again after this time. */
-const TELL_MS = 500;
+const REPORT_MS = 500;
 /** The roles of a node that was lost have the log and the processor first. */
 const AFTER_LOSS_MS = 250;
 
@@ -31,7 +31,7 @@ export interface NetworkReportOptions {
   readonly status: () => LogStatus;
   readonly state: () => ClusterState;
   readonly send: (command: Discovery) => void;
-  readonly say: (input: ConnectivityInput) => void;
+  readonly submit: (input: ConnectivityInput) => void;
   /**
    * Nodes that the engine hears through the adapter with these addresses (`address/length`); null = it does not use it.
    */
@@ -55,7 +55,7 @@ export class NetworkReport {
   /** Adapters without a carrier, and whether that is more than a flap. */
   #carriers = new Map<string, boolean>();
   #readAtMs = 0;
-  #tellAtMs = 0;
+  #reportAtMs = 0;
   /** Names of the adapters that had a link when the machine was asked last. */
   #linked = new Set<string>();
 
@@ -67,18 +67,18 @@ export class NetworkReport {
     const status = this.#options.status();
     if (status.phase !== "active") return void (this.#epoch = null);
     if (status.epoch !== this.#epoch) {
-      this.#readAtMs = this.#tellAtMs = nowMs + (status.members.length < this.#members ? AFTER_LOSS_MS : 0);
+      this.#readAtMs = this.#reportAtMs = nowMs + (status.members.length < this.#members ? AFTER_LOSS_MS : 0);
       this.#epoch = status.epoch;
       this.#members = status.members.length;
     }
     if (this.#followCarriers(nowMs) || nowMs >= this.#readAtMs) {
       this.#readAtMs = nowMs + READ_MS;
-      this.#tellAtMs = nowMs;
-      this.#look();
+      this.#reportAtMs = nowMs;
+      this.#check();
     }
-    if (nowMs < this.#tellAtMs) return;
-    this.#tellAtMs = nowMs + TELL_MS;
-    this.#tell(status.members);
+    if (nowMs < this.#reportAtMs) return;
+    this.#reportAtMs = nowMs + REPORT_MS;
+    this.#report(status.members);
   }
 
   /** When the next lost carrier no longer counts as a flap; infinite = never. */
@@ -115,7 +115,7 @@ export class NetworkReport {
     return allInterfaces(this.#options.state()).filter((one) => one.node === this.#options.self.node);
   }
 
-  #look(): void {
+  #check(): void {
     const { self, state, send } = this.#options;
     const name = state().tables.nodes.get(String(self.node))?.name;
     if (name === undefined) return;
@@ -229,8 +229,8 @@ export class NetworkReport {
     };
   }
 
-  #tell(members: readonly Member[]): void {
-    const { self, state, say } = this.#options;
+  #report(members: readonly Member[]): void {
+    const { self, state, submit } = this.#options;
     const hears = members
       .map((member) => member.node)
       .filter((node) => node !== self.node)
@@ -261,6 +261,6 @@ export class NetworkReport {
         : shown.incarnation === self.incarnation && JSON.stringify(shown.interfaces) === JSON.stringify(interfaces)
     )
       return;
-    say({ kind: "connectivity", from: self, interfaces });
+    submit({ kind: "connectivity", from: self, interfaces });
   }
 }

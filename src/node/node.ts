@@ -18,11 +18,11 @@ import type { Weights } from "../model/votes.ts";
 import type { MonitorReport } from "../monitor/contract.ts";
 import type { ClaimRequest } from "../quorum/claims.ts";
 import type { ClaimOutcome, Witness } from "../quorum/witness.ts";
-import type { Handled } from "./core-machine.ts";
+import type { Handled } from "./core-state-machine.ts";
 import type { CommandOutcome, NodeEnvironment } from "./environment.ts";
 import { FindingsReport } from "./findings-report.ts";
 import { HoldFollower } from "./hold.ts";
-import { LeveledMachine } from "./leveled-machine.ts";
+import { LeveledStateMachine } from "./leveled-state-machine.ts";
 import { Levels } from "./levels.ts";
 import { MonitorOrders } from "./monitor-orders.ts";
 import { NetworkReport } from "./network-report.ts";
@@ -40,7 +40,7 @@ export class ClusterNode {
   readonly #environment: NodeEnvironment;
   readonly #self: Member;
   readonly #profileTokenMs: number;
-  readonly #machine: LeveledMachine;
+  readonly #stateMachine: LeveledStateMachine;
   readonly #replica: Replica<Handled>;
   readonly #keeper: WitnessKeeper;
   readonly #claim = new WitnessClaim();
@@ -68,20 +68,20 @@ export class ClusterNode {
     this.#environment = environment;
     this.#self = options.self;
     this.#profileTokenMs = options.profileTokenMs ?? 0;
-    this.#machine = new LeveledMachine(durable.rows, options.profileTokenMs ?? null, environment.carriedCore);
+    this.#stateMachine = new LeveledStateMachine(durable.rows, options.profileTokenMs ?? null, environment.carriedCore);
     const nowMs = (): number => environment.clock().nowMs;
     const inventory = (): readonly InventoryItem[] => environment.inventory();
     this.#levels = this.#reportLevels(nowMs, inventory);
     this.#orders = new MonitorOrders(options.self.node, {
       nowMs,
       inventory,
-      state: () => this.#machine.state,
+      state: () => this.#stateMachine.state,
       isReportingStopped: (resource, order) => this.#levels.isReportingStopped(resource, order),
       order: (order) => environment.order(order),
     });
     this.#hold = this.#followHold(nowMs);
     this.#resiliency = this.#keepResiliency();
-    this.#replica = new Replica(options, durable, initialWeights, this.#machine, {
+    this.#replica = new Replica(options, durable, initialWeights, this.#stateMachine, {
       ...environment,
       onStepped: (entry, _stamp, handled, replayed) => this.#onStepped(entry, handled, replayed),
       onStatus: (status) => this.#onStatus(status),
@@ -97,7 +97,7 @@ export class ClusterNode {
     this.#keeper = new WitnessKeeper(
       options.self,
       this.#replica,
-      () => this.#machine.state,
+      () => this.#stateMachine.state,
       (record) => this.#connectWitness(record),
       (input) => this.#submitVolatile(input),
       environment.witnessProbeMs,
@@ -111,9 +111,9 @@ export class ClusterNode {
             reader: environment.adapters,
             flapMs: () => waitingTokenMs(this.#replica.weights, this.#profileTokenMs),
             status: () => this.#replica.status,
-            state: () => this.#machine.state,
+            state: () => this.#stateMachine.state,
             send: (command) => this.#askFor(command),
-            say: (input) => this.#submitVolatile(input),
+            submit: (input) => this.#submitVolatile(input),
             lossyTo: (id) => environment.lossyTo?.(id) ?? [],
             ...(environment.heardThrough === undefined
               ? {}
@@ -125,9 +125,9 @@ export class ClusterNode {
     return new FindingsReport({
       self: this.#self,
       status: () => this.#replica.status,
-      state: () => this.#machine.state,
+      state: () => this.#stateMachine.state,
       found: () => this.#environment.found?.() ?? [],
-      say: (input) => this.#submitVolatile(input),
+      submit: (input) => this.#submitVolatile(input),
     });
   }
 
@@ -148,7 +148,7 @@ export class ClusterNode {
     return new HoldFollower(heldUntilMs, {
       nowMs,
       clusterNowMs: () => this.clusterNowMs(),
-      state: () => this.#machine.state,
+      state: () => this.#stateMachine.state,
       openGate: (untilMs) => lease?.hold(untilMs),
       isGateHeld: () => lease?.isHeld === true,
       permit: (untilMs, freezeAtMs, replaces) => {
@@ -164,7 +164,7 @@ export class ClusterNode {
 
   #keepResiliency(): ResiliencyKeeper {
     return new ResiliencyKeeper(this.#self, {
-      state: () => (this.#replica.status.phase === "active" ? this.#machine.state : null),
+      state: () => (this.#replica.status.phase === "active" ? this.#stateMachine.state : null),
       order: (order) => this.#environment.order(order),
       send: (command, done) => this.commandsWaiting < REQUESTS_IN_FLIGHT_MAX && this.command(command, done) > 0,
     });
@@ -185,14 +185,14 @@ export class ClusterNode {
   /** How long the other half may ask first (docs/safety.md, "The tie-break"). */
   #headStartMs({ voters }: ClaimRequest): number {
     const side = [this.#self.node, ...voters.map(({ node }) => node)];
-    const rank = claimRank(this.#machine.state, side, this.#networks?.unplugged);
+    const rank = claimRank(this.#stateMachine.state, side, this.#networks?.unplugged);
     // The permit is by this token too.
     return rank * headStartMs(actingTokenMs(this.#replica.weights, this.#profileTokenMs));
   }
 
   #arbitrationMs(): number {
     const tokenMs = waitingTokenMs(this.#replica.weights, this.#profileTokenMs);
-    return arbitrationMs(tokenMs, clusterNumber(this.#machine.state, "QuorumArbitrationTimeMax"));
+    return arbitrationMs(tokenMs, clusterNumber(this.#stateMachine.state, "QuorumArbitrationTimeMax"));
   }
 
   /**
@@ -201,15 +201,15 @@ export class ClusterNode {
    */
   #yieldsWitness({ voters }: ClaimRequest): boolean {
     const nodes = voters.map(({ node }) => node);
-    return this.#environment.mayBeApartFrom?.(nodes) === true && !runsRoles(this.#machine.state, this.#self.node);
+    return this.#environment.mayBeApartFrom?.(nodes) === true && !runsRoles(this.#stateMachine.state, this.#self.node);
   }
 
   #connectWitness(record: WitnessRecord): Witness | null {
     return this.#environment.connectWitness?.(record) ?? null;
   }
 
-  get machine(): LeveledMachine {
-    return this.#machine;
+  get stateMachine(): LeveledStateMachine {
+    return this.#stateMachine;
   }
 
   get replica(): Replica<Handled> {
@@ -258,7 +258,7 @@ export class ClusterNode {
 
   /** For how long {@link tick} need not be called, unless something happens. */
   get restMs(): number {
-    const deadlineMs = this.machine.nextDeadline();
+    const deadlineMs = this.stateMachine.nextDeadline();
     if (deadlineMs === null) return this.#replica.restMs;
     return Math.min(this.#replica.restMs, deadlineMs - (this.clusterNowMs() ?? deadlineMs));
   }
@@ -342,13 +342,13 @@ export class ClusterNode {
    * @param done gets a text if the request could not be sent
    */
   changeDiskLedger(id: string, change: LedgerChange, done: (answer: LedgerAnswer | string) => void): void {
-    const node = this.#machine.state.tables.nodes.get(String(this.#self.node))?.name ?? "";
+    const node = this.#stateMachine.state.tables.nodes.get(String(this.#self.node))?.name ?? "";
     const command = { verb: "disk.ledger", id, node, lineage: this.#replica.lineage, change } as const;
     const send = (): void => {
       if (this.commandsWaiting >= REQUESTS_IN_FLIGHT_MAX) return done("too many commands are waiting");
       this.command(command, ({ error }) => {
         const refusal = error === null ? null : String(error.details["problem"] ?? error.message);
-        done({ refusal, ledger: ledgerOf(this.#machine.state, id) });
+        done({ refusal, ledger: ledgerOf(this.#stateMachine.state, id) });
       });
     };
     // A node that can send but not receive would strike the other copy and then leave the view with the only complete
@@ -465,7 +465,7 @@ export class ClusterNode {
     const { input, result } = handled;
     this.#lastEntry = { clusterTimeMs: entry.clusterTimeMs, atMs: this.#environment.clock().nowMs };
     this.#levels.seen(input);
-    this.#tellLeaseOfReleases(input);
+    this.#sendReleasesToLease(input);
     this.#environment.onEntry?.(entry, handled, replayed);
     // Effects of replayed entries are history: what is still wanted is ordered again when the inventory is handled.
     if (!replayed)
@@ -491,7 +491,7 @@ export class ClusterNode {
    * An incarnation that is known to have stopped delays nothing: it was released, or a later one of its node has
    * reported that it runs nothing.
    */
-  #tellLeaseOfReleases(input: CoreInput): void {
+  #sendReleasesToLease(input: CoreInput): void {
     const { lease } = this.#environment;
     if (lease === undefined) return;
     if (input.kind === "released") lease.released(input.released.node, input.released.incarnation);
@@ -509,7 +509,7 @@ export class ClusterNode {
     const waiting = this.#commands.get(number);
     this.#commands.delete(number);
     waiting?.done({
-      error: recordedFailure(this.#machine.state, { ...this.#self, number }),
+      error: recordedFailure(this.#stateMachine.state, { ...this.#self, number }),
       note: null,
       at: { epoch: entry.epoch, index: entry.index },
     });

@@ -1,7 +1,7 @@
 import type { ReleasedMember } from "../model/inputs.ts";
 
 /** After this time, the takeover waits that it would cancel have expired. */
-const SAID_MS = 30_000;
+const REPORT_VALID_MS = 30_000;
 const RELEASES_MAX = 256;
 
 /**
@@ -26,7 +26,7 @@ export class Releases {
   add(released: ReleasedMember, nowMs: number): boolean {
     if (released.node === this.#self || this.#untilMs.size >= RELEASES_MAX) return false;
     if (this.#untilMs.has(keyOf(released)) || this.#seen.get(released.node) === keyOf(released)) return false;
-    this.#untilMs.set(keyOf(released), { released, untilMs: nowMs + SAID_MS });
+    this.#untilMs.set(keyOf(released), { released, untilMs: nowMs + REPORT_VALID_MS });
     return true;
   }
 
@@ -40,12 +40,12 @@ export class Releases {
     this.#seen.clear();
   }
 
-  toSay(nowMs: number): ReleasedMember[] {
+  toReport(nowMs: number): ReleasedMember[] {
     for (const [key, { untilMs }] of this.#untilMs) if (nowMs > untilMs) this.#untilMs.delete(key);
     return [...this.#untilMs.values()].map(({ released }) => released);
   }
 }
 
-function keyOf({ node, incarnation, keepsMachines }: ReleasedMember): string {
-  return `${node}.${incarnation}${keepsMachines === true ? " without machines" : ""}`;
+function keyOf({ node, incarnation, keepsMachines: keepsVms }: ReleasedMember): string {
+  return `${node}.${incarnation}${keepsVms === true ? " without machines" : ""}`;
 }

@@ -39,7 +39,7 @@ const DUE_AGAIN_MS = 1_000;
 /** One node's copy of the cluster: log, state machine, durable store. Carries out what the log asks for, in order. */
 export class Replica<Result> {
   readonly #environment: ReplicaEnvironment<Result>;
-  readonly #machine: StateMachine<Result>;
+  readonly #stateMachine: StateMachine<Result>;
   readonly #log: ReplicatedLog;
   /** Sequence up to which the machine has the durable entries. */
   #applied: number;
@@ -62,15 +62,15 @@ export class Replica<Result> {
     options: LogOptions,
     durable: DurableState,
     initialWeights: Weights,
-    machine: StateMachine<Result>,
+    stateMachine: StateMachine<Result>,
     environment: ReplicaEnvironment<Result>,
   ) {
     this.#environment = environment;
-    this.#machine = machine;
+    this.#stateMachine = stateMachine;
     this.#applied = durable.applied;
     this.#keepEntries = options.keepEntries;
     this.#rowsApplied = durable.applied;
-    machine.load(durable.rows);
+    stateMachine.load(durable.rows);
     this.#log = new ReplicatedLog(options, recover(durable, initialWeights));
   }
 
@@ -151,7 +151,7 @@ export class Replica<Result> {
   }
 
   /** The last message before this node leaves for a fault of its own. @param reason a clause */
-  sayLeaving(reason: string): void {
+  announceLeaving(reason: string): void {
     this.#carryOut({ kind: "send", message: { kind: "leaving", reason: reason.slice(0, REASON_LENGTH_MAX) } });
   }
 
@@ -180,7 +180,7 @@ export class Replica<Result> {
       case "remind":
         return environment.after(effect.afterMs, () => this.#step(effect.input));
       case "persist":
-        this.#tellLeaseOfWeights(effect.write);
+        this.#sendWeightsToLease(effect.write);
         return environment.write(this.#durableWrite(effect.write), (error) => {
           if (error === null) this.#step({ kind: "persisted", ticket: effect.ticket });
           else this.#leave("disk", error.message);
@@ -197,7 +197,7 @@ export class Replica<Result> {
       case "fetchState":
         return this.#fetchState(effect.epoch, effect.from);
       case "begin":
-        this.#tellLeaseOfView(effect);
+        this.#sendViewToLease(effect);
         // Without the key, the next start would take the last active epoch for a confirmed one.
         return environment.writeLazily({ metadata: { [CONFIRMED_KEY]: String(effect.confirmed) } });
       case "activate":
@@ -248,13 +248,13 @@ export class Replica<Result> {
   }
 
   /** Weights that came with an INSTALL were passed on with it. */
-  #tellLeaseOfWeights(write: LogWrite): void {
+  #sendWeightsToLease(write: LogWrite): void {
     if (this.#environment.lease === undefined || write.accepted !== undefined) return;
     for (const { body } of write.append ?? [])
       if (body.type === "weights") this.#environment.lease.weightsAppended(body.weights);
   }
 
-  #tellLeaseOfView({ install, entryZero, weights }: Extract<LogEffect, { kind: "begin" }>): void {
+  #sendViewToLease({ install, entryZero, weights }: Extract<LogEffect, { kind: "begin" }>): void {
     const { lease } = this.#environment;
     if (lease === undefined || entryZero.body.type !== "input") return;
     const { holds = [] } = JSON.parse(entryZero.body.payload) as ViewInput;
@@ -274,7 +274,7 @@ export class Replica<Result> {
   }
 
   #leaveIfUnsupported(): boolean {
-    const reason = this.#machine.unsupported ?? null;
+    const reason = this.#stateMachine.unsupported ?? null;
     if (reason !== null) this.#leave("level", reason);
     return reason !== null;
   }
@@ -287,7 +287,7 @@ export class Replica<Result> {
     if (replaceByCopy !== undefined) {
       const { upTo, epoch, weights, clusterTimeMs } = replaceByCopy;
       durable.replace = { upTo, epoch, rows: this.#copyRows };
-      this.#machine.load(this.#copyRows);
+      this.#stateMachine.load(this.#copyRows);
       this.#applied = upTo;
       durable.committed = upTo;
       durable.metadata = {
@@ -315,7 +315,7 @@ export class Replica<Result> {
     for (const entry of effect.replay) if (!this.#ended && entry.sequence! > this.#applied) this.#apply(entry, true);
     if (this.#ended) return;
     // Replayed entries met no run-time state on this node but may have on another: only what is durable may remain.
-    if (effect.state === "empty") this.#machine.load(this.#machine.rows());
+    if (effect.state === "empty") this.#stateMachine.load(this.#stateMachine.rows());
     this.#commitNotes.forget();
     this.#environment.writeLazily({
       committed: Math.max(base.sequence, this.#applied),
@@ -328,12 +328,12 @@ export class Replica<Result> {
       (reply) => reply.position.epoch === position.epoch && reply.position.index === position.index,
     );
     if (fetched === undefined) throw new Error("no fetched state at hand");
-    const before = this.#machine.rows();
-    this.#machine.restore(fetched.state);
+    const before = this.#stateMachine.rows();
+    this.#stateMachine.restore(fetched.state);
     if (this.#leaveIfUnsupported()) return;
     this.#applied = fetched.applied;
     if (fetched.applied < this.#rowsApplied) return;
-    const changes = changesBetween(before, this.#machine.rows());
+    const changes = changesBetween(before, this.#stateMachine.rows());
     // Rows that differ at the same place are what a diverged copy left behind (rule 12).
     if (changes.length === 0 && fetched.applied === this.#rowsApplied) return;
     this.#rowsApplied = fetched.applied;
@@ -349,14 +349,14 @@ export class Replica<Result> {
       clusterTimeMs: entry.clusterTimeMs,
       wallTimeMs: entry.wallTimeMs,
     };
-    const stepped = this.#machine.step(stamp, payloadOf(body));
+    const stepped = this.#stateMachine.step(stamp, payloadOf(body));
     // The entry has raised the level. Its rows must be written by a release that can upgrade them.
     if (this.#leaveIfUnsupported()) return;
     if (sequence !== null && sequence > this.#rowsApplied) {
       this.#rowsApplied = sequence;
       this.#environment.writeLazily({ apply: { upTo: sequence, changes: stepped.changes }, committed: sequence });
     }
-    if (!replayed) this.#step({ kind: "stepped", index: entry.index, hash: this.#machine.hash() });
+    if (!replayed) this.#step({ kind: "stepped", index: entry.index, hash: this.#stateMachine.hash() });
     this.#environment.onStepped(entry, stamp, stepped.result, replayed);
     if (replayed) return;
     this.#askForDue();
@@ -367,14 +367,14 @@ export class Replica<Result> {
   #askForVotes(): void {
     const current = this.#log.settledWeights;
     if (this.#ended || !this.#log.isOrderer || current === null) return;
-    const weights = this.#machine.wantedWeights(current);
+    const weights = this.#stateMachine.wantedWeights(current);
     if (weights !== null) this.#step({ kind: "weightsWanted", weights });
   }
 
   /** The orderer stamps "due" when a deadline of the state has passed. */
   #askForDue(): void {
     if (this.#ended || !this.#log.isOrderer || this.#log.status.phase !== "active") return;
-    const deadline = this.#machine.nextDeadline();
+    const deadline = this.#stateMachine.nextDeadline();
     const now = this.#log.clusterNowMs(this.#environment.clock());
     if (deadline === null || now === null || now < deadline || this.#isDueAsked(deadline)) return;
     this.#dueAsked = { deadlineMs: deadline, atMs: this.#environment.clock().nowMs };
@@ -397,7 +397,7 @@ export class Replica<Result> {
   #fetchLog(effect: Extract<LogEffect, { kind: "fetchLog" }>): void {
     const { epoch, upTo } = effect;
     // Entries are of no use without the core of their level.
-    const after = (this.#machine.unsupported ?? null) === null ? effect.after : WHOLE_COPY;
+    const after = (this.#stateMachine.unsupported ?? null) === null ? effect.after : WHOLE_COPY;
     this.#ask<LogReply>(effect.from, { what: "log", epoch, after, upTo }, (reply) => {
       if (reply === null) return this.#step({ kind: "fetchFailed", epoch, what: "log" });
       if (reply.copy === null)
@@ -426,7 +426,7 @@ export class Replica<Result> {
   /** Answers a peer that catches up; `null` inside the reply = not now. */
   serveFetch(bytes: Uint8Array): Uint8Array {
     const request = JSON.parse(Buffer.from(bytes).toString()) as FetchRequest;
-    const copy = { log: this.#log, machine: this.#machine, applied: this.#applied };
+    const copy = { log: this.#log, stateMachine: this.#stateMachine, applied: this.#applied };
     return Buffer.from(JSON.stringify(this.#ended ? null : answerFetch(copy, request)));
   }
 }

@@ -6,7 +6,7 @@ import { RESILIENCY_LEVEL } from "../model/resiliency.ts";
 import type { Periods } from "../model/resiliency.ts";
 import type { MonitorOrder } from "../monitor/contract.ts";
 
-interface Way {
+interface Options {
   /** null = the node is in no active view. */
   state(): ClusterState | null;
   order(order: MonitorOrder): void;
@@ -20,21 +20,21 @@ interface Way {
  */
 export class ResiliencyKeeper {
   readonly #self: Member;
-  readonly #way: Way;
+  readonly #options: Options;
   /** The announcement that is on its way. The others may already be using it. */
   #sent: Periods | null = null;
   /** At first it may have periods from an earlier incarnation. */
   #monitorHasPeriods = true;
 
-  constructor(self: Member, way: Way) {
+  constructor(self: Member, options: Options) {
     this.#self = self;
-    this.#way = way;
+    this.#options = options;
   }
 
   /** A quorum has permitted roles to run until then (CLOCK_MONOTONIC, ms). */
   permitted(permitUntilMs: number): void {
     const { node, incarnation } = this.#self;
-    const state = this.#way.state();
+    const state = this.#options.state();
     const row = state?.tables.nodeRuntime.get(String(node));
     if (state === null || row?.incarnation !== incarnation || !row.inventoryKnown) return;
     if (levelOf(state) < RESILIENCY_LEVEL) return;
@@ -43,13 +43,14 @@ export class ResiliencyKeeper {
     const own = announced?.incarnation === incarnation ? announced.periods : {};
     const periods = shortest(wanted, shortest(own, this.#sent ?? own));
     // The monitor learns of a shorter period before the log does.
-    if (this.#monitorHasPeriods || !isEmpty(periods)) this.#way.order({ kind: "resiliency", permitUntilMs, periods });
+    if (this.#monitorHasPeriods || !isEmpty(periods))
+      this.#options.order({ kind: "resiliency", permitUntilMs, periods });
     this.#monitorHasPeriods = !isEmpty(periods);
     const isAnnounced = isEmpty(wanted) ? announced === undefined : isEqual(own, wanted);
     if (isAnnounced || this.#sent !== null) return;
     this.#sent = wanted;
     const command = { verb: "node.resiliency", node, incarnation, periods: wanted } as const;
-    if (!this.#way.send(command, () => (this.#sent = null))) this.#sent = null;
+    if (!this.#options.send(command, () => (this.#sent = null))) this.#sent = null;
   }
 }
 

@@ -16,7 +16,7 @@ export interface UpdateEnvironment {
   hasLease(): boolean;
   /** @param done when the command was carried out or refused, or when that can no longer be known */
   send(command: Command, done: () => void): void;
-  /** @see UpdatedMachine in src/updating/contract.ts, also for the next three */
+  /** @see UpdatedHost in src/updating/contract.ts, also for the next three */
   run(task: UpdateTask, done: (result: UpdateTaskResult) => void): void;
   cancel(): void;
   startMark(kind: RestartKind): string;
@@ -45,7 +45,7 @@ export class UpdateDriver {
   }
 
   /** Sends at most one command, and none while one is on its way. */
-  look(nowWallMs: number): void {
+  check(nowWallMs: number): void {
     const state = this.#environment.state();
     if (state === null || this.#isSending) return;
     const report = this.#ownStep(state);

@@ -35,7 +35,7 @@ export class WitnessKeeper {
   readonly #replica: Replica<unknown>;
   readonly #state: () => ClusterState;
   readonly #connect: (record: WitnessRecord) => Witness | null;
-  readonly #say: (input: WitnessInput) => void;
+  readonly #submit: (input: WitnessInput) => void;
   readonly #probeMs: number;
   #known: {
     readonly witness: string;
@@ -55,14 +55,14 @@ export class WitnessKeeper {
     replica: Replica<unknown>,
     state: () => ClusterState,
     connect: (record: WitnessRecord) => Witness | null,
-    say: (input: WitnessInput) => void,
+    submit: (input: WitnessInput) => void,
     probeMs = PROBE_MS,
   ) {
     this.#self = self;
     this.#replica = replica;
     this.#state = state;
     this.#connect = connect;
-    this.#say = say;
+    this.#submit = submit;
     this.#probeMs = probeMs;
   }
 
@@ -81,9 +81,9 @@ export class WitnessKeeper {
     const isDue = this.#known === null || nowMs >= this.#nextMs || generation !== this.#probedGeneration;
     if (this.#probe === null && isDue) {
       this.#probedGeneration = generation;
-      this.#look(nowMs, record, epoch);
+      this.#check(nowMs, record, epoch);
     }
-    this.#tell();
+    this.#report();
   }
 
   /** Changes when all members have switched to new keys. */
@@ -96,7 +96,7 @@ export class WitnessKeeper {
     return 1000 * clusterNumber(this.#state(), "QuorumArbitrationTimeMax");
   }
 
-  #look(nowMs: number, record: WitnessRecord, epoch: number): void {
+  #check(nowMs: number, record: WitnessRecord, epoch: number): void {
     const probe = { witness: record.id, epoch, waited: new RunningTime(nowMs) };
     this.#probe = probe;
     const answered = (state: "online" | "failed", reason: string): void => {
@@ -145,11 +145,11 @@ export class WitnessKeeper {
   }
 
   /** Level-triggered: repeated until the state shows it. */
-  #tell(): void {
+  #report(): void {
     if (this.#known === null) return;
     const shown = witnessState(this.#state());
     const { witness, state, reason } = this.#known;
     if (shown?.state === state && shown.reason === reason) return;
-    this.#say({ kind: "witness", from: this.#self, witness, state, reason });
+    this.#submit({ kind: "witness", from: this.#self, witness, state, reason });
   }
 }

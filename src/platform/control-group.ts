@@ -243,4 +243,4 @@ export function read(path: string): string {
 }
 
 /** The start of the name of the scope in which virtual machines outlive muster.service, together with their monitor. */
-export const MACHINES_SCOPE = "muster-machines-";
+export const VMS_SCOPE = "muster-machines-";

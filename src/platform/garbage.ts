@@ -3,7 +3,7 @@
  * failover. So the heap has space for that (lean-process.ts), and is collected when nothing happens.
  */
 
-const LOOK_MS = 20_000;
+const POLL_MS = 20_000;
 /** A share of one processor. An idle node takes a fifth of it. */
 const CALM_SHARE = 0.08;
 /** Twice what the young generation of an idle process holds. */
@@ -34,11 +34,11 @@ export function collectWhenCalm(heap = OWN_HEAP): void {
   setInterval(() => {
     const usedBytes = heap.usedBytes();
     leastBytes = Math.min(leastBytes, usedBytes);
-    const isCalm = heap.computedMs() - computedMs < CALM_SHARE * LOOK_MS;
+    const isCalm = heap.computedMs() - computedMs < CALM_SHARE * POLL_MS;
     if (isCalm && usedBytes - leastBytes >= GROWTH_BYTES && usedBytes <= HEAP_BYTES_MAX) {
       heap.collect();
       leastBytes = heap.usedBytes();
     }
     computedMs = heap.computedMs();
-  }, LOOK_MS).unref();
+  }, POLL_MS).unref();
 }

@@ -49,10 +49,10 @@ export const LEAN_NODE_OPTIONS: readonly string[] = [
  * Replaces this process with one that has these options, however it was started. The process number stays: systemd
  * knows it.
  *
- * @param words a program for Node, and its arguments
+ * @param args a program for Node, and its arguments
  */
-export function becomeLean(words: readonly string[]): never {
-  return process.execve!(process.execPath, [process.execPath, ...LEAN_NODE_OPTIONS, ...words], process.env);
+export function becomeLean(args: readonly string[]): never {
+  return process.execve!(process.execPath, [process.execPath, ...LEAN_NODE_OPTIONS, ...args], process.env);
 }
 
 /** Whether this process has them. */

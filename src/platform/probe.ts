@@ -82,11 +82,11 @@ export class Probe {
     const first = (await this.once(`line ${script}`, () => probeFirstLine(script))) ?? "";
     if (!first.startsWith("#!")) return null;
     if (first.includes("\r")) return `${script} has Windows line endings. Remove them: sed -i 's/\\r$//' ${script}`;
-    const [program = "", ...words] = first.slice(2).trim().split(/\s+/);
+    const [program = "", ...args] = first.slice(2).trim().split(/\s+/);
     const missing = (name: string): string =>
       `${script} begins with '${first}', and there is no program '${name}'. Change its first line`;
     if ((await this.file(program)) === null) return missing(program);
-    const called = basename(program) === "env" ? words.find((word) => !/^-|=/.test(word)) : undefined;
+    const called = basename(program) === "env" ? args.find((word) => !/^-|=/.test(word)) : undefined;
     if (called === undefined || (await this.#findProgram(called, "/", path)) !== null) return null;
     return `${missing(called)}, or install it`;
   }

@@ -143,16 +143,16 @@ export function isInstalled(program: string): boolean {
  * Runs a shell script that stops at its first error.
  *
  * @param what the script does, for the error: "the network cannot be set up"
- * @param words become $1, $2 and so on
+ * @param args become $1, $2 and so on
  * @returns its output
  */
 export async function runScript(
   what: string,
   script: string,
-  words: readonly string[],
+  args: readonly string[],
   limitMs: number,
 ): Promise<string> {
-  const { code, output, errors } = await runTool("sh", ["-ec", script, "sh", ...words], limitMs);
+  const { code, output, errors } = await runTool("sh", ["-ec", script, "sh", ...args], limitMs);
   if (code !== 0) throw new Error(`${what} (${errors})`);
   return output;
 }
@@ -165,19 +165,19 @@ export async function runScript(
  */
 export async function runTool(
   program: string,
-  words: readonly string[],
+  args: readonly string[],
   limitMs: number,
   options: RunOptions = {},
 ): Promise<ToolResult> {
-  return launch(program, words, "ignore", options)("", limitMs);
+  return launch(program, args, "ignore", options)("", limitMs);
 }
 
 /** Sends a program all its input, and waits as {@link runTool} does. Later calls send nothing. */
 export type StartedTool = (input: string | Uint8Array, limitMs: number) => Promise<ToolResult>;
 
 /** Starts a program whose input is not known yet. */
-export function startTool(program: string, words: readonly string[]): StartedTool {
-  return launch(program, words, "pipe");
+export function startTool(program: string, args: readonly string[]): StartedTool {
+  return launch(program, args, "pipe");
 }
 
 /** Has a child process write the bytes in one system call, for a call that can block. Waits as {@link runTool} does. */

@@ -12,23 +12,23 @@ export interface Usage {
 
 const MIB = 1024 ** 2;
 
-export function machineSize(): { readonly memoryMib: number; readonly processors: number } {
+export function hostSize(): { readonly memoryMib: number; readonly processors: number } {
   return { memoryMib: Math.floor(totalmem() / MIB), processors: availableParallelism() };
 }
 
 /** All processors, also those that this process may not use. Not `os.cpus()`: it also asks each for its frequency. */
-export function machineProcessors(): { readonly busyMs: number; readonly count: number } | null {
+export function hostProcessors(): { readonly busyMs: number; readonly count: number } | null {
   const found = parseProcessors(readKernelFileOrNull("/proc/stat") ?? "");
   return found && { busyMs: found.busyTicks * TICK_MS, count: found.count };
 }
 
 /** Memory in use. Caches that the kernel can drop do not count. */
-export function machineMemoryBytes(): number {
+export function hostMemoryBytes(): number {
   return totalmem() - freemem();
 }
 
-export function machineUsage(): Usage {
-  return { busyMs: machineProcessors()?.busyMs ?? 0, memoryMib: Math.round(machineMemoryBytes() / MIB) };
+export function hostUsage(): Usage {
+  return { busyMs: hostProcessors()?.busyMs ?? 0, memoryMib: Math.round(hostMemoryBytes() / MIB) };
 }
 
 /** @returns null if there is no such process */

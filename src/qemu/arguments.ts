@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { iscsiDiskOf, machineSockets, rbdDiskOf, uefiVariablesPath } from "../model/machines.ts";
-import type { MachineDisk, MachineNetwork, MachineSpec } from "../model/machines.ts";
+import { iscsiDiskOf, vmSockets, rbdDiskOf, uefiVariablesPath } from "../model/vms.ts";
+import type { VmDisk, VmNetwork, VmSpec } from "../model/vms.ts";
 import type { Pinned } from "./pins.ts";
 
 /**
@@ -18,7 +18,7 @@ export const AGENT_DEVICE = "agent";
  */
 const EMULATION_EXTRA_KIB = 8;
 
-/** Settings that may differ between two starts of a machine. The guest sees only `hasKvm`. */
+/** Settings that may differ between two starts of a VM. The guest sees only `hasKvm`. */
 export interface Launch {
   readonly name: string;
   /** QEMU's version: "7.2.22". */
@@ -38,7 +38,7 @@ type Option = readonly [name: string, value?: string | object];
  * The guest stays paused until `cont`. QEMU starts as root, opens its disks, keys, taps and sockets, and becomes
  * `launch.user` before it serves QMP. So the shared files need no owner that all nodes agree on.
  */
-export function qemuArguments(spec: MachineSpec, launch: Launch): string[] {
+export function qemuArguments(spec: VmSpec, launch: Launch): string[] {
   const bootOrder = spec.disks.toSorted((a, b) => Number(a.media === "cdrom") - Number(b.media === "cdrom"));
   const options: Option[] = [
     ["-name", `guest=${escaped(launch.name)}`],
@@ -63,17 +63,17 @@ export function qemuArguments(spec: MachineSpec, launch: Launch): string[] {
     ...spec.networks.flatMap((network) => networkOptions(spec, network)),
     ...(launch.incoming === null ? [] : [["-incoming", launch.incoming] as const]),
   ];
-  return wordsOf(options);
+  return argsOf(options);
 }
 
 /** The host's side of a network adapter. It exists as long as QEMU does. */
-export function tapName({ uuid }: MachineSpec, { slot }: MachineNetwork): string {
+export function tapName({ uuid }: VmSpec, { slot }: VmNetwork): string {
   return `vm${createHash("sha256").update(uuid).digest("hex").slice(0, 10)}-${slot}`;
 }
 
 /** The options of a QEMU without a guest, which has opened one disk of the kind "file" and serves QMP on its input. */
-export function diskToolArguments(disk: MachineDisk, file: OpenedFile, launch: Pick<Launch, "version" | "user">) {
-  return wordsOf([
+export function diskToolArguments(disk: VmDisk, file: OpenedFile, launch: Pick<Launch, "version" | "user">) {
+  return argsOf([
     ["-machine", "none"],
     ["-nodefaults"],
     ["-no-user-config"],
@@ -84,7 +84,7 @@ export function diskToolArguments(disk: MachineDisk, file: OpenedFile, launch: P
   ]);
 }
 
-function wordsOf(options: readonly Option[]): string[] {
+function argsOf(options: readonly Option[]): string[] {
   return options.flatMap(([name, value]) =>
     value === undefined ? [name] : [name, typeof value === "string" ? value : JSON.stringify(value)],
   );
@@ -100,8 +100,8 @@ function confinement({ version, user }: Pick<Launch, "version" | "user">): Optio
   ];
 }
 
-function fixedDevices({ uuid }: MachineSpec): Option[] {
-  const sockets = machineSockets(uuid);
+function fixedDevices({ uuid }: VmSpec): Option[] {
+  const sockets = vmSockets(uuid);
   const server = (id: string, path: string): Option => ["-chardev", `socket,id=${id},path=${path},server=on,wait=off`];
   return [
     server("monitor", sockets.monitor),
@@ -125,7 +125,7 @@ function fixedDevices({ uuid }: MachineSpec): Option[] {
   ];
 }
 
-function boot({ firmware, stateDirectory, kernel }: MachineSpec, launch: Launch): Option[] {
+function boot({ firmware, stateDirectory, kernel }: VmSpec, launch: Launch): Option[] {
   const options: Option[] = [];
   if (firmware === "uefi") {
     const variables = fileNode(launch.fileOf(uefiVariablesPath(stateDirectory!)));
@@ -139,7 +139,7 @@ function boot({ firmware, stateDirectory, kernel }: MachineSpec, launch: Launch)
   return options;
 }
 
-function diskOptions(spec: MachineSpec, disk: MachineDisk, bootindex: number, launch: Launch): Option[] {
+function diskOptions(spec: VmSpec, disk: VmDisk, bootindex: number, launch: Launch): Option[] {
   const { name, kind, media, slot } = disk;
   const addr = slot.toString(16);
   const device = { id: `disk.${name}`, drive: name, bootindex };
@@ -167,7 +167,7 @@ function diskOptions(spec: MachineSpec, disk: MachineDisk, bootindex: number, la
 }
 
 /** Without `backing: null`, QEMU would open the file that a qcow2 header names. */
-function formatNode({ name, format }: MachineDisk, file: object): object {
+function formatNode({ name, format }: VmDisk, file: object): object {
   return { "node-name": name, driver: format, file, ...(format === "qcow2" && { backing: null }) };
 }
 
@@ -176,12 +176,12 @@ function fileNode({ path, isDevice, isDirect }: OpenedFile): object {
 }
 
 /** `direct` turns librbd's cache off: the target of a migration must not keep what it read before the switch. */
-function rbdNode(disk: MachineDisk): object {
+function rbdNode(disk: VmDisk): object {
   const { pool, name, user, configuration } = rbdDiskOf(disk);
   return { driver: "rbd", pool, image: name, user, conf: configuration ?? undefined, cache: { direct: true } };
 }
 
-function networkOptions(spec: MachineSpec, network: MachineNetwork): Option[] {
+function networkOptions(spec: VmSpec, network: VmNetwork): Option[] {
   const { name, mac, slot } = network;
   const netdev = `tap.${name}`;
   return [

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { Duplex } from "node:stream";
-import type { MachineSpec } from "../model/machines.ts";
+import type { VmSpec } from "../model/vms.ts";
 import { findExecutable, SYSTEM_PATH } from "../platform/executables.ts";
 import { Qmp } from "./qmp.ts";
 
@@ -62,8 +62,8 @@ function mayHaveKvm(): boolean {
 }
 
 async function ask(path: string, accelerator: "kvm" | "tcg"): Promise<QemuCapabilities> {
-  const words = ["-machine", "none", "-accel", accelerator, "-nodefaults", "-no-user-config", "-display", "none"];
-  const child = spawn(path, [...words, "-qmp", "stdio"], { timeout: LIMIT_MS, killSignal: "SIGKILL" });
+  const args = ["-machine", "none", "-accel", accelerator, "-nodefaults", "-no-user-config", "-display", "none"];
+  const child = spawn(path, [...args, "-qmp", "stdio"], { timeout: LIMIT_MS, killSignal: "SIGKILL" });
   let errors = "";
   child.on("error", (error) => (errors += error.message));
   child.stderr.on("data", (text) => (errors += text));
@@ -79,7 +79,7 @@ async function ask(path: string, accelerator: "kvm" | "tcg"): Promise<QemuCapabi
 
 async function query(qmp: Qmp): Promise<Omit<QemuCapabilities, "hasKvm">> {
   const { qemu } = await qmp.execute<{ qemu: Record<"major" | "minor" | "micro", number> }>("query-version");
-  const machines = await qmp.execute<{ name: string }[]>("query-machines");
+  const vms = await qmp.execute<{ name: string }[]>("query-machines");
   const models = await qmp.execute<{ name: string; "unavailable-features"?: string[] }[]>("query-cpu-definitions");
   const { model } = await qmp.execute<{ model: { props: Record<string, unknown> } }>("query-cpu-model-expansion", {
     type: "full",
@@ -88,7 +88,7 @@ async function query(qmp: Qmp): Promise<Omit<QemuCapabilities, "hasKvm">> {
   return {
     blockDrivers: await loadableDrivers(qmp),
     version: `${qemu.major}.${qemu.minor}.${qemu.micro}`,
-    machineTypes: machines.map(({ name }) => name).sort((a, b) => b.localeCompare(a, "en", { numeric: true })),
+    machineTypes: vms.map(({ name }) => name).sort((a, b) => b.localeCompare(a, "en", { numeric: true })),
     cpuModels: models.map((one) => ({ name: one.name, missingFeatures: one["unavailable-features"] ?? [] })),
     cpuFeatures: Object.keys(model.props).filter((name) => model.props[name] === true),
   };
@@ -108,7 +108,7 @@ async function loadableDrivers(qmp: Qmp): Promise<string[]> {
 /** Why this QEMU cannot give a guest its machine type or processor, as a clause; null = it can. */
 export function whyCannotRun(
   { version, hasKvm, machineTypes, cpuModels, cpuFeatures }: QemuCapabilities,
-  { machineType, cpuModel }: Pick<MachineSpec, "machineType" | "cpuModel">,
+  { machineType, cpuModel }: Pick<VmSpec, "machineType" | "cpuModel">,
 ): string | null {
   if (!machineTypes.includes(machineType))
     return `MachineType: QEMU ${version} has no machine type ${machineType}. See: ${QEMU_PROGRAM} -machine help`;

@@ -1,21 +1,21 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { Duplex } from "node:stream";
-import { CANCELLED } from "../model/machine-requests.ts";
-import type { MachineDisks, MachineOrder, MachineSnapshot } from "../model/machine-requests.ts";
-import { machineSockets, rbdDiskOf } from "../model/machines.ts";
-import type { MachineDisk } from "../model/machines.ts";
 import type { JobControl } from "../model/operations.ts";
 import { writeSize } from "../model/sizes.ts";
+import { CANCELLED } from "../model/vm-requests.ts";
+import type { VmDisks, VmOrder, VmSnapshot } from "../model/vm-requests.ts";
+import { vmSockets, rbdDiskOf } from "../model/vms.ts";
+import type { VmDisk } from "../model/vms.ts";
 import { withinMs } from "../platform/clock.ts";
 import { diskToolArguments } from "./arguments.ts";
 import { qemuCapabilities, qemuPath } from "./capabilities.ts";
 import { discardSavedMemory, hasSavedMemory, LONG_MS, NOBODY, run, runRbd, sizeOfDisk, withPins } from "./images.ts";
-import { pinDisk, requireSingleFiles } from "./machine-files.ts";
 import { Qmp } from "./qmp.ts";
+import { pinDisk, requireSingleFiles } from "./vm-files.ts";
 
 /**
- * Snapshots and resizing. The disks of a running machine are changed only through its QEMU. Every function throws an
+ * Snapshots and resizing. The disks of a running VM are changed only through its QEMU. Every function throws an
  * Error that is a clause.
  */
 
@@ -28,7 +28,7 @@ interface Qcow2Info {
 }
 
 async function withQemu<Result>(uuid: string, work: (qmp: Qmp) => Promise<Result>): Promise<Result> {
-  const qmp = await Qmp.connect(machineSockets(uuid).control, CONNECT_MS);
+  const qmp = await Qmp.connect(vmSockets(uuid).control, CONNECT_MS);
   try {
     return await work(qmp);
   } finally {
@@ -47,7 +47,7 @@ function changeRunning(uuid: string, command: string, args: object): Promise<unk
   });
 }
 
-async function infoOf({ uuid, isRunning }: MachineDisks, disk: MachineDisk): Promise<Qcow2Info> {
+async function infoOf({ uuid, isRunning }: VmDisks, disk: VmDisk): Promise<Qcow2Info> {
   // With -U it takes no lock, so a start at the same moment does not fail.
   if (!isRunning) return JSON.parse(await runOnImage(disk, ["info", "-U", "--output=json"]));
   const nodes = await withQemu(uuid, (qmp) =>
@@ -58,9 +58,9 @@ async function infoOf({ uuid, isRunning }: MachineDisks, disk: MachineDisk): Pro
   return node.image;
 }
 
-async function snapshotsOf(machine: MachineDisks, disk: MachineDisk): Promise<Omit<MachineSnapshot, "disks">[]> {
+async function snapshotsOf(vm: VmDisks, disk: VmDisk): Promise<Omit<VmSnapshot, "disks">[]> {
   if (disk.kind === "file")
-    return ((await infoOf(machine, disk)).snapshots ?? []).map(({ name, "date-sec": at }) => ({
+    return ((await infoOf(vm, disk)).snapshots ?? []).map(({ name, "date-sec": at }) => ({
       name,
       atMs: at * 1e3,
     }));
@@ -69,25 +69,25 @@ async function snapshotsOf(machine: MachineDisks, disk: MachineDisk): Promise<Om
   return found.map(({ name, timestamp }) => ({ name, atMs: Date.parse(timestamp) || 0 }));
 }
 
-/** Oldest first. @param machine its disks are qcow2 files and RBD images */
-export async function listSnapshots(machine: MachineDisks): Promise<MachineSnapshot[]> {
-  const found = new Map<string, MachineSnapshot>();
-  for (const disk of machine.disks)
-    for (const one of await snapshotsOf(machine, disk))
+/** Oldest first. @param vm its disks are qcow2 files and RBD images */
+export async function listSnapshots(vm: VmDisks): Promise<VmSnapshot[]> {
+  const found = new Map<string, VmSnapshot>();
+  for (const disk of vm.disks)
+    for (const one of await snapshotsOf(vm, disk))
       found.set(one.name, { ...one, disks: [...(found.get(one.name)?.disks ?? []), disk.name] });
   return [...found.values()].sort((one, other) => one.atMs - other.atMs);
 }
 
 /** QEMU must not be interrupted while it changes an image, so a cancelled snapshot is finished and then deleted. */
-export async function changeSnapshot(order: MachineOrder<"snapshot">, { signal }: JobControl): Promise<void> {
+export async function changeSnapshot(order: VmOrder<"snapshot">, { signal }: JobControl): Promise<void> {
   await changeAllDisks(order);
   if (order.action !== "create" || !signal.aborted) return;
   await changeAllDisks({ ...order, action: "delete" });
   throw new Error(CANCELLED);
 }
 
-/** All disks of a running machine get their snapshot at the same instant. */
-async function changeAllDisks(order: MachineOrder<"snapshot">): Promise<void> {
+/** All disks of a running VM get their snapshot at the same instant. */
+async function changeAllDisks(order: VmOrder<"snapshot">): Promise<void> {
   const { uuid, isRunning, disks, action, name } = order;
   if (isRunning && action === "revert") throw new Error("a running machine cannot be reverted");
   if (isRunning && action === "create") {
@@ -110,7 +110,7 @@ async function changeAllDisks(order: MachineOrder<"snapshot">): Promise<void> {
     }
 }
 
-async function changeStopped(disk: MachineDisk, action: MachineOrder<"snapshot">["action"], name: string) {
+async function changeStopped(disk: VmDisk, action: VmOrder<"snapshot">["action"], name: string) {
   if (disk.kind === "rbd") {
     const verb = { create: "create", revert: "rollback", delete: "remove" }[action];
     return runRbd(disk, ["snap", verb, "--no-progress", `${rbdDiskOf(disk).path}@${name}`], LONG_MS);
@@ -120,20 +120,20 @@ async function changeStopped(disk: MachineDisk, action: MachineOrder<"snapshot">
 }
 
 /** Runs qemu-img on a qcow2 file. `qemu-img snapshot` has no option -f in QEMU 7.2, and refuses a data file itself. */
-function runOnImage(disk: MachineDisk, words: readonly string[], limitMs?: number): Promise<string> {
+function runOnImage(disk: VmDisk, args: readonly string[], limitMs?: number): Promise<string> {
   return withPins(async (pins) => {
     const { path, isDevice } = await pinDisk(pins, disk);
     const options = `driver=qcow2,backing=,file.driver=${isDevice ? "host_device" : "file"},file.filename=${path}`;
-    return run(["qemu-img", ...words, "--image-opts", options], limitMs);
+    return run(["qemu-img", ...args, "--image-opts", options], limitMs);
   }, limitMs);
 }
 
 /** qemu-img would also resize an external data file. QEMU can be asked what it has opened before it changes that. */
-function resizeStopped(disk: MachineDisk, size: number): Promise<void> {
+function resizeStopped(disk: VmDisk, size: number): Promise<void> {
   return withPins(async (pins) => {
     const launch = { version: (await qemuCapabilities()).version, user: { userId: NOBODY, groupId: NOBODY } };
-    const words = diskToolArguments(disk, await pinDisk(pins, disk), launch);
-    const child = spawn(qemuPath(), words, { cwd: "/", timeout: LONG_MS, killSignal: "SIGKILL" });
+    const args = diskToolArguments(disk, await pinDisk(pins, disk), launch);
+    const child = spawn(qemuPath(), args, { cwd: "/", timeout: LONG_MS, killSignal: "SIGKILL" });
     let errors = "";
     child.stderr.on("data", (text) => (errors = `${errors}${text}`.slice(-ERRORS_MAX)));
     const closed = once(child, "close").catch(() => [null]);
@@ -151,8 +151,8 @@ function resizeStopped(disk: MachineDisk, size: number): Promise<void> {
   }, LONG_MS);
 }
 
-/** Grows the one disk of the order. The guest of a running machine is notified. */
-export async function resizeDisk(order: MachineOrder<"resize">): Promise<void> {
+/** Grows the one disk of the order. The guest of a running VM is notified. */
+export async function resizeDisk(order: VmOrder<"resize">): Promise<void> {
   const { uuid, isRunning, sizeBytes, dryRun } = order;
   const disk = order.disks[0]!;
   const isOpen = isRunning && disk.kind === "file";

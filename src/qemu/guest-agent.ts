@@ -5,7 +5,7 @@ import { CommandRefused, connectWithin, requestIds } from "./json-lines.ts";
 
 const LIMIT_MS = 3_000;
 const RUN_LIMIT_MS = 10_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** For each request. An agent that was stopped first answers the few hundred requests that the port has buffered. */
 const LINES_MAX = 1_024;
 const KIB_MAX = 128;
@@ -51,10 +51,10 @@ export class GuestAgent {
   }
 
   /** Runs a program in the guest. @returns its output, whatever its exit code @throws Error after 10 s */
-  async run(path: string, words: readonly string[]): Promise<string> {
-    const pid = await this.#execute("guest-exec", { path, arg: words, "capture-output": true }, processIdIn);
+  async run(path: string, args: readonly string[]): Promise<string> {
+    const pid = await this.#execute("guest-exec", { path, arg: args, "capture-output": true }, processIdIn);
     for (const limit = new PollLimit(RUN_LIMIT_MS); !limit.isOver;) {
-      await sleepMs(LOOK_MS);
+      await sleepMs(POLL_MS);
       const { exited, output } = await this.#execute("guest-exec-status", { pid }, statusIn);
       if (exited) return output;
     }

@@ -1,4 +1,4 @@
-import type { MachineDisk } from "../model/machines.ts";
+import type { VmDisk } from "../model/vms.ts";
 
 /**
  * Reads the header of a disk image. QEMU must not open an untrusted image before this has accepted it: a qcow2 header
@@ -24,7 +24,7 @@ const OTHER_FORMATS = new Map([
 ]);
 
 export interface ImageHeader {
-  readonly format: MachineDisk["format"];
+  readonly format: VmDisk["format"];
   /** The size that the guest sees; null = that of the file. */
   readonly sizeBytes: number | null;
 }

@@ -2,13 +2,13 @@ import { createReadStream } from "node:fs";
 import { chown, mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { CANCELLED } from "../model/machine-requests.ts";
-import type { MachineFiles, MachineOrder, NewImage } from "../model/machine-requests.ts";
-import { rbdDiskOf, savedStatePath, uefiVariablesPath } from "../model/machines.ts";
-import type { MachineDisk } from "../model/machines.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
 import type { JobControl } from "../model/operations.ts";
 import { writeSize } from "../model/sizes.ts";
+import { CANCELLED } from "../model/vm-requests.ts";
+import type { VmFiles, VmOrder, NewImage } from "../model/vm-requests.ts";
+import { rbdDiskOf, savedStatePath, uefiVariablesPath } from "../model/vms.ts";
+import type { VmDisk } from "../model/vms.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { isInstalled, runTool } from "../platform/run.ts";
 import type { RunOptions } from "../platform/run.ts";
@@ -19,10 +19,10 @@ import type { ImageHeader } from "./image-header.ts";
 import { Pins } from "./pins.ts";
 
 /**
- * Creates and removes the disks of machines. Every function throws an Error that is a clause with the next step.
+ * Creates and removes the disks of VMs. Every function throws an Error that is a clause with the next step.
  *
  * Shared storage is touched only by child processes, because a call waits for as long as a volume is paused. The files
- * belong to root: QEMU opens them before it gives up its rights, and so cannot open those of another machine later.
+ * belong to root: QEMU opens them before it gives up its rights, and so cannot open those of another VM later.
  */
 
 const SHORT_MS = 45_000;
@@ -41,25 +41,25 @@ function requireProgram(program: string): void {
 
 /** Runs a program. @returns its output */
 export async function run(
-  [program, ...words]: readonly string[],
+  [program, ...args]: readonly string[],
   limitMs = SHORT_MS,
   options?: RunOptions,
 ): Promise<string> {
   requireProgram(program!);
-  const { code, output, errors } = await runTool(program!, words, limitMs, options);
+  const { code, output, errors } = await runTool(program!, args, limitMs, options);
   if (code !== 0) throw new Error(errors || `${program} exited with ${code}`);
   return output;
 }
 
 /** Runs `rbd` with the disk's Ceph user. @returns its output */
 export function runRbd(
-  disk: MachineDisk,
-  words: readonly string[],
+  disk: VmDisk,
+  args: readonly string[],
   limitMs = SHORT_MS,
   options?: RunOptions,
 ): Promise<string> {
   requirePrograms();
-  return runCeph(rbdDiskOf(disk), "rbd", words, limitMs, options);
+  return runCeph(rbdDiskOf(disk), "rbd", args, limitMs, options);
 }
 
 async function exists(path: string): Promise<boolean> {
@@ -88,7 +88,7 @@ function inDirectory(path: string, work: (pinned: string) => Promise<unknown>): 
 }
 
 /** Refuses qcow2 images that refer to other files, and files that do not have their declared format. */
-export async function checkDisks(disks: readonly MachineDisk[]): Promise<void> {
+export async function checkDisks(disks: readonly VmDisk[]): Promise<void> {
   for (const { source, format, kind } of disks) {
     const found = kind === "file" ? (await headerOf(source)).format : format;
     if (found !== format)
@@ -99,7 +99,7 @@ export async function checkDisks(disks: readonly MachineDisk[]): Promise<void> {
 }
 
 /** The size that the guest sees, in bytes. The disk may be in use. */
-export async function sizeOfDisk(disk: MachineDisk): Promise<number> {
+export async function sizeOfDisk(disk: VmDisk): Promise<number> {
   if (disk.kind === "rbd") return JSON.parse(await runRbd(disk, ["info", "--format=json", rbdDiskOf(disk).path])).size;
   return disk.format === "raw"
     ? (await withPins((pins) => pins.file(disk.source))).sizeBytes
@@ -122,7 +122,7 @@ async function checkNew({ disk, content }: NewImage): Promise<void> {
 
 /** Creates the directory and the images, or nothing. Nothing that exists is overwritten. */
 export async function createFiles(
-  { directory, images, dryRun }: MachineOrder<"create">,
+  { directory, images, dryRun }: VmOrder<"create">,
   control: JobControl,
 ): Promise<void> {
   if (directory !== null && (await exists(directory)))
@@ -132,7 +132,7 @@ export async function createFiles(
   for (const image of images) await checkNew(image);
   if (dryRun) return;
   if (directory !== null) await createIn(directory, (path) => run(["mkdir", "-m", "700", path]));
-  const created: MachineDisk[] = [];
+  const created: VmDisk[] = [];
   try {
     for (const image of images) await createImage(image, control, () => created.push(image.disk));
     if (directory !== null) await run(["sync", directory, `${directory}/..`]);
@@ -187,13 +187,7 @@ async function createImage({ disk, content }: NewImage, control: JobControl, onC
   }
 }
 
-async function importImage(
-  disk: MachineDisk,
-  file: string,
-  size: number,
-  progress: CopyProgress,
-  onKilled: () => void,
-) {
+async function importImage(disk: VmDisk, file: string, size: number, progress: CopyProgress, onKilled: () => void) {
   await progress.pass(size, (options) =>
     runRbd(disk, ["import", "--no-progress", file, rbdDiskOf(disk).path], LONG_MS, options).catch((error: unknown) => {
       // An import that fails removes its image, but one that is killed cannot.
@@ -215,7 +209,7 @@ async function convert(
   path: string,
   copy: string,
   target: string,
-  format: MachineDisk["format"],
+  format: VmDisk["format"],
   progress: CopyProgress,
 ): Promise<void> {
   await withPins(async (pins) => {
@@ -244,7 +238,7 @@ async function privateHeaderOf(path: string): Promise<ImageHeader> {
 }
 
 /** Removes the disks with their snapshots, and the directory unless it holds files that Muster did not create. */
-export async function removeFiles({ directory, disks }: MachineOrder<"remove">): Promise<void> {
+export async function removeFiles({ directory, disks }: VmOrder<"remove">): Promise<void> {
   for (const disk of disks)
     if (disk.kind === "file")
       await inDirectory(dirname(disk.source), (at) => run(["rm", "-f", `${at}/${basename(disk.source)}`], LONG_MS));
@@ -259,12 +253,12 @@ export async function removeFiles({ directory, disks }: MachineOrder<"remove">):
   await run(["rmdir", "--ignore-fail-on-non-empty", directory]);
 }
 
-export async function hasSavedMemory({ directory }: MachineFiles): Promise<boolean> {
+export async function hasSavedMemory({ directory }: VmFiles): Promise<boolean> {
   return directory !== null && exists(savedStatePath(directory));
 }
 
 /** Durably, because saved memory that outlives a change of the disks would corrupt the guest's file systems. */
-export async function discardSavedMemory({ directory }: MachineFiles): Promise<void> {
+export async function discardSavedMemory({ directory }: VmFiles): Promise<void> {
   if (!(await hasSavedMemory({ directory }))) return;
   await inDirectory(directory!, async (pinned) => {
     await run(["rm", "-r", savedStatePath(pinned)], LONG_MS);

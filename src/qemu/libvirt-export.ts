@@ -1,9 +1,9 @@
-import { iscsiDiskOf, rbdDiskOf, uefiVariablesPath } from "../model/machines.ts";
-import type { MachineDisk, MachineSpec } from "../model/machines.ts";
+import { iscsiDiskOf, rbdDiskOf, uefiVariablesPath } from "../model/vms.ts";
+import type { VmDisk, VmSpec } from "../model/vms.ts";
 import { escapeXml } from "../providers/xml/writer.ts";
 import { UEFI_CODE } from "./arguments.ts";
 
-/** Writes libvirt's domain XML for the hardware of a machine, with the same device addresses. */
+/** Writes libvirt's domain XML for the hardware of a VM, with the same device addresses. */
 
 type Lines = readonly string[];
 
@@ -25,7 +25,7 @@ const pci = (slot: number): Lines =>
   element("address", { type: "pci", bus: "0x00", slot: `0x${slot.toString(16).padStart(2, "0")}`, function: "0x0" });
 
 /** The XML of a domain that libvirt can define. */
-export function writeDomain(name: string, spec: MachineSpec): string {
+export function writeDomain(name: string, spec: VmSpec): string {
   const [model, ...features] = spec.cpuModel.split(",");
   const domain = element("domain", { type: "kvm" }, [
     ...element("name", {}, name),
@@ -45,7 +45,7 @@ export function writeDomain(name: string, spec: MachineSpec): string {
   return `${domain.join("\n")}\n`;
 }
 
-function bootOf({ machineType, firmware, stateDirectory, kernel }: MachineSpec): Lines {
+function bootOf({ machineType, firmware, stateDirectory, kernel }: VmSpec): Lines {
   const texts = {
     kernel: kernel?.path,
     initrd: kernel?.initrd,
@@ -59,7 +59,7 @@ function bootOf({ machineType, firmware, stateDirectory, kernel }: MachineSpec):
   ];
 }
 
-function devicesOf(spec: MachineSpec): Lines {
+function devicesOf(spec: VmSpec): Lines {
   return [
     ...spec.disks.flatMap((disk) => diskOf(spec, disk)),
     ...spec.networks.flatMap(({ bridge, mac, slot }) =>
@@ -83,9 +83,9 @@ function devicesOf(spec: MachineSpec): Lines {
 }
 
 /** CD drives and iSCSI disks have a SCSI controller each, which takes their slot. */
-function diskOf(spec: MachineSpec, disk: MachineDisk): Lines {
+function diskOf(spec: VmSpec, disk: VmDisk): Lines {
   const { name, kind, media, format, slot } = disk;
-  const isScsi = (one: MachineDisk): boolean => one.kind === "iscsi" || one.media === "cdrom";
+  const isScsi = (one: VmDisk): boolean => one.kind === "iscsi" || one.media === "cdrom";
   const index = spec.disks.filter((one) => isScsi(one) === isScsi(disk)).indexOf(disk);
   const letter = String.fromCodePoint("a".codePointAt(0)! + index);
   const own = element(
@@ -106,7 +106,7 @@ function diskOf(spec: MachineSpec, disk: MachineDisk): Lines {
     : own;
 }
 
-function sourceOf(spec: MachineSpec, disk: MachineDisk): Lines {
+function sourceOf(spec: VmSpec, disk: VmDisk): Lines {
   if (disk.kind === "file") return element("source", { file: disk.source });
   if (disk.kind === "rbd") {
     const { path, user, configuration } = rbdDiskOf(disk);

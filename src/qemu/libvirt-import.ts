@@ -1,11 +1,11 @@
 import { invalid } from "../model/errors.ts";
 import { portalOf } from "../model/iscsi.ts";
-import { withDisk, withNetwork } from "../model/machine-plans.ts";
-import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX, machineValue } from "../model/machines.ts";
-import type { MachineSpec } from "../model/machines.ts";
 import { quoteWord } from "../model/quote.ts";
 import { RBD_PREFIX } from "../model/rbd.ts";
 import { printable } from "../model/untrusted.ts";
+import { withDisk, withNetwork } from "../model/vm-plans.ts";
+import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX, vmValue } from "../model/vms.ts";
+import type { VmSpec } from "../model/vms.ts";
 import { readXml } from "../providers/xml/reader.ts";
 import type { XmlElement } from "../providers/xml/reader.ts";
 
@@ -17,7 +17,7 @@ import type { XmlElement } from "../providers/xml/reader.ts";
 export interface ImportedDomain {
   readonly name: string;
   /** Its `machineType` may be q35 or pc, and its `cpuModel` is "" unless the domain names one. */
-  readonly spec: MachineSpec;
+  readonly spec: VmSpec;
   /** One sentence for each element or attribute that is dropped or changed. */
   readonly notCarried: readonly string[];
 }
@@ -28,7 +28,7 @@ export interface ImportChoices {
   readonly newMac: () => string;
 }
 
-/** Elements that describe what every machine has, with the attribute values for which that is true. */
+/** Elements that describe what every VM has, with the attribute values for which that is true. */
 const IMPLIED: Readonly<Record<string, Readonly<Record<string, RegExp>>>> = {
   "features/acpi": {},
   "features/apic": {},
@@ -140,11 +140,11 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
   reader.implied(vcpu, "placement", /^static$/);
   const processors = Number(reader.attribute(vcpu, "current") || (vcpu?.text ?? 1));
   if (!Number.isSafeInteger(processors) || processors < 1) throw invalid("xml", "<vcpu> is not a number of processors");
-  const memoryMib = mibOf(reader, reader.child(domain, "memory")) ?? Number(machineValue({}, "Memory"));
+  const memoryMib = mibOf(reader, reader.child(domain, "memory")) ?? Number(vmValue({}, "Memory"));
   const [current] = reader.all(domain, "currentMemory");
   if (mibOf(new Reader(), current) === memoryMib) reader.whole(current);
   reader.child(domain, "features");
-  const bare: MachineSpec = {
+  const bare: VmSpec = {
     uuid: reader.text(domain, "uuid").toLowerCase() || choices.uuid,
     memoryMib,
     processors,
@@ -189,10 +189,7 @@ function cpuModelOf(reader: Reader, domain: XmlElement): string {
   return [model!.text.trim(), ...features].join(",");
 }
 
-function readBoot(
-  reader: Reader,
-  os: XmlElement | undefined,
-): Pick<MachineSpec, "machineType" | "firmware" | "kernel"> {
+function readBoot(reader: Reader, os: XmlElement | undefined): Pick<VmSpec, "machineType" | "firmware" | "kernel"> {
   const type = reader.child(os, "type");
   const arch = reader.attribute(type, "arch") || "x86_64";
   if (!/^(x86_64|i686)$/.test(arch)) throw invalid("xml", `only x86 guests can be imported, not ${printable(arch)}`);
@@ -211,7 +208,7 @@ function readBoot(
   return { machineType, firmware: isUefi ? "uefi" : "bios", kernel };
 }
 
-function readDevices(reader: Reader, devices: XmlElement | undefined, bare: MachineSpec, { newMac }: ImportChoices) {
+function readDevices(reader: Reader, devices: XmlElement | undefined, bare: VmSpec, { newMac }: ImportChoices) {
   let spec = bare;
   const orderOf = (disk: XmlElement): number =>
     Number(reader.attribute(reader.child(disk, "boot"), "order")) ||
@@ -253,11 +250,7 @@ function readDevices(reader: Reader, devices: XmlElement | undefined, bare: Mach
 }
 
 /** The slots are kept if all of them can be. */
-function withSlots(
-  reader: Reader,
-  spec: MachineSpec,
-  addresses: ReadonlyMap<string, XmlElement | undefined>,
-): MachineSpec {
+function withSlots(reader: Reader, spec: VmSpec, addresses: ReadonlyMap<string, XmlElement | undefined>): VmSpec {
   const slots = new Map<string, number>();
   for (const [name, address] of addresses) {
     reader.whole(address);

@@ -12,7 +12,7 @@ const KEY_NAME = "muster";
 
 const MIB = 1024 ** 2;
 const UNLIMITED_MIB_PER_S = 1_000_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const STALL_MS = 10_000;
 /** The guest is paused while it switches, so that gets less time. MigrationDowntime is added. */
 const SWITCH_STALL_MS = 5_000;
@@ -153,7 +153,7 @@ export async function transfer(qmp: Qmp, options: Transfer): Promise<MigrationIn
       if (bytes !== last.bytes) last = { bytes, atMs: monotonicMs() };
       requireProgress(info, monotonicMs() - last.atMs, isSwitching ? SWITCH_STALL_MS + downtimeMs : STALL_MS);
       if (info.ram !== undefined && bytes > 0) options.progress(1 - info.ram.remaining / info.ram.total);
-      await Promise.race([sleepMs(LOOK_MS, changed.signal), cancelled.promise]);
+      await Promise.race([sleepMs(POLL_MS, changed.signal), cancelled.promise]);
     }
   } finally {
     stopListening();

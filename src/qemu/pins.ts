@@ -4,7 +4,7 @@ import { programPath } from "../platform/programs.ts";
 import type { PathRequest } from "./safe-path.ts";
 
 /**
- * Pins the files of a machine before a program uses them as root. A user who can write to its storage can replace
+ * Pins the files of a VM before a program uses them as root. A user who can write to its storage can replace
  * a file by a link at any time, so the program gets the descriptor of the file that was checked, and not its name.
  *
  * Another process holds the descriptors, because a call waits for as long as a volume is paused.

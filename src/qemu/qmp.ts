@@ -6,7 +6,7 @@ export type QmpListener = (name: string, data: Record<string, unknown>) => void;
 
 const COMMAND_LIMIT_MS = 10_000;
 
-/** A client of the QEMU Machine Protocol. */
+/** A client of the QEMU VM Protocol. */
 export class Qmp {
   readonly #lines: JsonLines;
   readonly #listeners = new Set<QmpListener>();

@@ -1,6 +1,6 @@
 import { addressBytes, isVersion6 } from "../model/addresses.ts";
 
-/** The nftables rules that keep a guest from posing as another machine (Hyper-V: MAC address spoofing is off). */
+/** The nftables rules that keep a guest from posing as another VM (Hyper-V: MAC address spoofing is off). */
 
 export interface FilteredTap {
   readonly tap: string;
@@ -15,7 +15,7 @@ function tapTable(uuid: string): string {
 }
 
 /**
- * Commands that replace the machine's table in one transaction, or remove it if no tap is filtered. The hook is that of
+ * Commands that replace the VM's table in one transaction, or remove it if no tap is filtered. The hook is that of
  * the tap, because a bridge learns addresses from some frames that its own hooks never see.
  *
  * @param addresses those of the cluster, valid and without a prefix length
@@ -38,7 +38,7 @@ export function tapRules(uuid: string, taps: readonly FilteredTap[], addresses: 
 
 /**
  * @param listing the output of `nft list counters netdev`
- * @returns how many frames the machine's table has dropped; null = there is no such table
+ * @returns how many frames the VM's table has dropped; null = there is no such table
  */
 export function droppedFrames(listing: string, uuid: string): number | null {
   const found = new RegExp(String.raw`table ${tapTable(uuid)} \{\s*counter dropped \{\s*packets (\d+)`).exec(listing);

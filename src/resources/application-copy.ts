@@ -22,7 +22,7 @@ const ADDRESS_IN_USE = /address (already )?in use|EADDRINUSE/i;
  */
 export function findApplicationCopy(context: ResourceContext): ProcessCopy | null {
   if (context.lastOutputLine(ADDRESS_IN_USE) === null) return null;
-  const [command = "", ...words] = parseCommandLine(text(context.values, "CommandLine"));
+  const [command = "", ...args] = parseCommandLine(text(context.values, "CommandLine"));
   const { currentDirectory = "/", environment } = placeOf(context, null);
   const path = findExecutable(command, currentDirectory, environment?.["PATH"] ?? process.env["PATH"]);
   const executable = path === null ? null : attempt(() => realpathSync(path));
@@ -31,7 +31,7 @@ export function findApplicationCopy(context: ResourceContext): ProcessCopy | nul
   const copies = readProcesses().filter((entry) => {
     const { processId } = entry;
     if (hasEnded(entry) || lineage.has(processId)) return false;
-    const isSameLine = hasCommandLine(processId, command, words);
+    const isSameLine = hasCommandLine(processId, command, args);
     const isSameProgram = executable !== null && attempt(() => readlinkSync(`/proc/${processId}/exe`)) === executable;
     if ((!isSameLine && !isSameProgram) || hasRoleToken(processId)) return false;
     // openSockets leaves out other network namespaces.
@@ -42,10 +42,10 @@ export function findApplicationCopy(context: ResourceContext): ProcessCopy | nul
 }
 
 /** A script has its interpreter in front. */
-function hasCommandLine(processId: number, command: string, words: readonly string[]): boolean {
+function hasCommandLine(processId: number, command: string, args: readonly string[]): boolean {
   const line = attempt(() => Buffer.from(readKernelFile(`/proc/${processId}/cmdline`), "latin1").toString()) ?? "";
-  const [program = "", ...rest] = line.split("\0").slice(-words.length - 2, -1);
-  return basename(program) === basename(command) && rest.join("\0") === words.join("\0");
+  const [program = "", ...rest] = line.split("\0").slice(-args.length - 2, -1);
+  return basename(program) === basename(command) && rest.join("\0") === args.join("\0");
 }
 
 function healthPort(url: string): number | null {

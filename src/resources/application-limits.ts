@@ -34,7 +34,7 @@ const LINGERS_MS = 2_000;
 export class LimitWatch {
   readonly #context: ResourceContext;
   readonly #program: RoleProcess;
-  readonly #told = new Set<ProgramLimit>();
+  readonly #reported = new Set<ProgramLimit>();
   #last: { readonly limit: ProgramLimit; readonly atMs: number } | null = null;
 
   constructor(context: ResourceContext, program: RoleProcess) {
@@ -43,13 +43,13 @@ export class LimitWatch {
   }
 
   /** The program may survive when one of its processes was killed: the role's log notes that, once for each limit. */
-  look(): void {
+  check(): void {
     const reached = this.#program.reachedLimits();
     const limit = reached.includes("memoryBytes") ? "MemoryMax" : reached.includes("tasks") ? "TasksMax" : null;
     if (limit === null) return;
     this.#last = { limit, atMs: monotonicMs() };
-    if (this.#told.has(limit)) return;
-    this.#told.add(limit);
+    if (this.#reported.has(limit)) return;
+    this.#reported.add(limit);
     const what = limit === "MemoryMax" ? "a process of it was killed" : "it was refused another process";
     this.#context.log(`${limit} (${this.#valueOf(limit)}) is reached: ${what}`);
   }
@@ -59,11 +59,11 @@ export class LimitWatch {
    * together. Per-process limits show only in the program's last output.
    */
   ended(): ReachedLimit | null {
-    this.look();
+    this.check();
     const line = this.#context.lastOutputLine() ?? "";
     const { values } = this.#context;
     const recent = this.#last !== null && monotonicMs() - this.#last.atMs < LINGERS_MS ? this.#last.limit : null;
-    const limit = recent ?? COMPLAINTS.find(([name, words]) => Number(values[name]) > 0 && words.test(line))?.[0];
+    const limit = recent ?? COMPLAINTS.find(([name, pattern]) => Number(values[name]) > 0 && pattern.test(line))?.[0];
     return limit === undefined ? null : { limit, value: this.#valueOf(limit) };
   }
 

@@ -74,11 +74,14 @@ export async function whyNoCommand(
   directory: string,
   path: string | undefined,
 ): Promise<string | null> {
-  return about(property, await whyNoWords(parseCommandLine(text(values, property), property), place, directory, path));
+  return about(
+    property,
+    await whyNotRunnable(parseCommandLine(text(values, property), property), place, directory, path),
+  );
 }
 
 /** The same for a program and its arguments. */
-export async function whyNoWords(
+export async function whyNotRunnable(
   [program, first = "", second = ""]: readonly string[],
   { probe, isReadinessCheck }: Examining,
   directory: string,

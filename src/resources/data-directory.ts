@@ -137,9 +137,9 @@ async function removeIfStale(directory: string, name: string): Promise<void> {
 async function run(
   context: ResourceContext,
   user: SystemUser | null,
-  [program = "", ...words]: readonly string[],
+  [program = "", ...args]: readonly string[],
 ): Promise<void> {
-  const child = context.spawn(program, words, { ...placeOf(context, user), main: false, capture: true });
+  const child = context.spawn(program, args, { ...placeOf(context, user), main: false, capture: true });
   const timer = setInterval(() => context.progress(), PROGRESS_MS);
   const { code } = await child.exited.finally(() => clearInterval(timer));
   if (code === 0) return;

@@ -75,8 +75,8 @@ export const genericApplication = defineResourceType<Application>({
   async online(context, application) {
     await prepareDataDirectory(context, application.user);
     if (application.isStopping) return;
-    const [command = "", ...words] = parseCommandLine(text(context.values, "CommandLine"));
-    const child = context.spawn(command, words, {
+    const [command = "", ...args] = parseCommandLine(text(context.values, "CommandLine"));
+    const child = context.spawn(command, args, {
       ...placeOf(context, application.user),
       limits: limitsOf(context.values),
     });
@@ -94,14 +94,14 @@ export const genericApplication = defineResourceType<Application>({
     });
     const { health, startedMs } = application;
     const hasEnded = (): boolean => application.exit !== null || application.isStopping;
-    if (health.areWanted) await health.untilWell(startedMs, hasEnded, () => foreignListener(context));
+    if (health.areWanted) await health.untilHealthy(startedMs, hasEnded, () => foreignListener(context));
     else await untilSettled(child.processId, startedMs, context.signal, hasEnded);
   },
 
-  looksAlive: (context, application) => lookAt(context, application),
+  looksAlive: (context, application) => inspect(context, application),
 
   async isAlive(context, application) {
-    const health = lookAt(context, application);
+    const health = inspect(context, application);
     if (health !== true) return health;
     const problem = await application.health.problem();
     return problem === null ? true : { reason: `health check: ${problem}` };
@@ -159,11 +159,11 @@ async function hasStopped(context: ResourceContext, application: Application, de
 }
 
 /** LooksAlive: the process is there and not stopped. */
-function lookAt(context: ResourceContext, application: Application): Health {
+function inspect(context: ResourceContext, application: Application): Health {
   const child = application.process;
   if (child === null) return { reason: "it was not started" };
   if (application.exit !== null) return { reason: describeEnd(context, application, application.exit), isFinal: true };
-  application.limits?.look();
+  application.limits?.check();
   const entry = readProcess(child.processId);
   if (entry === null || hasEnded(entry)) return { reason: `its process ${child.processId} is gone`, isFinal: true };
   if (entry.state === "T")

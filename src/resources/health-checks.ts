@@ -64,7 +64,7 @@ export class HealthChecks {
    *
    * @param doubt why a success does not count, as a clause; null = it does
    */
-  async untilWell(startedMs: number, hasEnded: () => boolean, doubt = (): string | null => null): Promise<void> {
+  async untilHealthy(startedMs: number, hasEnded: () => boolean, doubt = (): string | null => null): Promise<void> {
     const context = this.#context;
     let ports = "";
     let portsAtMs = PORTS_AFTER_MS;
@@ -98,8 +98,8 @@ export class HealthChecks {
 
   /** Runs a short program beside the one that is asked. @returns what was wrong; null = it exited with code 0 */
   async runBeside(line: string, limitMs: number): Promise<string | null> {
-    const [command = "", ...words] = parseCommandLine(line);
-    const child = this.#context.spawn(command, words, { ...this.#place(), main: false, capture: true });
+    const [command = "", ...args] = parseCommandLine(line);
+    const child = this.#context.spawn(command, args, { ...this.#place(), main: false, capture: true });
     this.#beside.add(child.processId);
     const exit = await withinMs(child.exited, limitMs, null);
     if (exit === null) {

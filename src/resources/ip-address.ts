@@ -4,7 +4,7 @@ import { MusterError } from "../model/errors.ts";
 import { lengthOfMask, parseSubnet } from "../model/subnets.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
-import type { Wish } from "../network/adapter-choice.ts";
+import type { AddressRequest } from "../network/adapter-choice.ts";
 import type { AddressClaim, AddressState } from "./address-claim.ts";
 import { looksAlive, releaseClaim, takeClaim } from "./address-claim.ts";
 import { builtIn } from "./built-in.ts";
@@ -51,8 +51,8 @@ export const ipAddress = defineResourceType<AddressState>({
   async whyNotHere(values, { isReadinessCheck }) {
     // Once the address exists, the core decides from the state of the adapters.
     if (isReadinessCheck) return null;
-    const wish = wishOf(values);
-    return isLoopback(wish.address) ? null : (await networkClaims()).whyNotHere(wish);
+    const request = requestOf(values);
+    return isLoopback(request.address) ? null : (await networkClaims()).whyNotHere(request);
   },
 
   open: () => ({ taking: null, claim: null }),
@@ -75,14 +75,14 @@ export function networkClaims(): NonNullable<typeof claims> {
 }
 
 async function take(context: ResourceContext): Promise<AddressClaim> {
-  const wish = wishOf(context.values);
-  if (isLoopback(wish.address)) return LoopbackClaim.take(context, wish.address);
+  const request = requestOf(context.values);
+  if (isLoopback(request.address)) return LoopbackClaim.take(context, request.address);
   const { NetworkClaim } = await networkClaims();
   const sourceFor = (context.values["SourceFor"] as readonly string[]).map((text) => parseSubnet(text)!);
-  return NetworkClaim.take(context, { ...wish, sourceFor });
+  return NetworkClaim.take(context, { ...request, sourceFor });
 }
 
-function wishOf(values: PrivateValues): Wish {
+function requestOf(values: PrivateValues): AddressRequest {
   return {
     address: normalizeAddress(String(values["Address"])),
     prefixLength: maskLength(values),

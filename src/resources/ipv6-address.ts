@@ -3,7 +3,7 @@ import { normalizeAddress } from "../model/addresses.ts";
 import { MusterError } from "../model/errors.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
-import type { Wish } from "../network/adapter-choice.ts";
+import type { AddressRequest } from "../network/adapter-choice.ts";
 import type { AddressClaim, AddressState } from "./address-claim.ts";
 import { looksAlive, releaseClaim, takeClaim } from "./address-claim.ts";
 import { builtIn } from "./built-in.ts";
@@ -30,7 +30,7 @@ export const ipv6Address = defineResourceType<AddressState>({
 
   // Once the address exists, the core decides from the state of the adapters.
   whyNotHere: async (values, { isReadinessCheck }) =>
-    isReadinessCheck ? null : (await networkClaims()).whyNotHere(wishOf(values)),
+    isReadinessCheck ? null : (await networkClaims()).whyNotHere(requestOf(values)),
 
   open: () => ({ taking: null, claim: null }),
   online: (context, state) => takeClaim(state, take(context)),
@@ -44,10 +44,10 @@ export const ipv6Address = defineResourceType<AddressState>({
 
 async function take(context: ResourceContext): Promise<AddressClaim> {
   const { NetworkClaim } = await networkClaims();
-  return NetworkClaim.take(context, wishOf(context.values));
+  return NetworkClaim.take(context, requestOf(context.values));
 }
 
-function wishOf(values: PrivateValues): Wish {
+function requestOf(values: PrivateValues): AddressRequest {
   const length = Number(values["PrefixLength"]);
   return {
     address: normalizeAddress(String(values["Address"])),

@@ -106,7 +106,7 @@ async function endWith(code: number, reason: string): Promise<void> {
   if (ending) return;
   ending = true;
   const isOrphaned = code === MonitorExitCode.Orphaned;
-  calls.tellNow();
+  calls.reportNow();
   try {
     if (isOrphaned) closeTheGate();
     const ended = monitor.endAll(false, reason);

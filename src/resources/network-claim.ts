@@ -5,7 +5,7 @@ import type { Subnet } from "../model/subnets.ts";
 import type { ResourceContext } from "../monitor/resource-type.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
 import { chooseAdapter } from "../network/adapter-choice.ts";
-import type { Wish } from "../network/adapter-choice.ts";
+import type { AddressRequest } from "../network/adapter-choice.ts";
 import type { AddressTable, WantedAddress } from "../network/addresses.ts";
 import { AdvertisementWatch } from "../network/advertisement-watch.ts";
 import { Announcer } from "../network/announcements.ts";
@@ -34,7 +34,7 @@ const REPAIR_PERIOD_MS = 60_000;
 /** The addresses claimed in this process, and their roles. Two resources of one node cannot share an address. */
 const claimed = new Map<string, string>();
 
-type ClaimWish = Wish & { readonly sourceFor?: readonly Subnet[] };
+type ClaimRequest = AddressRequest & { readonly sourceFor?: readonly Subnet[] };
 
 export class NetworkClaim {
   readonly #context: ResourceContext;
@@ -43,7 +43,7 @@ export class NetworkClaim {
   /** The kernel was asked to put it there: what is found of it is this claim's. */
   #isAdded = false;
   #announcer: Announcer | null = null;
-  readonly #wish: ClaimWish;
+  readonly #request: ClaimRequest;
   #carrierTimer: NodeJS.Timeout | undefined;
   /** The adapter has not been ready for longer than the limit. */
   #isUnplugged = false;
@@ -56,18 +56,18 @@ export class NetworkClaim {
    * @throws MusterError MUSTER_ADDRESS_NO_ADAPTER, MUSTER_ADDRESS_IN_USE with the hardware address of the holder,
    *   MUSTER_NEEDS_CAPABILITY, MUSTER_ADDRESS_LOST
    */
-  static async take(context: ResourceContext, wish: ClaimWish): Promise<NetworkClaim> {
-    const { address } = wish;
+  static async take(context: ResourceContext, request: ClaimRequest): Promise<NetworkClaim> {
+    const { address } = request;
     const holder = claimed.get(address);
     if (holder !== undefined) throw new MusterError("MUSTER_ADDRESS_IN_USE", { address, holder });
     claimed.set(address, `role '${context.groupName}' on this node`);
     let claim: NetworkClaim | null = null;
     try {
       const table = await sharedAddressTable();
-      const { adapter, prefixLength } = await chosen(wish, table);
+      const { adapter, prefixLength } = await chosen(request, table);
       // The kernel's own test takes one to two seconds, which clients would wait at every move.
       const wanted = { address, adapter, prefixLength, ...(context.isHandover ? { untested: true } : {}) };
-      claim = new NetworkClaim(context, table, wanted, wish);
+      claim = new NetworkClaim(context, table, wanted, request);
       await claim.#take();
       return claim;
     } catch (error) {
@@ -77,11 +77,11 @@ export class NetworkClaim {
     }
   }
 
-  private constructor(context: ResourceContext, table: AddressTable, wanted: WantedAddress, wish: ClaimWish) {
+  private constructor(context: ResourceContext, table: AddressTable, wanted: WantedAddress, request: ClaimRequest) {
     this.#context = context;
     this.#table = table;
     this.#wanted = wanted;
-    this.#wish = wish;
+    this.#request = request;
   }
 
   async #take(): Promise<void> {
@@ -95,8 +95,8 @@ export class NetworkClaim {
       await this.#context.ownAddress(address);
     }
     await this.#add();
-    this.#unsubscribe = this.#table.subscribe(() => this.#look());
-    this.#look();
+    this.#unsubscribe = this.#table.subscribe(() => this.#check());
+    this.#check();
     this.#context.log(`${address}/${this.#wanted.prefixLength} is on ${adapter} (${this.#hardwareAddress})`);
   }
 
@@ -115,7 +115,7 @@ export class NetworkClaim {
     }
     this.#throwIfEnded();
     this.#announce();
-    for (const destination of this.#wish.sourceFor ?? []) await this.#table.sendFrom(address, destination);
+    for (const destination of this.#request.sourceFor ?? []) await this.#table.sendFrom(address, destination);
   }
 
   /** Empty for a tunnel, which has no neighbours to probe or notify. */
@@ -174,14 +174,14 @@ export class NetworkClaim {
   }
 
   /** On hold it changes nothing: the polls report the problem, and call this again after the release. */
-  #look(): void {
+  #check(): void {
     if (this.#repairing !== null || this.#released !== null) return;
     const { address } = this.#wanted;
     this.#followCarrier();
     const problem = this.#problem();
     if (problem === null) {
       if (!this.#context.isOnHold && this.#table.displacesOwn(address) && keepOtherAddresses(this.#wanted.adapter))
-        this.#repairing = this.#giveWay();
+        this.#repairing = this.#yieldToRival();
       return;
     }
     const found = this.#table.find(address);
@@ -204,7 +204,7 @@ export class NetworkClaim {
       await this.#add();
       this.#context.warn(`${address} was removed from ${adapter}, and was added again`);
       this.#repairing = null;
-      this.#look();
+      this.#check();
     } catch (error) {
       this.#context.signalFailure({
         reason: `${problem}, and could not be added again: ${reasonOf(error)}`,
@@ -214,14 +214,14 @@ export class NetworkClaim {
   }
 
   /** The kernel promotes the next address when this one is removed. Sockets that are bound to it survive that. */
-  async #giveWay(): Promise<void> {
+  async #yieldToRival(): Promise<void> {
     const { address, adapter } = this.#wanted;
     try {
       await this.#table.remove(this.#table.find(address)!);
       await this.#add();
       this.#context.log(`${address} was added to ${adapter} again, after the node's own address`);
       this.#repairing = null;
-      this.#look();
+      this.#check();
     } catch (error) {
       this.#context.signalFailure({ reason: `${address} could not be added again: ${reasonOf(error)}`, isFinal: true });
     }
@@ -233,7 +233,7 @@ export class NetworkClaim {
     if (this.#table.link(adapter)?.isUp !== true) return false;
     if (this.#table.find(address) !== null) return true;
     try {
-      return chooseAdapter(this.#wish, this.#table.links(), this.#table.addresses()).adapter === adapter;
+      return chooseAdapter(this.#request, this.#table.links(), this.#table.addresses()).adapter === adapter;
     } catch {
       return false;
     }
@@ -243,7 +243,7 @@ export class NetworkClaim {
     if (!this.#isAdapterReady()) {
       this.#carrierTimer ??= setTimeout(() => {
         this.#isUnplugged = true;
-        this.#look();
+        this.#check();
       }, CARRIER_LIMIT_MS);
     } else if (this.#carrierTimer !== undefined) {
       clearTimeout(this.#carrierTimer);
@@ -256,7 +256,7 @@ export class NetworkClaim {
 
   /** Why it does not serve; null = it does, or is about to again. */
   problem(): string | null {
-    this.#look();
+    this.#check();
     return this.#repairing === null ? this.#problem() : null;
   }
 
@@ -300,12 +300,12 @@ export class NetworkClaim {
 }
 
 /** Why this node cannot have an address now, as far as that is seen without taking it; null = nothing is known. */
-export async function whyNotHere(wish: Wish): Promise<string | null> {
-  const { address } = wish;
+export async function whyNotHere(request: AddressRequest): Promise<string | null> {
+  const { address } = request;
   const table = await sharedAddressTable();
   const there = table.find(address);
   if (there !== null) return there.protocol === ADDRESS_PROTOCOL ? null : onThisNode(address).message;
-  const { adapter } = chooseAdapter(wish, table.links(), table.addresses(), localAdapters);
+  const { adapter } = chooseAdapter(request, table.links(), table.addresses(), localAdapters);
   const hardwareAddress = table.link(adapter)?.hardwareAddress ?? "";
   if (isVersion6(address) || hardwareAddress === "") return null;
   const holder = await findOtherHolder(adapter, hardwareAddress, address, new AbortController().signal, ASKING);
@@ -317,11 +317,14 @@ function localAdapters(): readonly string[] {
 }
 
 /** Remove an address left by an earlier start here, but never one that is not Muster's. */
-async function chosen(wish: Wish, table: AddressTable): Promise<{ adapter: string; prefixLength: number }> {
-  const left = table.find(wish.address);
-  if (left !== null && left.protocol !== ADDRESS_PROTOCOL) throw onThisNode(wish.address);
+async function chosen(
+  request: AddressRequest,
+  table: AddressTable,
+): Promise<{ adapter: string; prefixLength: number }> {
+  const left = table.find(request.address);
+  if (left !== null && left.protocol !== ADDRESS_PROTOCOL) throw onThisNode(request.address);
   if (left !== null) await table.remove(left);
-  return chooseAdapter(wish, table.links(), table.addresses(), localAdapters);
+  return chooseAdapter(request, table.links(), table.addresses(), localAdapters);
 }
 
 function onThisNode(address: string): MusterError {

@@ -68,7 +68,7 @@ export class NameRegistration {
   }
 
   /** A provider may have come or gone: costs nothing when none has. */
-  look(): Health {
+  health(): Health {
     const addresses = this.#wanted();
     // Without addresses, the name is about to be stopped itself, or has nothing better to register.
     if (
@@ -86,7 +86,7 @@ export class NameRegistration {
     if (this.#configuration.isRequired) return this.#verify();
     // A name that is not registered is being retried, with growing pauses.
     if (this.#isRegistered) await this.#verify();
-    return this.look();
+    return this.health();
   }
 
   async #verify(): Promise<Health> {
@@ -95,7 +95,7 @@ export class NameRegistration {
       const missing = await this.#problemNow();
       if (missing === null) {
         if (!this.#isRegistered) await this.#again();
-        return this.look();
+        return this.health();
       }
       if (this.#context.isOnHold) return { reason: reasonOf(missing) };
       const error = await this.#again();
@@ -176,7 +176,7 @@ export class NameRegistration {
     if (problem === null || problem !== this.#problem)
       this.#context.log(`${name} is registered at ${server}: ${addresses.join(", ")}`);
     this.#isRegistered = true;
-    this.#say(problem);
+    this.#report(problem);
     if (problem !== null) return this.#retry();
     this.#retryMs = this.#times.firstRetryMs;
     this.#next(this.#times.refreshMs);
@@ -207,7 +207,7 @@ export class NameRegistration {
   #failed(error: unknown): void {
     if (this.#isEnding) return;
     this.#isRegistered = false;
-    this.#say(reasonOf(error));
+    this.#report(reasonOf(error));
     this.#retry();
   }
 
@@ -216,7 +216,7 @@ export class NameRegistration {
     this.#retryMs = Math.min(2 * this.#retryMs, this.#times.lastRetryMs);
   }
 
-  #say(problem: string | null): void {
+  #report(problem: string | null): void {
     if (problem === this.#problem) return;
     this.#problem = problem;
     this.#context.setStatus({ networkFailure: problem !== null });

@@ -24,7 +24,7 @@ export const networkName = defineResourceType<NameRegistration>({
   online: (_context, registration) => registration.start(),
   offline: (_context, registration) => registration.end(),
   terminate: (_context, registration) => registration.stop(),
-  looksAlive: (_context, registration) => registration.look(),
+  looksAlive: (_context, registration) => registration.health(),
   isAlive: (_context, registration) => registration.check(),
   close: (_context, registration) => registration.stop(),
 });

@@ -12,13 +12,13 @@ import { programPath } from "../platform/programs.ts";
 import { TOOL_PATH } from "../platform/run.ts";
 import type { Claimant } from "../storage/contract.ts";
 import { drivers } from "../storage/drivers/index.ts";
+import { isMounted, PROGRAMS, releaseVolume, takeVolume, unblockVolume } from "../storage/file-system.ts";
+import { whyFull, whyNotWritable } from "../storage/file-system.ts";
+import type { Mounted, Volume, VolumeWork } from "../storage/file-system.ts";
 import { isInUse, numberOf } from "../storage/mounts.ts";
 import { whyUnreadable } from "../storage/read-probe.ts";
 import type { ReleaseOrder } from "../storage/release-main.ts";
 import { silenceServersOn } from "../storage/shared/nfs/server.ts";
-import { isMounted, PROGRAMS, releaseVolume, takeVolume, unblockVolume } from "../storage/volume.ts";
-import { whyFull, whyNotWritable } from "../storage/volume.ts";
-import type { Mounted, Volume, VolumeWork } from "../storage/volume.ts";
 import { text } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 import { WriteCheck } from "./write-check.ts";
@@ -170,9 +170,9 @@ function workOf(context: ResourceContext): VolumeWork {
     log: context.log,
     warn: context.warn,
     ledger: (change) => context.changeDiskLedger(text(context.values, "DiskId"), change),
-    async run(program, words) {
+    async run(program, args) {
       const environment = { PATH: TOOL_PATH, LC_ALL: "C" };
-      const child = context.spawn(program, words, { environment, isBare: true, capture: true, main: false });
+      const child = context.spawn(program, args, { environment, isBare: true, capture: true, main: false });
       // The check of a large file system takes long, and would start again from the beginning if it were killed.
       const timer = program === "mount" ? undefined : setInterval(() => context.progress(), PROGRESS_MS);
       const { code } = await child.exited.finally(() => clearInterval(timer));

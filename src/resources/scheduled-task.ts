@@ -11,7 +11,7 @@ import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-
 import { builtIn } from "./built-in.ts";
 
 /** How often a run that has exceeded TimeLimit looks whether the hold is over. */
-const HOLD_LOOK_MS = 1_000;
+const HOLD_POLL_MS = 1_000;
 
 interface Task {
   readonly user: SystemUser | null;
@@ -188,12 +188,12 @@ async function begin(context: ResourceContext, task: Task): Promise<void> {
 
 /** @returns what was wrong, as a clause; null = exit code 0 */
 async function run(context: ResourceContext, task: Task): Promise<string | null> {
-  const [command = "", ...words] = parseCommandLine(text(context.values, "CommandLine"));
-  const child = context.spawn(command, words, { ...placeOf(context, task.user), main: false });
+  const [command = "", ...args] = parseCommandLine(text(context.values, "CommandLine"));
+  const child = context.spawn(command, args, { ...placeOf(context, task.user), main: false });
   task.run = child;
   const limitMs = Number(context.values["TimeLimit"]);
   let exit = limitMs === 0 ? await child.exited : await withinMs(child.exited, limitMs, null);
-  while (exit === null && context.isOnHold) exit = await withinMs(child.exited, HOLD_LOOK_MS, null);
+  while (exit === null && context.isOnHold) exit = await withinMs(child.exited, HOLD_POLL_MS, null);
   if (exit === null) {
     await stopRun(context, child);
     await child.exited;

@@ -58,8 +58,8 @@ export const volumeServer = defineResourceType<NfsNames | null>({
     const problem = (await whyNoServer()) ?? (isServing(names) ? await stop(names) : null);
     if (problem !== null) throw new Error(problem);
     if (path.startsWith(`${COORDINATOR_ROOT}/`)) chmodSync(COORDINATOR_ROOT, 0o700);
-    const [command = "", ...words] = stopCommand(names);
-    context.noteRemainder({ command, words, environment, limitMs: STOP_LIMIT_MS, goodCodes: [0] });
+    const [command = "", ...args] = stopCommand(names);
+    context.noteRemainder({ command, words: args, environment, limitMs: STOP_LIMIT_MS, goodCodes: [0] });
     const [program = "", ...rest] = prepareServer(names, path, number);
     const server = context.spawn(program, rest, { environment, isBare: true, currentDirectory: "/" });
     let failure: string | null = null;
@@ -92,7 +92,7 @@ function diskOf({ providers }: ResourceContext): { readonly path: string; readon
 
 /** @returns what is left, as a clause; null = nothing */
 async function stop(names: NfsNames): Promise<string | null> {
-  const [command = "", ...words] = stopCommand(names);
-  const { code, errors } = await runTool(command, words, STOP_LIMIT_MS);
+  const [command = "", ...args] = stopCommand(names);
+  const { code, errors } = await runTool(command, args, STOP_LIMIT_MS);
   return code === 0 ? null : `its NFS server has not stopped (${errors})`;
 }

@@ -57,8 +57,8 @@ export function createRequest(
   return inDirectory(async (directory) => {
     const key = join(directory, "key");
     if (existingKey !== undefined) writeFileSync(key, existingKey, { mode: 0o600 });
-    const keyWords = existingKey === undefined ? [...NEW_KEY, "-keyout", key] : ["-key", key];
-    const request = await openssl(["req", "-new", ...keyWords, "-subj", `/CN=${node}`]);
+    const keyArgs = existingKey === undefined ? [...NEW_KEY, "-keyout", key] : ["-key", key];
+    const request = await openssl(["req", "-new", ...keyArgs, "-subj", `/CN=${node}`]);
     return { key: readFileSync(key, "utf8"), request };
   });
 }
@@ -165,12 +165,12 @@ async function inDirectory<Result>(action: (directory: string) => Promise<Result
   }
 }
 
-async function openssl(words: readonly string[], directory?: string): Promise<string> {
-  const result = await runProgram(PROGRAM, words, LIMIT_MS, { directory }).catch((cause: NodeJS.ErrnoException) => {
+async function openssl(args: readonly string[], directory?: string): Promise<string> {
+  const result = await runProgram(PROGRAM, args, LIMIT_MS, { directory }).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== "ENOENT") throw MusterError.from(cause);
     throw new MusterError("MUSTER_PROGRAM_MISSING", { program: PROGRAM, package: "openssl" }, { cause });
   });
   if (result.code === 0) return result.output;
-  const problem = `${PROGRAM} ${words[0] ?? ""}: ${failureOf(result).slice(-500)}`;
+  const problem = `${PROGRAM} ${args[0] ?? ""}: ${failureOf(result).slice(-500)}`;
   throw new MusterError("MUSTER_INTERNAL", { problem });
 }

@@ -51,8 +51,8 @@ export function clusterKeysOf({ key, formerKeys }: KeySet): string[] {
 
 /** Names a set in the log and reveals nothing of it: SHA-256, hexadecimal. */
 export function idOfKeys(keys: KeySet): string {
-  const { generation, token, engineKey, authority, authorityKey, machines } = keys;
-  const all = [generation, clusterKeysOf(keys), token, engineKey, authority, authorityKey, machines];
+  const { generation, token, engineKey, authority, authorityKey, machines: fingerprints } = keys;
+  const all = [generation, clusterKeysOf(keys), token, engineKey, authority, authorityKey, fingerprints];
   return createHash("sha256").update(JSON.stringify(all)).digest("hex");
 }
 

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { addressesForGuestFilters } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import { MACHINES_DIRECTORY } from "../model/machines.ts";
+import { VMS_DIRECTORY } from "../model/vms.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 
 /** Reading all resources costs time in a large cluster. */
@@ -46,7 +46,7 @@ export class ClusterAddresses {
     if (text === this.#written) return;
     if (addresses === null) rmSync(this.#path, { force: true });
     else {
-      mkdirSync(MACHINES_DIRECTORY, { recursive: true, mode: 0o711 });
+      mkdirSync(VMS_DIRECTORY, { recursive: true, mode: 0o711 });
       writeWhole(this.#path, text);
     }
     this.#written = text;

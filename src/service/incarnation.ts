@@ -11,10 +11,10 @@ import type { InventoryItem } from "../model/inputs.ts";
 import { build } from "../model/version.ts";
 import type { MonitorListener } from "../monitor/contract.ts";
 import { createMonitorHost } from "../monitor/supervisor/host.ts";
-import { machineAdapters } from "../network/adapters.ts";
+import { hostAdapters } from "../network/adapters.ts";
 import { CONNECTIONS_MARK } from "../network/connections/records.ts";
 import { ConnectionWatch } from "../network/connections/watch.ts";
-import type { Handled } from "../node/core-machine.ts";
+import type { Handled } from "../node/core-state-machine.ts";
 import type { NodeEnvironment } from "../node/environment.ts";
 import { ClusterNode } from "../node/node.ts";
 import { monotonicMs, utcOffsetMinutes } from "../platform/clock.ts";
@@ -237,7 +237,7 @@ function createLease(
 
 /** This incarnation has learned that it was left out (docs/safety.md, "A node that was left out"). */
 function revokePermit({ stalls }: IncarnationOptions, incarnation: Beginning): void {
-  const { state } = incarnation.node.machine;
+  const { state } = incarnation.node.stateMachine;
   const mayRunTwice = (name: string): boolean => !requiresFencing(state.tables.groups.get(state.groupIdNamed(name)!));
   const roles = incarnation.node.permitUntilMs > monotonicMs() ? rolesEnding(incarnation).filter(mayRunTwice) : [];
   incarnation.node.revokePermit();
@@ -256,7 +256,7 @@ function createNode(
     self: incarnation.member,
     store,
     build,
-    diskLimitMs: () => clusterNumber(incarnation.node.machine.state, "DiskTimeout"),
+    diskLimitMs: () => clusterNumber(incarnation.node.stateMachine.state, "DiskTimeout"),
     direct: incarnation.engine.datagram !== undefined,
     ...(start === undefined ? {} : { start }),
   };
@@ -294,7 +294,7 @@ function environmentOf(
     order: (order) => {
       if (order.kind === "online" && order.incoming !== undefined) incarnation.subsystems.ports?.tryToProtect();
       if (!listener.isStopping() || order.kind === "permit")
-        monitor.send(openOrder(incarnation.node.machine.state, secrets, order));
+        monitor.send(openOrder(incarnation.node.stateMachine.state, secrets, order));
     },
     inventory: () => monitor.inventory(),
     ...(engines.heardThrough === undefined
@@ -311,7 +311,7 @@ function environmentOf(
     mayBeApartFrom: (nodes) => engines.mayBeApartFrom?.(nodes) === true,
     ...(engines.connectWitness === undefined ? {} : { connectWitness: engines.connectWitness }),
     ...(kept === undefined ? {} : { heldUntilMs: kept.untilMs }),
-    adapters: engines.adapters ?? machineAdapters,
+    adapters: engines.adapters ?? hostAdapters,
     isWithdrawingMount: () => volumes?.isWithdrawing === true,
     lossyTo: (id) => incarnation.subsystems.links?.lossyTo(id) ?? [],
     found: () => incarnation.subsystems.findings(),
@@ -353,7 +353,7 @@ function leave(
 
 /** As a clause. */
 function whyNotCaughtUp({ node }: Beginning, { ports }: EngineSource, from: Member, error: unknown): string {
-  const peer = node.machine.state.tables.nodes.get(String(from.node))?.name ?? `node ${from.node}`;
+  const peer = node.stateMachine.state.tables.nodes.get(String(from.node))?.name ?? `node ${from.node}`;
   const advice = ports === undefined ? "" : `. Check that TCP port ${ports.datagrams} is open between them`;
   return `it cannot join, because it cannot fetch the cluster's state from ${peer} (${whyNoTransfer(error)})${advice}`;
 }
@@ -406,7 +406,7 @@ function monitorListener(
     const running = lost.filter(({ state }) => state !== "offline" && state !== "failed");
     if (!incarnation.over)
       volumes?.resourcesLost(
-        incarnation.node.machine.state,
+        incarnation.node.stateMachine.state,
         running.map(({ resource }) => resource),
       );
   };

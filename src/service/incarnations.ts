@@ -47,7 +47,7 @@ export class Incarnations {
   /** Counts until this node has been in a view. */
   #start: IncarnationOptions["start"];
   #stopping = false;
-  #keepMachines = false;
+  #keepVms = false;
   #restart: NodeJS.Timeout | null = null;
   #flushPlanned = false;
   /** Roles that run on between two incarnations, because the cluster is on hold. */
@@ -110,9 +110,9 @@ export class Incarnations {
     this.#planRestart(RETRY_DELAY_MS);
   }
 
-  /** Takes this node's roles offline and leaves for good. @param keepMachines except those with a resiliency period */
-  async stop(reason: string, keepMachines = false): Promise<void> {
-    this.#keepMachines = keepMachines;
+  /** Takes this node's roles offline and leaves for good. @param keepVms except those with a resiliency period */
+  async stop(reason: string, keepVms = false): Promise<void> {
+    this.#keepVms = keepVms;
     this.#stopping = true;
     if (this.#restart !== null) clearTimeout(this.#restart);
     this.#listener.onLeft(reason);
@@ -125,7 +125,7 @@ export class Incarnations {
     this.#options.log(`left the cluster (${cause}): ${reason}`);
     const livedMs = this.#current === incarnation ? monotonicMs() - this.#begunAtMs : 0;
     const pauseMs = this.#rejoin.after(cause, livedMs, monotonicMs());
-    if (cause === "disk" || cause === "fetch" || cause === "level") incarnation.node.replica.sayLeaving(reason);
+    if (cause === "disk" || cause === "fetch" || cause === "level") incarnation.node.replica.announceLeaving(reason);
     this.#listener.onLeft(reason);
     await this.#end(incarnation, false, reason);
     if (incarnation.catchUp.gaveUpOn !== null) await this.#untilReachable(incarnation, incarnation.catchUp.gaveUpOn);
@@ -141,7 +141,7 @@ export class Incarnations {
   /** Waits until the peer accepts connections, or is gone so that another node would be the source. */
   async #untilReachable({ node }: Incarnation, peer: NodeId): Promise<void> {
     const { engines } = this.#options;
-    const addresses = node.machine.state.tables.nodes.get(String(peer))?.addresses ?? [];
+    const addresses = node.stateMachine.state.tables.nodes.get(String(peer))?.addresses ?? [];
     if (engines.ports === undefined || addresses.length === 0) return;
     const isOpen = (): Promise<boolean> => isPortOpen(addresses, engines.ports!.datagrams);
     // If the port is open now, the cause is another one, which only a new attempt can rule out.
@@ -193,7 +193,7 @@ export class Incarnations {
 
   async #stopMonitor(incarnation: Incarnation, graceful: boolean, reason: string): Promise<boolean> {
     try {
-      await incarnation.monitor.stop({ graceful, reason, keepMachines: this.#keepMachines });
+      await incarnation.monitor.stop({ graceful, reason, keepMachines: this.#keepVms });
       return true;
     } catch (error) {
       this.#options.log(`the monitor did not stop: ${String(error)}`);

@@ -16,7 +16,7 @@ export function informationOf(
   clusterId: string,
   { node, monitor, subsystems, lease }: Incarnation,
 ): NodeInformation {
-  const { replica, permitUntilMs, machine } = node;
+  const { replica, permitUntilMs, stateMachine } = node;
   return {
     node: nodeName,
     version,
@@ -31,7 +31,7 @@ export function informationOf(
     readinessAgeMs: subsystems.readiness.ageMs,
     watchdog: lease?.watchdog ?? null,
     realTimeProblem: subsystems.findings().find(({ code }) => code === "realTime")?.text ?? null,
-    outdated: outdatedRoles(clusterId, machine.state),
+    outdated: outdatedRoles(clusterId, stateMachine.state),
     memoryBytes: process.memoryUsage.rss(),
   };
 }

@@ -29,7 +29,7 @@ export function createKeyKeeper(
     self: { id, name },
     clusterId,
     ask: (peer, limitMs) => askForKeys(peer, apiPort, parts.keys.identity, limitMs),
-    state: () => incarnation()?.node.machine.state ?? null,
+    state: () => incarnation()?.node.stateMachine.state ?? null,
     isActive: () => incarnation()?.node.replica.status.phase === "active",
     read: () => service.read(TIMEOUT_MS),
     record: (step) => service.command({ verb: "keys.record", step }, TIMEOUT_MS),

@@ -9,7 +9,7 @@ const COMMAND_LIMIT_MS = 5_000;
 const COMMAND_ATTEMPTS = 3;
 /** The view changes whenever another node stops. If none has formed after this time, none will. */
 const NO_VIEW_LIMIT_MS = 10_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const MINUTE_MS = 60_000;
 const EVICTED_LIMIT_MS = 20 * MINUTE_MS;
 
@@ -18,17 +18,17 @@ const EVICTED_LIMIT_MS = 20 * MINUTE_MS;
  * vote moves (Windows: forming and joining). It waits no longer than ShutdownTimeoutInMinutes, and not without a view.
  *
  * @param hurried whether a second signal has come: then it stops waiting
- * @param keepMachines virtual machines with a resiliency period stay, because the service restarts
+ * @param keepVms virtual machines with a resiliency period stay, because the service restarts
  */
 export async function leaveInGoodOrder(
   service: ServiceFacade,
   hurried: () => boolean,
   log: (line: string) => void,
-  keepMachines = false,
+  keepVms = false,
 ): Promise<void> {
   if (service.status.phase !== "active" && service.status.phase !== "forming") return;
   try {
-    await announce(service, keepMachines);
+    await announce(service, keepVms);
     const minutes = clusterNumber(service.state(), "ShutdownTimeoutInMinutes");
     const deadlineMs = monotonicMs() + minutes * MINUTE_MS;
     let lastViewMs = monotonicMs();
@@ -38,7 +38,7 @@ export async function leaveInGoodOrder(
       else if (monotonicMs() - lastViewMs > NO_VIEW_LIMIT_MS) return log(`stops without a view: ${status.reason}`);
       if (monotonicMs() > deadlineMs)
         return log(`stops although its roles have not left within ${minutes} min (ShutdownTimeoutInMinutes)`);
-      await sleepMs(LOOK_MS);
+      await sleepMs(POLL_MS);
     }
   } catch (error) {
     log(`stops without leaving the cluster properly: ${error instanceof Error ? error.message : String(error)}`);
@@ -46,7 +46,7 @@ export async function leaveInGoodOrder(
 }
 
 /** Whether this node has machines with a resiliency period, and systemd is stopping its service to start it again. */
-export async function isRestartWithMachines(service: ServiceFacade): Promise<boolean> {
+export async function isRestartWithVms(service: ServiceFacade): Promise<boolean> {
   try {
     const state = service.state();
     return (
@@ -59,11 +59,11 @@ export async function isRestartWithMachines(service: ServiceFacade): Promise<boo
 }
 
 /** @throws MusterError when the cluster has not heard of it */
-async function announce(service: ServiceFacade, keepMachines: boolean): Promise<void> {
+async function announce(service: ServiceFacade, keepVms: boolean): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     // On hold, no role moves.
     const stays = clusterHold(service.state()) === null ? {} : { drain: false };
-    const keeps = keepMachines ? { keepMachines } : {};
+    const keeps = keepVms ? { keepMachines: keepVms } : {};
     try {
       const command = { verb: "node.shutdown", node: service.nodeName, final: true, ...stays, ...keeps } as const;
       const { error } = await service.command(command, COMMAND_LIMIT_MS);
@@ -85,7 +85,7 @@ export async function untilEmpty(service: ServiceFacade, hurried: () => boolean)
       service.status.phase === "active" &&
       describeGroups(service.state()).some((group) => group.ownerNode === service.nodeName)
     )
-      await sleepMs(LOOK_MS);
+      await sleepMs(POLL_MS);
   } catch {
     // It is between two incarnations: nothing of it runs.
   }

@@ -10,7 +10,7 @@ export function rolesEnding({
   readonly monitor: MonitorHost;
 }): string[] {
   if (node.heldUntilMs !== null) return [];
-  const { groups, resources } = node.machine.state.tables;
+  const { groups, resources } = node.stateMachine.state.tables;
   const ids = monitor.inventory().map(({ resource }) => resources.get(resource)?.group ?? "");
   return [...new Set(ids)].flatMap((id) => groups.get(id)?.name ?? []).sort();
 }

@@ -53,7 +53,7 @@ function crashSoon(): true {
 }
 
 async function vmOrder({ monitor }: Incarnation, about: NamedOrder, control?: JobControl): Promise<VmAnswer> {
-  return (await import("./machine-orders.ts")).answerMachineOrder(about, monitor, control);
+  return (await import("./vm-orders.ts")).answerVmOrder(about, monitor, control);
 }
 
 /** This node's handlers for RPCs from other nodes. */
@@ -80,7 +80,7 @@ export class RpcHandlers implements Rpc {
         return types().register(true);
       },
       examine: (incarnation, about) =>
-        examineHere(incarnation.monitor, openExamination(incarnation.node.machine.state, secrets, about)),
+        examineHere(incarnation.monitor, openExamination(incarnation.node.stateMachine.state, secrets, about)),
       ping: () => true,
       checkReadiness: (incarnation, limitMs) => incarnation.subsystems.readiness.checkNow(limitMs).then(() => true),
       disks: async () => (await import("../storage/discovery.ts")).discoverDisks(),
@@ -124,11 +124,11 @@ export class RpcHandlers implements Rpc {
     const incarnation = this.#incarnation();
     if (incarnation === null) return null;
     if (nodeName === this.#nodeName) return this.#answers[what](incarnation, ...about);
-    const { replica, machine } = incarnation.node;
+    const { replica, stateMachine } = incarnation.node;
     const { status } = replica;
     const member =
       status.phase === "active"
-        ? status.members.find(({ node }) => machine.state.tables.nodes.get(String(node))?.name === nodeName)
+        ? status.members.find(({ node }) => stateMachine.state.tables.nodes.get(String(node))?.name === nodeName)
         : undefined;
     return member === undefined ? null : askNode(incarnation.engine, member, what, ...about);
   }
@@ -137,7 +137,7 @@ export class RpcHandlers implements Rpc {
     what: Method,
     ...about: RpcArguments<Method>
   ): Promise<readonly NodeAnswered<RpcResult<Method>>[]> {
-    const state = this.#incarnation()?.node.machine.state;
+    const state = this.#incarnation()?.node.stateMachine.state;
     const names = state === undefined ? this.#founders : describeNodes(state).map(({ name }) => name);
     return Promise.all(
       names

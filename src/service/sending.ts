@@ -8,7 +8,7 @@ import type { ViewWatch } from "./view-watch.ts";
 
 /** An entry of the log; larger things are several commands. */
 const COMMAND_BYTES_MAX = 64 * 1024;
-const LOOK_AGAIN_MS = 50;
+const RECHECK_MS = 50;
 const READ_RETRY_MS = 20;
 
 interface Waiting {
@@ -52,9 +52,9 @@ export async function sendCommand(
       requester,
     );
     const wait = (leftMs: number): void => {
-      timer = setTimeout(look, node.isQueued(ticket) ? Math.min(leftMs, LOOK_AGAIN_MS) : clampTimerMs(leftMs));
+      timer = setTimeout(check, node.isQueued(ticket) ? Math.min(leftMs, RECHECK_MS) : clampTimerMs(leftMs));
     };
-    const look = (): void => {
+    const check = (): void => {
       const leftMs = askedAtMs + timeoutMs - monotonicMs();
       if (leftMs > 0 && !(node.isQueued(ticket) && view.isHopeless(askedAtMs))) wait(leftMs);
       else if (node.forget(ticket)) reject(new MusterError("MUSTER_NO_QUORUM", { reason: reason() }));

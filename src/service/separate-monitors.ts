@@ -10,7 +10,7 @@ import type { ClusterNode } from "../node/node.ts";
 /** Writes down what happened to this node. */
 export type ReportOwnEvent = (name: OwnEventName, text: string, next: string | null) => void;
 
-const LOOK_MS = 600_000;
+const POLL_MS = 600_000;
 /** A resource that worked for that long in a monitor of its own may share one again. */
 const STEADY_MS = 86_400_000;
 const NAMES_MAX = 5;
@@ -23,7 +23,7 @@ export class SeparateMonitors {
   readonly #incarnation: { readonly member: Member; readonly node: ClusterNode };
   readonly #nodeName: string;
   readonly #report: ReportOwnEvent;
-  #lookAtMs = 0;
+  #checkAtMs = 0;
 
   constructor(
     incarnation: { readonly member: Member; readonly node: ClusterNode },
@@ -57,10 +57,10 @@ export class SeparateMonitors {
 
   /** A resource that has been stable here shares a monitor again from its next start. */
   tick(nowMs: number): void {
-    if (nowMs < this.#lookAtMs) return;
-    this.#lookAtMs = nowMs + LOOK_MS;
+    if (nowMs < this.#checkAtMs) return;
+    this.#checkAtMs = nowMs + POLL_MS;
     const { member, node } = this.#incarnation;
-    for (const resource of steadyOnes(node.machine.state, member, node.clusterNowMs()))
+    for (const resource of steadyOnes(node.stateMachine.state, member, node.clusterNowMs()))
       this.#set(resource, SeparateMonitor.Shared);
   }
 
@@ -72,7 +72,7 @@ export class SeparateMonitors {
   }
 
   #nameOf(resource: ResourceId): string {
-    return this.#incarnation.node.machine.state.tables.resources.get(resource)?.name ?? resource;
+    return this.#incarnation.node.stateMachine.state.tables.resources.get(resource)?.name ?? resource;
   }
 }
 

@@ -6,7 +6,7 @@ import {
   refusalOf,
   whatIfSliced,
 } from "../core/index.ts";
-import { checkedUpgrade, domainMembers, refuseLiveMachine } from "../core/index.ts";
+import { checkedUpgrade, domainMembers, refuseLiveHost } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
@@ -21,9 +21,9 @@ import type { Command } from "../model/inputs.ts";
 import { propertyTexts } from "../model/secrets.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import type { LeaseView } from "../model/views.ts";
-import type { Handled } from "../node/core-machine.ts";
+import type { Handled } from "../node/core-state-machine.ts";
 import type { CommandOutcome } from "../node/environment.ts";
-import { refuseAboveLevel } from "../node/leveled-machine.ts";
+import { refuseAboveLevel } from "../node/leveled-state-machine.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
 import { Secrets } from "../security/secrets.ts";
@@ -161,7 +161,7 @@ export class ClusterService implements ServiceFacade {
     });
     const { rpc } = this;
     const self = (): ReturnType<typeof selfIn> => selfIn(configuration, options.node);
-    const state = (): ClusterState | null => this.#incarnations.current?.node.machine.state ?? null;
+    const state = (): ClusterState | null => this.#incarnations.current?.node.stateMachine.state ?? null;
     this.agents = new AgentTypes(() => this.state(), rpc, options.node);
     this.history = new ServiceHistory({
       rpc,
@@ -215,7 +215,7 @@ export class ClusterService implements ServiceFacade {
     const { node, directory, configuration, log } = this.#options;
     const running = () => {
       const { current } = this.#incarnations;
-      return current && { state: current.node.machine.state, inventory: current.monitor.inventory() };
+      return current && { state: current.node.stateMachine.state, inventory: current.monitor.inventory() };
     };
     return new Sampler({ node, directory, clusterId: configuration.clusterId, running, log });
   }
@@ -256,10 +256,10 @@ export class ClusterService implements ServiceFacade {
   }
 
   /** Takes this node's roles offline and leaves. */
-  async stop(reason: string, keepMachines = false): Promise<void> {
+  async stop(reason: string, keepVms = false): Promise<void> {
     this.history.own.stopping(reason);
     await this.alerts.stop();
-    await this.#incarnations.stop(reason, keepMachines);
+    await this.#incarnations.stop(reason, keepVms);
     await this.#engines.stop();
     await this.history.close();
   }
@@ -267,7 +267,7 @@ export class ClusterService implements ServiceFacade {
   /** Whether the cluster is on hold; null = between two incarnations. */
   get isOnHold(): boolean | null {
     const { current } = this.#incarnations;
-    return current && clusterHold(current.node.machine.state) !== null;
+    return current && clusterHold(current.node.stateMachine.state) !== null;
   }
 
   // ---- what happens --------------------------------------------------------
@@ -275,18 +275,18 @@ export class ClusterService implements ServiceFacade {
   #onEntry(incarnation: Incarnation, entry: LogEntry, handled: Handled, replayed: boolean): void {
     const { input, result } = handled;
     this.#watch.onEntry(entry, result);
-    this.changes.onEntry(entry, incarnation.node.machine.state, replayed);
-    this.history.onEntry(entry, handled, incarnation.node.machine, replayed);
-    if (input.kind === "weights") this.#tellEngines(incarnation);
+    this.changes.onEntry(entry, incarnation.node.stateMachine.state, replayed);
+    this.history.onEntry(entry, handled, incarnation.node.stateMachine, replayed);
+    if (input.kind === "weights") this.#notifyEngines(incarnation);
     this.#followConfiguration(incarnation, result);
   }
 
   /** The engine is notified of changes of the nodes; a node that was evicted leaves when its roles have left. */
   #followConfiguration(incarnation: Incarnation, result: StepResult): void {
-    const { state } = incarnation.node.machine;
+    const { state } = incarnation.node.stateMachine;
     if (result.changes.some((change) => change.table === "resources")) this.#engines.followAddresses?.(state);
     if (this.#engines.onState === undefined || !result.changes.some((change) => change.table === "nodes")) return;
-    this.#tellEngines(incarnation);
+    this.#notifyEngines(incarnation);
     const own = state.tables.nodes.get(String(incarnation.member.node));
     const isReplaced = own?.isVacant === true && own.machine === this.keys?.machine;
     if ((own === undefined || isReplaced) && !this.#evicted) {
@@ -296,20 +296,20 @@ export class ClusterService implements ServiceFacade {
     }
   }
 
-  #tellEngines(incarnation: Incarnation): void {
+  #notifyEngines(incarnation: Incarnation): void {
     const { status, weights } = incarnation.node.replica;
     this.#engines.onWeights?.(weights);
-    if (status.phase === "active") this.#engines.onState?.(incarnation.node.machine.state, status.members);
+    if (status.phase === "active") this.#engines.onState?.(incarnation.node.stateMachine.state, status.members);
   }
 
   #onStatus(incarnation: Incarnation, status: LogStatus): void {
     const nameOf = (id: number): string => this.#nameOf(incarnation, id);
     this.#engines.onStatus?.(status);
     this.history.own.missed(incarnation, status, nameOf);
-    this.#tellEngines(incarnation);
+    this.#notifyEngines(incarnation);
     if (status.phase === "active") {
       this.#watch.onView(status.epoch, incarnation.node.replica.committed);
-      this.#engines.followAddresses?.(incarnation.node.machine.state);
+      this.#engines.followAddresses?.(incarnation.node.stateMachine.state);
       this.#registerTypesOnce(incarnation);
       this.#setStatus({
         phase: "active",
@@ -322,7 +322,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   #nameOf(incarnation: Incarnation, id: number): string {
-    return nameOfNode(incarnation.node.machine.state, this.configuration, id);
+    return nameOfNode(incarnation.node.stateMachine.state, this.configuration, id);
   }
 
   #registerTypesOnce(incarnation: Incarnation): void {
@@ -376,12 +376,12 @@ export class ClusterService implements ServiceFacade {
   risks(): Risks | null {
     const incarnation = this.#incarnations.current;
     // The forecast counts on every node being able to start what it would get.
-    if (incarnation === null || nodesStillChecking(incarnation.node.machine.state).length > 0) return null;
+    if (incarnation === null || nodesStillChecking(incarnation.node.stateMachine.state).length > 0) return null;
     return incarnation.subsystems.losses.risks;
   }
 
-  readonly shareSessions: ServiceFacade["shareSessions"] = async (...words) =>
-    (await import("./share-sessions.ts")).shareSessions(this.state(), this.rpc, ...words);
+  readonly shareSessions: ServiceFacade["shareSessions"] = async (...args) =>
+    (await import("./share-sessions.ts")).shareSessions(this.state(), this.rpc, ...args);
 
   validation(): Promise<ClusterValidation> {
     const risks = () => this.#incarnations.current?.subsystems.losses.byKind ?? null;
@@ -420,7 +420,7 @@ export class ClusterService implements ServiceFacade {
 
   state(): ClusterState {
     const incarnation = this.#current();
-    const { state } = incarnation.node.machine;
+    const { state } = incarnation.node.stateMachine;
     state.lookedAtMs = incarnation.node.clusterNowMs();
     state.sight = this.#status.phase === "active" ? null : sightOf(incarnation, this.#view.lostForMs);
     state.failoverWaits = incarnation.lease?.failoverWaits ?? null;
@@ -533,7 +533,7 @@ export class ClusterService implements ServiceFacade {
     refuseAboveLevel(state, command, carriedCore);
     checkCommand(state, command, { isGated: this.configuration.host !== undefined });
     if (command.verb === "node.replace" || command.verb === "node.add")
-      refuseLiveMachine(state, command, (node) => this.#engines.hears?.(node) ?? false);
+      refuseLiveHost(state, command, (node) => this.#engines.hears?.(node) ?? false);
   }
 
   /** @returns null if there is nothing to ask the nodes */

@@ -5,11 +5,11 @@ import type { LeaseHost } from "../lease/thread/host.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
 import type { Member } from "../model/identifiers.ts";
-import { clusterAddressesPath, VIRTUAL_MACHINE } from "../model/machines.ts";
 import type { NodeTypes } from "../model/views.ts";
+import { clusterAddressesPath, VIRTUAL_MACHINE } from "../model/vms.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { hasRemainder } from "../monitor/processes/remainders.ts";
-import { askNeighbours, machineNeighbours } from "../network/neighbour-table.ts";
+import { askNeighbours, hostNeighbours } from "../network/neighbour-table.ts";
 import { bridgeCarriers, mtuOf } from "../network/outward-adapters.ts";
 import type { ClusterNode } from "../node/node.ts";
 import { monotonicMs } from "../platform/clock.ts";
@@ -36,7 +36,7 @@ import { ClusterAddresses } from "./cluster-addresses.ts";
 import { clusterPaths } from "./directory/cluster-files.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import { Fencing } from "./fencing/fencing.ts";
-import { LostMachines } from "./fencing/lost-machines.ts";
+import { LostHosts } from "./fencing/lost-hosts.ts";
 import { WatchdogFollower, watchdogProblem } from "./fencing/watchdog.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { OperationRunner } from "./operations/runner.ts";
@@ -100,7 +100,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const { node: self, engines, secrets, alerts, log } = options;
   const { node, lease } = incarnation;
   const isActive = (): boolean => node.replica.status.phase === "active";
-  const activeState = (): ClusterState | null => (isActive() ? node.machine.state : null);
+  const activeState = (): ClusterState | null => (isActive() ? node.stateMachine.state : null);
   const disk = lease === null ? null : watchDisk(options, incarnation, onDiskDead);
   const peers = engines.ports === undefined ? null : watchPeers(options, incarnation, engines.ports);
   const losses = new LossWatch(activeState, log);
@@ -119,9 +119,9 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     lease && copyToWitness(incarnation),
     disk,
     lease && createFencing(options, incarnation),
-    lease && probeLostMachines(options, incarnation, lease),
+    lease && probeLostHosts(options, incarnation, lease),
     lease && watchLease(options, incarnation, lease, watchdog),
-    { findings: () => engineFindings(self.name, node.machine.state, engines) },
+    { findings: () => engineFindings(self.name, node.stateMachine.state, engines) },
     units,
     readiness,
     outages,
@@ -137,9 +137,12 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     operations,
     transfers ?? null,
     // All nodes have the same certificate, so only the orderer reports it.
-    { findings: () => (node.replica.isOrderer ? certificate.findings(node.machine.state, secrets, Date.now()) : []) },
+    {
+      findings: () =>
+        node.replica.isOrderer ? certificate.findings(node.stateMachine.state, secrets, Date.now()) : [],
+    },
     { findings: () => finding("alerts", alerts.problem, alerts.next) },
-    { findings: () => typeFindings(self, node.machine.state, options.types()) },
+    { findings: () => typeFindings(self, node.stateMachine.state, options.types()) },
     peers && { tick: (nowMs) => peers.tick(nowMs, Date.now()), findings: (nowMs) => peers.found(nowMs) },
     separate,
     // Without their `close`, which the type only hides.
@@ -168,11 +171,11 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
 
 function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): ReadinessWatch {
   const { member, node, monitor, lease } = incarnation;
-  const state = (): ClusterState => node.machine.state;
+  const state = (): ClusterState => node.stateMachine.state;
   return new ReadinessWatch({
     self: member,
     state,
-    bridges: { read: bridgeCarriers, gatewaysOf: (bridge) => machineNeighbours(bridge, "gateway"), ask: askNeighbours },
+    bridges: { read: bridgeCarriers, gatewaysOf: (bridge) => hostNeighbours(bridge, "gateway"), ask: askNeighbours },
     examine: (proposal) => monitor.examine(proposal),
     // Without a lease all nodes share one machine. Another instance of the resource counts as well.
     mayRunHere: (id) =>
@@ -196,7 +199,7 @@ function watchLoad(incarnation: Parts): LoadWatch {
   const { member, node, monitor } = incarnation;
   return new LoadWatch({
     self: member.node,
-    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.machine.state : null),
+    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.stateMachine.state : null),
     inventory: () => monitor.inventory(),
     report: (report) => node.reportLoad(report),
   });
@@ -206,7 +209,7 @@ function watchRoutes({ log }: SubsystemOptions, incarnation: Parts): RouteWatch 
   const { member, node } = incarnation;
   return new RouteWatch({
     self: member.node,
-    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.machine.state : null),
+    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.stateMachine.state : null),
     report: (report) => node.reportRoutes(report),
     log,
   });
@@ -221,7 +224,7 @@ function publishAddresses({ configuration, node, log }: SubsystemOptions, state:
 function keepPorts({ configuration, node: self, log }: SubsystemOptions, { node }: Parts): PortKeeper {
   return new PortKeeper({
     self: { clusterId: configuration.clusterId, id: self.id, name: self.name },
-    state: () => node.machine.state,
+    state: () => node.stateMachine.state,
     isActive: () => node.replica.status.phase === "active",
     log,
   });
@@ -231,8 +234,8 @@ function watchUnits({ node: self }: SubsystemOptions, incarnation: Parts): UnitW
   const { node, lease } = incarnation;
   return new UnitWatch({
     self,
-    state: () => node.machine.state,
-    sharesMachine: lease === null,
+    state: () => node.stateMachine.state,
+    sharesHost: lease === null,
     report: (copies) => incarnation.over || node.reportCopies(copies),
   });
 }
@@ -261,17 +264,17 @@ function followVolumes({ volumes }: SubsystemOptions, incarnation: Parts, { prot
   const { member, node } = incarnation;
   volumes?.attach({
     self: member.node,
-    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.machine.state : null),
+    state: () => (!incarnation.over && node.replica.status.phase === "active" ? node.stateMachine.state : null),
     report: (report) => node.reportVolumes(report),
     protect,
   });
   return volumes;
 }
 
-function copyToWitness({ node: { replica, machine } }: Parts): WitnessCopy {
+function copyToWitness({ node: { replica, stateMachine } }: Parts): WitnessCopy {
   const isOrderer = (): boolean => replica.status.phase === "active" && replica.isOrderer;
   return new WitnessCopy({
-    source: () => (isOrderer() ? { state: machine.state, lineage: replica.lineage } : null),
+    source: () => (isOrderer() ? { state: stateMachine.state, lineage: replica.lineage } : null),
     write: writeDatabaseCopy,
   });
 }
@@ -280,7 +283,7 @@ function watchTransfers({ node: self }: SubsystemOptions, { node, engine }: Part
   return new TransferWatch({
     self: self.id,
     members: () => (node.replica.status.phase === "active" ? node.replica.status.members : []),
-    nameOf: (id) => node.machine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
+    nameOf: (id) => node.stateMachine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
     ping: (member) => callNode(engine, member, "ping"),
     port,
   });
@@ -288,10 +291,10 @@ function watchTransfers({ node: self }: SubsystemOptions, { node, engine }: Part
 
 function followWatchdog({ directory, node, log }: SubsystemOptions, incarnation: Parts): WatchdogFollower {
   // A machine has its files open for as long as its process exists.
-  const isRunningMachine = (id: string): boolean =>
-    incarnation.node.machine.state.tables.resources.get(id)?.type === VIRTUAL_MACHINE &&
+  const isRunningVm = (id: string): boolean =>
+    incarnation.node.stateMachine.state.tables.resources.get(id)?.type === VIRTUAL_MACHINE &&
     incarnation.monitor.inventory().some((one) => one.resource === id && !/^(offline|failed)$/.test(one.state));
-  const mayBeOpen = (resource: string): boolean => hasRemainder(directory, resource) || isRunningMachine(resource);
+  const mayBeOpen = (resource: string): boolean => hasRemainder(directory, resource) || isRunningVm(resource);
   return new WatchdogFollower({ self: node.id, file: clusterPaths.watchdog(directory), mayBeOpen, log });
 }
 
@@ -314,7 +317,7 @@ function watchDisk(options: SubsystemOptions, incarnation: Parts, onDead: (reaso
   return new DiskWatch({
     node: options.node.name,
     path: clusterPaths.diskCheck(options.directory, options.node.name),
-    limitMs: () => clusterNumber(incarnation.node.machine.state, "DiskTimeout"),
+    limitMs: () => clusterNumber(incarnation.node.stateMachine.state, "DiskTimeout"),
     others: async () => {
       const { status } = incarnation.node.replica;
       const others =
@@ -330,7 +333,7 @@ function watchDisk(options: SubsystemOptions, incarnation: Parts, onDead: (reaso
 function createFencing({ engines, secrets, log }: SubsystemOptions, incarnation: Parts): Fencing {
   return new Fencing({
     self: incarnation.member.node,
-    state: () => incarnation.node.machine.state,
+    state: () => incarnation.node.stateMachine.state,
     status: () => incarnation.node.replica.status,
     hears: (node) => engines.hears?.(node) ?? false,
     onOff: (member) => {
@@ -342,11 +345,11 @@ function createFencing({ engines, secrets, log }: SubsystemOptions, incarnation:
   });
 }
 
-function probeLostMachines({ engines }: SubsystemOptions, incarnation: Parts, lease: LeaseHost): LostMachines | null {
+function probeLostHosts({ engines }: SubsystemOptions, incarnation: Parts, lease: LeaseHost): LostHosts | null {
   if (engines.ports === undefined) return null;
   const { node } = incarnation;
-  return new LostMachines({
-    state: () => (node.replica.isOrderer ? node.machine.state : null),
+  return new LostHosts({
+    state: () => (node.replica.isOrderer ? node.stateMachine.state : null),
     port: engines.ports.heartbeats,
     limitMs: () => lease.failoverWaits.tokenMs,
     onUnreachable: (member) => incarnation.over || node.reportUnreachable(member),

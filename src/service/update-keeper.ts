@@ -3,14 +3,14 @@ import { runningUpdate } from "../core/index.ts";
 import type { UpdateSettings } from "../model/updates.ts";
 import { UpdateDriver } from "../node/update-driver.ts";
 import { monotonicMs } from "../platform/clock.ts";
-import type { UpdatedMachine } from "../updating/contract.ts";
-import { createUpdatedMachine } from "../updating/machine.ts";
+import type { UpdatedHost } from "../updating/contract.ts";
+import { createUpdatedHost } from "../updating/host.ts";
 import { nextScheduledWallMs } from "../updating/schedule.ts";
 import type { ServiceFacade } from "./facade.ts";
 import type { Incarnation } from "./incarnation.ts";
 
-const LOOK_MS = 1_000;
-const LOOK_IN_RUN_MS = 100;
+const POLL_MS = 1_000;
+const POLL_IN_RUN_MS = 100;
 const COMMAND_LIMIT_MS = 10_000;
 
 export interface UpdateKeeperOptions {
@@ -24,15 +24,15 @@ export interface UpdateKeeperOptions {
 export class UpdateKeeper {
   readonly #options: UpdateKeeperOptions;
   #driver: UpdateDriver | null = null;
-  readonly #machine: UpdatedMachine;
-  #lookAtMs = 0;
+  readonly #host: UpdatedHost;
+  #checkAtMs = 0;
   #due: { readonly settings: UpdateSettings; readonly atWallMs: number | null } | null = null;
 
   constructor(options: UpdateKeeperOptions) {
     this.#options = options;
     const { directory, nodeName, configuration } = options.service;
     const { clusterId } = configuration;
-    this.#machine = createUpdatedMachine({
+    this.#host = createUpdatedHost({
       directory: join(directory, "updates"),
       nodeName,
       clusterId,
@@ -42,15 +42,15 @@ export class UpdateKeeper {
 
   tick(nowMs: number): void {
     const { service } = this.#options;
-    if (nowMs < this.#lookAtMs || service.status.phase !== "active") return;
+    if (nowMs < this.#checkAtMs || service.status.phase !== "active") return;
     const isInRun = runningUpdate(service.state()) !== null;
-    this.#lookAtMs = nowMs + (isInRun ? LOOK_IN_RUN_MS : LOOK_MS);
-    (this.#driver ??= this.#createDriver()).look(Date.now());
+    this.#checkAtMs = nowMs + (isInRun ? POLL_IN_RUN_MS : POLL_MS);
+    (this.#driver ??= this.#createDriver()).check(Date.now());
   }
 
   /** The last line of the task that is running on this node. */
   activity(): string | null {
-    return this.#machine.activity();
+    return this.#host.activity();
   }
 
   #createDriver(): UpdateDriver {
@@ -66,19 +66,19 @@ export class UpdateKeeper {
       run: (task, done) => {
         waiting.abort();
         waiting = new AbortController();
-        void this.#machine.run(task, waiting.signal).then(done);
+        void this.#host.run(task, waiting.signal).then(done);
       },
       cancel: () => {
         try {
-          this.#machine.cancel();
+          this.#host.cancel();
         } catch (error) {
           log(`cannot cancel the task of an update run: ${(error as Error).message}`);
         }
       },
-      startMark: (kind) => this.#machine.startMark(kind),
+      startMark: (kind) => this.#host.startMark(kind),
       restart: (kind, onRefused) => {
         log(kind === "reboot" ? "reboots the machine for an update run" : "restarts for an update run");
-        this.#machine.restart(kind).catch((error: Error) => onRefused(error.message));
+        this.#host.restart(kind).catch((error: Error) => onRefused(error.message));
       },
       nextDueWallMs: (settings) => this.#nextDue(settings),
     });

@@ -6,22 +6,22 @@ import {
   describeNode,
   describeNodes,
 } from "../core/index.ts";
-import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, machinesOf } from "../core/index.ts";
-import { describeUnfilteredMachines, levelOf } from "../core/index.ts";
+import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
+import { describeUnfilteredVms, levelOf } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
 import { PORT_FIRST } from "../engine/corosync/configuration.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { FenceTest } from "../model/fence-test.ts";
-import { FILTER_LEVEL } from "../model/machines.ts";
 import type { CheckResult, ValidationReport, ValidationRequest } from "../model/validation.ts";
+import { FILTER_LEVEL } from "../model/vms.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { Examiner } from "../validation/examiner.ts";
 import { attempt } from "../validation/gather.ts";
 import type { Place } from "../validation/gather.ts";
 import type { Contact } from "../validation/observe.ts";
 import type { Reports } from "../validation/reports.ts";
-import type { ClusterFacts, Fact, Link, Machine } from "../validation/rules/facts.ts";
+import type { ClusterFacts, Fact, Link, ExaminedHost } from "../validation/rules/facts.ts";
 import { linkOf } from "../validation/rules/links.ts";
 import type { Ports } from "../validation/rules/links.ts";
 import { validate } from "../validation/validate.ts";
@@ -71,7 +71,7 @@ export class ClusterValidation {
     if (this.#isRunning) throw new MusterError("MUSTER_BUSY", { what: "The queue of validations", limit: "1" });
     this.#isRunning = true;
     try {
-      const records = machinesOf(service.state());
+      const records = hostsOf(service.state());
       const names = records.length === 0 ? [service.nodeName] : records.map(({ name }) => name);
       const failover = async (checks: readonly CheckResult[]) => {
         const open = checks.find(({ id, outcome }) => PRECONDITIONS.includes(id) && outcome !== "passed");
@@ -79,10 +79,10 @@ export class ClusterValidation {
           ? takeDown(service, victim!)
           : { problem: `the check '${open.title}' must pass first` };
       };
-      const links = (machines: readonly Machine[]): Link[] =>
+      const links = (hosts: readonly ExaminedHost[]): Link[] =>
         linkNumbers(records[0] ?? {}).map((number, place) => {
           const addresses = records.map((record) => record.addresses![place] ?? null);
-          return linkOf(machines, addresses, number, portsOf(service.configuration.host!));
+          return linkOf(hosts, addresses, number, portsOf(service.configuration.host!));
         });
       const contacts = names.map((name) => this.#contact(name));
       const cluster = (): Promise<ClusterFacts> => this.#clusterFacts();
@@ -130,7 +130,7 @@ export class ClusterValidation {
       acceptedRoles: describeRoles(state)
         .filter((role) => role.properties["AcceptedRisk"] === 1)
         .map(({ name }) => name),
-      unfilteredMachines: describeUnfilteredMachines(state),
+      unfilteredMachines: describeUnfilteredVms(state),
       canFilter: levelOf(state) >= FILTER_LEVEL,
       reservedDisks,
       volumeNetworks: describeVolumeNetworks(state),

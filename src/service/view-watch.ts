@@ -6,7 +6,7 @@ import type { Incarnation } from "./incarnation.ts";
 
 /** Reading waits no longer, however long a silent node is waited for. */
 const READING_WAITS_MAX_MS = 2_000;
-const LOOK_AGAIN_MS = 20;
+const RECHECK_MS = 20;
 
 /**
  * Since when this node has been in no view. A change of the view takes a moment, in which nothing is lost: a request
@@ -49,7 +49,7 @@ export class ViewWatch {
   /** Resolves when there is a view, or when none is about to come. */
   async settled(): Promise<void> {
     const untilMs = this.#withoutSinceMs + Math.min(this.#detectionMs(), READING_WAITS_MAX_MS);
-    while (this.#phase !== "active" && this.#nowMs() < untilMs) await sleepMs(LOOK_AGAIN_MS);
+    while (this.#phase !== "active" && this.#nowMs() < untilMs) await sleepMs(RECHECK_MS);
   }
 }
 

@@ -30,8 +30,8 @@ async function hasEmptyEdges(device: string): Promise<boolean> {
   const size = Number((await runTool("blockdev", ["--getsize64", device], LIMIT_MS)).output);
   const length = Math.min(size, EDGE_BYTES);
   for (const offset of [0, size - length]) {
-    const words = ["--silent", `--bytes=${length}`, `--ignore-initial=${offset}:0`, device, "/dev/zero"];
-    if (!(size > 0) || (await runTool("cmp", words, LIMIT_MS)).code !== 0) return false;
+    const args = ["--silent", `--bytes=${length}`, `--ignore-initial=${offset}:0`, device, "/dev/zero"];
+    if (!(size > 0) || (await runTool("cmp", args, LIMIT_MS)).code !== 0) return false;
   }
   return true;
 }

@@ -136,9 +136,9 @@ export function findWritableDevice(id: string, all = blockDevices()): BlockDevic
 }
 
 /** The message of what `look` throws; null = it throws nothing. */
-export function problemOf(look: () => unknown): string | null {
+export function problemOf(check: () => unknown): string | null {
   try {
-    look();
+    check();
     return null;
   } catch (error) {
     return (error as Error).message;

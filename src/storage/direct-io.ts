@@ -21,8 +21,8 @@ export class NoAnswerError extends Error {}
 
 /** @throws Error with a clause */
 export async function readDirect(device: string, offset: number, length: number): Promise<Buffer> {
-  const words = [`if=${device}`, "iflag=direct,skip_bytes,count_bytes", `skip=${offset}`, `count=${length}`];
-  const data = await runForBytes("dd", [...words, "bs=1M", "status=none"], `${device} cannot be read`);
+  const args = [`if=${device}`, "iflag=direct,skip_bytes,count_bytes", `skip=${offset}`, `count=${length}`];
+  const data = await runForBytes("dd", [...args, "bs=1M", "status=none"], `${device} cannot be read`);
   if (data.length !== length) throw new Error(`${device} is too small`);
   return data;
 }
@@ -34,10 +34,10 @@ export async function readDirect(device: string, offset: number, length: number)
  * @throws Error with a clause
  */
 export async function writeDirect(device: FileHandle, offset: number, data: Buffer): Promise<void> {
-  const words = [`of=/dev/fd/${INHERITED}`, "iflag=fullblock", "oflag=direct,seek_bytes", `seek=${offset}`];
+  const args = [`of=/dev/fd/${INHERITED}`, "iflag=fullblock", "oflag=direct,seek_bytes", `seek=${offset}`];
   await runForBytes(
     "dd",
-    [...words, "bs=1M", "conv=notrunc,nocreat,fsync", "status=none"],
+    [...args, "bs=1M", "conv=notrunc,nocreat,fsync", "status=none"],
     "a write failed",
     device,
     data,
@@ -46,8 +46,8 @@ export async function writeDirect(device: FileHandle, offset: number, data: Buff
 
 /** Takes the BSD lock of the device. It lasts until `device` is closed and all writes through it are over. */
 export async function lockDevice(device: FileHandle, waitSeconds: number): Promise<void> {
-  const words = ["--exclusive", `--wait=${waitSeconds}`, String(INHERITED)];
-  await runForBytes("flock", words, "an earlier write of this node is still under way", device);
+  const args = ["--exclusive", `--wait=${waitSeconds}`, String(INHERITED)];
+  await runForBytes("flock", args, "an earlier write of this node is still under way", device);
 }
 
 /**
@@ -57,14 +57,14 @@ export async function lockDevice(device: FileHandle, waitSeconds: number): Promi
  */
 export function runForBytes(
   program: string,
-  words: string[],
+  args: string[],
   failure: string,
   device?: FileHandle,
   input?: Buffer,
 ): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const env = { PATH: TOOL_PATH, LC_ALL: "C" };
-    const child = spawn(program, words, { cwd: "/", env, stdio: ["pipe", "pipe", "pipe", device?.fd ?? "ignore"] });
+    const child = spawn(program, args, { cwd: "/", env, stdio: ["pipe", "pipe", "pipe", device?.fd ?? "ignore"] });
     const chunks: Buffer[] = [];
     let errors = "";
     child.stdout!.on("data", (chunk: Buffer) => chunks.push(chunk));

@@ -15,8 +15,8 @@ const reads = new Map<string, Promise<ToolResult>>();
  * @returns a clause; null = the storage has answered
  */
 export async function whyUnreadable(device: string, limitMs = READ_LIMIT_MS): Promise<string | null> {
-  const words = [`if=${device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none"];
-  const read = reads.get(device) ?? runTool("dd", words, TIMER_MAX_MS).finally(() => reads.delete(device));
+  const args = [`if=${device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none"];
+  const read = reads.get(device) ?? runTool("dd", args, TIMER_MAX_MS).finally(() => reads.delete(device));
   reads.set(device, read);
   const result = await withinMs(read, limitMs, null);
   if (result?.code === 0) return null;

@@ -1,6 +1,6 @@
 import type { DiskSpec } from "../model/disks.ts";
 import type { Claimant } from "./contract.ts";
-import { releaseVolume } from "./volume.ts";
+import { releaseVolume } from "./file-system.ts";
 
 /** Releases a disk whose resource monitor has died. Its one argument is JSON; it exits with 0 when the disk is free. */
 

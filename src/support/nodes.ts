@@ -92,8 +92,8 @@ async function* runCollector(
 ): AsyncGenerator<string> {
   signal.throwIfAborted();
   const order = JSON.stringify({ ...request, directory, node, clusterId });
-  const words = ["--disable-warning=ExperimentalWarning", programPath("supportCollector"), order];
-  const child = spawn(process.execPath, words, { cwd: "/", detached: true, stdio: ["ignore", "pipe", "ignore"] });
+  const args = ["--disable-warning=ExperimentalWarning", programPath("supportCollector"), order];
+  const child = spawn(process.execPath, args, { cwd: "/", detached: true, stdio: ["ignore", "pipe", "ignore"] });
   const stop = (error?: Error): void => void child.stdout.destroy(error);
   const abort = (): void => stop(signal.reason as Error);
   child.on("error", stop).unref();

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { readdir, stat } from "node:fs/promises";
-import { hostname, machine, release, uptime } from "node:os";
+import { hostname, machine as architecture, release, uptime } from "node:os";
 import { join } from "node:path";
 import { ClusterClient } from "../client/cluster-client.ts";
 import { queries } from "../client/queries.ts";
@@ -168,7 +168,7 @@ function answers({ directory, node, sinceMs }: CollectorOrder, database: () => P
 
 function versions(): object {
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
-  const system = { kernel: release(), machine: machine(), hostname: hostname(), uptimeSeconds: uptime() };
+  const system = { kernel: release(), machine: architecture(), hostname: hostname(), uptimeSeconds: uptime() };
   return { muster: version, node: process.version, ...system, time: new Date().toISOString(), timeZone };
 }
 
@@ -177,23 +177,23 @@ function packageLines(text: string): string {
   return (text.match(new RegExp(`^(?:${names})(?::\\w+)?\\t.*\\n`, "gm")) ?? []).join("");
 }
 
-function command(name: string, words: readonly string[], sinceMs = 0, select = (text: string) => text): Source {
+function command(name: string, args: readonly string[], sinceMs = 0, select = (text: string) => text): Source {
   const env = { PATH: SYSTEM_PATH, LC_ALL: "C" };
   const read = (): Promise<Content> =>
     new Promise((resolve, reject) => {
-      execFile(words[0]!, words.slice(1), { cwd: "/", env, maxBuffer: 4 * PART_LENGTH_MAX }, (error, output, said) => {
-        if (error?.code === "ENOENT") return reject(Object.assign(error, { message: `${words[0]} is not installed` }));
+      execFile(args[0]!, args.slice(1), { cwd: "/", env, maxBuffer: 4 * PART_LENGTH_MAX }, (error, output, printed) => {
+        if (error?.code === "ENOENT") return reject(Object.assign(error, { message: `${args[0]} is not installed` }));
         const text = linesSince(select(output), sinceMs, Date.now());
-        if (error === null) return resolve({ text, isTruncated: isFull(words, output) });
+        if (error === null) return resolve({ text, isTruncated: isFull(args, output) });
         // The last line may be incomplete.
-        resolve({ text: text.slice(0, text.lastIndexOf("\n") + 1), problem: said.trim() || error.message.trim() });
+        resolve({ text: text.slice(0, text.lastIndexOf("\n") + 1), problem: printed.trim() || error.message.trim() });
       });
     });
-  return { name, source: words.join(" "), read };
+  return { name, source: args.join(" "), read };
 }
 
-function isFull(words: readonly string[], output: string): boolean {
-  return words[0] === "journalctl" && output.split("\n").length > LINES_MAX;
+function isFull(args: readonly string[], output: string): boolean {
+  return args[0] === "journalctl" && output.split("\n").length > LINES_MAX;
 }
 
 /** The end of a file, continued in its rotated predecessor. */

@@ -185,7 +185,7 @@ export class Apt implements PackageManager {
     return this.#architecture;
   }
 
-  async #aptGet(what: string, words: readonly string[], options: RunOptions = {}): Promise<string> {
+  async #aptGet(what: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
     const settings = [
       // Phased updates are chosen by this id, which must be the same on all nodes.
       `APT::Machine-ID=${createHash("sha256").update(this.#context.clusterId).digest("hex").slice(0, 32)}`,
@@ -193,18 +193,18 @@ export class Apt implements PackageManager {
       "Dpkg::Use-Pty=false",
       ...KEEP_CONFIGURATION.map((option) => `Dpkg::Options::=${option}`),
     ];
-    const command = ["apt-get", "-q", "--yes", ...settings.flatMap((setting) => ["-o", setting]), ...words];
+    const command = ["apt-get", "-q", "--yes", ...settings.flatMap((setting) => ["-o", setting]), ...args];
     const outcome = await this.#attempt(command, options);
     if (outcome.code !== 0) throw this.#context.shell.failed(what, outcome);
     return outcome.output;
   }
 
   /** Waits for all locks. DPkg::Lock::Timeout would cover neither the lists nor the cache. */
-  async #attempt(words: readonly string[], options: RunOptions): Promise<Outcome> {
+  async #attempt(args: readonly string[], options: RunOptions): Promise<Outcome> {
     const { shell } = this.#context;
     const environment = { ...ENVIRONMENT, ...options.environment };
     for (const untilMs = monotonicMs() + LOCK_WAIT_MS; ; await sleepMs(LOCK_PAUSE_MS)) {
-      const outcome = await shell.attempt(words, { ...options, environment });
+      const outcome = await shell.attempt(args, { ...options, environment });
       if (outcome.code === 0 || !LOCKED.test(outcome.errors)) return outcome;
       if (monotonicMs() > untilMs) throw shell.failed("Another package manager is still running", outcome);
     }

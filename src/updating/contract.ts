@@ -1,7 +1,7 @@
 import type { UpdateTask, UpdateTaskResult } from "../model/update-tasks.ts";
 
 /** An update run's interface to the machine that it updates. */
-export interface UpdatedMachine {
+export interface UpdatedHost {
   /**
    * Carries out a task in a process that outlasts the service, one task at a time. Asked again with the same id, it
    * waits for that process or returns its result. A task that a reboot interrupted fails. Never rejects.

@@ -122,12 +122,12 @@ export class Dnf implements PackageManager {
 
   /** An interrupted transaction leaves the old version of a package in the database beside the new one. */
   async #duplicates(): Promise<string[]> {
-    const words = [...DNF, "--quiet", "--disablerepo=*", "repoquery", "--duplicates", "--queryformat=%{name}\\n"];
-    return [...new Set((await this.#context.shell.run(words, QUERY)).match(/^\S+$/gm))];
+    const args = [...DNF, "--quiet", "--disablerepo=*", "repoquery", "--duplicates", "--queryformat=%{name}\\n"];
+    return [...new Set((await this.#context.shell.run(args, QUERY)).match(/^\S+$/gm))];
   }
 
-  async #change(what: string, words: readonly string[]): Promise<void> {
-    const outcome = await this.#context.shell.attempt([...DNF, "--assumeyes", ...words], NO_SERVICES);
+  async #change(what: string, args: readonly string[]): Promise<void> {
+    const outcome = await this.#context.shell.attempt([...DNF, "--assumeyes", ...args], NO_SERVICES);
     if (outcome.code !== 0) throw this.#context.shell.failed(what, outcome);
     // dnf exits with 0 after most failures of a package's scripts.
     for (const [line] of `${outcome.output}\n${outcome.errors}`.matchAll(/^Error in \w+ scriptlet.*/gm))

@@ -14,7 +14,7 @@ const CALL_LIMIT_MS = 30_000;
 
 /** Starts a worker that outlasts this process. Of several workers for one task, only the first does anything. */
 export async function startWorker(files: TaskFiles): Promise<void> {
-  const words = ["--disable-warning=ExperimentalWarning", programPath("updateWorker"), files.directory];
+  const args = ["--disable-warning=ExperimentalWarning", programPath("updateWorker"), files.directory];
   const log = openSync(files.log, "a", 0o600);
   try {
     if (hasSystemd() && process.getuid?.() === 0) {
@@ -26,12 +26,12 @@ export async function startWorker(files: TaskFiles): Promise<void> {
         ...options,
         ...properties.map((one) => `--property=${one}`),
         process.execPath,
-        ...words,
+        ...args,
       ]);
       return;
     }
     const env = { PATH: SYSTEM_PATH };
-    const child = spawn(process.execPath, words, { cwd: "/", env, detached: true, stdio: ["ignore", "ignore", log] });
+    const child = spawn(process.execPath, args, { cwd: "/", env, detached: true, stdio: ["ignore", "ignore", log] });
     child.unref();
     await once(child, "spawn");
   } finally {
@@ -50,7 +50,7 @@ export async function whyNoRestart(kind: "service" | "reboot"): Promise<string |
   return `Muster cannot ${action} because the service would not start again. Run: systemctl enable ${SERVICE_UNIT}`;
 }
 
-/** See `UpdatedMachine.restart`. */
+/** See `UpdatedHost.restart`. */
 export async function requestRestart(kind: "service" | "reboot"): Promise<void> {
   const obstacle = await whyNoRestart(kind);
   if (obstacle !== null) throw new Error(obstacle);
@@ -64,9 +64,9 @@ export async function isServiceRestarting(): Promise<boolean> {
   return jobs.split(/\s+/).includes("restart");
 }
 
-async function call(program: string, words: readonly string[]): Promise<string> {
+async function call(program: string, args: readonly string[]): Promise<string> {
   const options = { environment: { PATH: SYSTEM_PATH } };
-  const result = await runProgram(program, ["--no-ask-password", ...words], CALL_LIMIT_MS, options).catch(
+  const result = await runProgram(program, ["--no-ask-password", ...args], CALL_LIMIT_MS, options).catch(
     (error: Error) => error,
   );
   if (result instanceof Error || result.code !== 0) throw new Error(`${program} failed: "${failureOf(result)}".`);

@@ -71,8 +71,8 @@ export async function restartUnits(context: Context, order: Order, units: readon
   if (units.length === 0) return;
   const failed: string[] = [];
   for (const unit of units) {
-    const words = unit === INIT_UNIT ? ["daemon-reexec"] : ["try-restart", "--", unit];
-    if ((await context.shell.attempt(["systemctl", ...words])).code !== 0) failed.push(unit);
+    const args = unit === INIT_UNIT ? ["daemon-reexec"] : ["try-restart", "--", unit];
+    if ((await context.shell.attempt(["systemctl", ...args])).code !== 0) failed.push(unit);
   }
   if (failed.length > 0)
     throw new Error(`${failed.join(", ")} did not start after the update. See: journalctl -e -u '${failed[0]}'`);

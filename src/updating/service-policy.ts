@@ -37,8 +37,8 @@ export async function withServicePolicy<T>(
 /** On a drained node nothing marks the unit of a role, but it is stopped. So every stopped unit stays stopped. */
 async function freeUnits(shell: Shell): Promise<string[]> {
   if (!hasSystemd()) return [];
-  const words = ["systemctl", "list-units", "--state=active", "--type=service,socket,timer,path", "--plain"];
-  const active = (await shell.run([...words, "--no-legend", "--full"], { isQuiet: true })).match(/^\S+/gm) ?? [];
+  const args = ["systemctl", "list-units", "--state=active", "--type=service,socket,timer,path", "--plain"];
+  const active = (await shell.run([...args, "--no-legend", "--full"], { isQuiet: true })).match(/^\S+/gm) ?? [];
   // Stopping postgresql.service stops postgresql@15-main.service.
   const family = (unit: string): string => unit.replace(/(@.*)?\.\w+$/, "");
   const ofRoles = new Set(claimedUnits().map(({ unit }) => family(unit)));

@@ -54,11 +54,11 @@ export class Shell {
   }
 
   /** Runs a program, whatever its exit code. @throws Error after {@link stop} */
-  async attempt(words: readonly string[], { environment, isQuiet = false }: RunOptions = {}): Promise<Outcome> {
+  async attempt(args: readonly string[], { environment, isQuiet = false }: RunOptions = {}): Promise<Outcome> {
     this.#checkStopped();
-    if (!isQuiet) this.log(`$ ${words.join(" ")}\n`);
+    if (!isQuiet) this.log(`$ ${args.join(" ")}\n`);
     const env = { ...this.#environment, ...environment };
-    const child = spawn(words[0]!, words.slice(1), {
+    const child = spawn(args[0]!, args.slice(1), {
       cwd: "/",
       env,
       stdio: ["ignore", "pipe", "pipe"],
@@ -89,9 +89,9 @@ export class Shell {
   }
 
   /** @returns what the program printed @throws Error unless it exits with 0 */
-  async run(words: readonly string[], options: RunOptions = {}): Promise<string> {
-    const outcome = await this.attempt(words, options);
-    if (outcome.code !== 0) throw this.failed(`${basename(words[0]!)} failed`, outcome);
+  async run(args: readonly string[], options: RunOptions = {}): Promise<string> {
+    const outcome = await this.attempt(args, options);
+    if (outcome.code !== 0) throw this.failed(`${basename(args[0]!)} failed`, outcome);
     return outcome.output;
   }
 

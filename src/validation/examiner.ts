@@ -2,7 +2,7 @@ import { runScript } from "../platform/run.ts";
 import { attempt, gatherFacts } from "./gather.ts";
 import type { Place } from "./gather.ts";
 import { acceptConnections, countProbes, probeLabel, sendProbes, timeConnections } from "./probes.ts";
-import type { Fact, Link, MachineFacts } from "./rules/facts.ts";
+import type { Fact, Link, HostFacts } from "./rules/facts.ts";
 import { isRepair, REPAIRS } from "./rules/repairs.ts";
 
 /** The part of a validation that runs on each machine. Steps reach it from its own process, a node, or ssh. */
@@ -16,7 +16,7 @@ export interface ProbePlan {
 }
 
 export interface Steps {
-  readonly facts: { readonly about: null; readonly answer: Omit<MachineFacts, "clock"> };
+  readonly facts: { readonly about: null; readonly answer: Omit<HostFacts, "clock"> };
   readonly clock: { readonly about: null; readonly answer: number };
   /** Answers whether it can count datagrams. */
   readonly listen: { readonly about: ProbePlan; readonly answer: Fact<null> };

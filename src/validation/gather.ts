@@ -1,13 +1,13 @@
 import { createHash, randomUUID } from "node:crypto";
 import { open, readdir, readFile, rm, stat, statfs } from "node:fs/promises";
-import { availableParallelism, hostname, machine, release, totalmem } from "node:os";
+import { availableParallelism, hostname, machine as architecture, release, totalmem } from "node:os";
 import { dirname, join } from "node:path";
 import { build } from "../model/version.ts";
 import { ASKING, findOtherHolder } from "../network/duplicates.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
 import { isInstalled, runTool } from "../platform/run.ts";
 import { adapterWith } from "./rules/facts.ts";
-import type { AdapterFacts, Fact, MachineFacts, MachineValues } from "./rules/facts.ts";
+import type { AdapterFacts, Fact, HostFacts, HostValues } from "./rules/facts.ts";
 import { SYNC_WORST_MAX_MS } from "./rules/storage.ts";
 
 /** Reads the facts of this machine. It changes nothing, except for a temporary file in the state directory. */
@@ -38,9 +38,9 @@ export function attempt<Value>(find: () => Value | Promise<Value>, limitMs = LIM
 }
 
 /** Everything except the clock, which only another machine can judge. */
-export async function gatherFacts({ directory, linkAddresses, watchdog }: Place): Promise<Omit<MachineFacts, "clock">> {
+export async function gatherFacts({ directory, linkAddresses, watchdog }: Place): Promise<Omit<HostFacts, "clock">> {
   const [adapters, packages] = [once(readAdapters), once(readPackages)];
-  const finders: { [Key in Exclude<keyof MachineValues, "clock">]: () => Promise<MachineValues[Key]> } = {
+  const finders: { [Key in Exclude<keyof HostValues, "clock">]: () => Promise<HostValues[Key]> } = {
     system: readSystem,
     identities: readIdentities,
     linkAddresses: async () => linkAddresses,
@@ -61,7 +61,7 @@ export async function gatherFacts({ directory, linkAddresses, watchdog }: Place)
         : { device: watchdog, isPresent: (await stat(watchdog).catch(() => null))?.isCharacterDevice() === true },
   };
   const facts = Object.entries(finders).map(async ([key, find]) => [key, await attempt<unknown>(find)]);
-  return Object.fromEntries(await Promise.all(facts)) as MachineFacts;
+  return Object.fromEntries(await Promise.all(facts)) as HostFacts;
 }
 
 function once<Value>(find: () => Promise<Value>): () => Promise<Value> {
@@ -81,17 +81,17 @@ const textOf = (path: string): Promise<string> => readFile(path, "utf8").catch(u
 const namesIn = (path: string): Promise<string[]> => readdir(path).catch(unlessMissing([]));
 const exists = (path: string): Promise<boolean> => stat(path).then(() => true, unlessMissing(false));
 
-async function output(program: string, ...words: readonly string[]): Promise<string> {
+async function output(program: string, ...args: readonly string[]): Promise<string> {
   if (!isInstalled(program)) throw new Error(`${program} is not installed`);
-  const { code, output: text, errors } = await runTool(program, words, LIMIT_MS);
+  const { code, output: text, errors } = await runTool(program, args, LIMIT_MS);
   if (code !== 0) throw new Error(`${program} failed: ${errors}`);
   return text;
 }
 
-async function readSystem(): Promise<MachineValues["system"]> {
+async function readSystem(): Promise<HostValues["system"]> {
   return {
     hostName: hostname().split(".")[0]!,
-    architecture: machine(),
+    architecture: architecture(),
     kernel: release(),
     release: /^PRETTY_NAME="?([^"\n]*)/m.exec(await textOf("/etc/os-release"))?.[1] ?? "Linux",
     build,
@@ -100,7 +100,7 @@ async function readSystem(): Promise<MachineValues["system"]> {
   };
 }
 
-async function readIdentities(): Promise<MachineValues["identities"]> {
+async function readIdentities(): Promise<HostValues["identities"]> {
   const digest = (text = ""): string =>
     text.trim() === "" ? "" : createHash("sha256").update(`muster ${text.trim().toLowerCase()}`).digest("hex");
   return {
@@ -141,7 +141,7 @@ async function readAdapters(): Promise<AdapterFacts[]> {
 async function findHolders(
   adapters: readonly AdapterFacts[],
   addresses: readonly string[],
-): Promise<MachineValues["otherHolders"]> {
+): Promise<HostValues["otherHolders"]> {
   const find = async (address: string): Promise<string | null> => {
     const adapter = adapterWith(adapters, address);
     if (adapter?.hasCarrier !== true) throw new Error("no working adapter has it");
@@ -154,7 +154,7 @@ async function findHolders(
   return Object.fromEntries(await Promise.all(addresses.map(async (one) => [one, await attempt(() => find(one))])));
 }
 
-async function readPackages(): Promise<MachineValues["packages"]> {
+async function readPackages(): Promise<HostValues["packages"]> {
   const listing = await output("dpkg-query", "-W", "-f", "${db:Status-Status} ${binary:Package} ${Version}\n");
   const rows = listing
     .trim()
@@ -184,7 +184,7 @@ async function enabledUnits(): Promise<string[]> {
   return (await Promise.all(targets.map((name) => namesIn(`/etc/systemd/system/${name}`)))).flat();
 }
 
-async function readUpdaters(installed: Readonly<Record<string, string>>): Promise<MachineValues["updaters"]> {
+async function readUpdaters(installed: Readonly<Record<string, string>>): Promise<HostValues["updaters"]> {
   const settings = "unattended-upgrades" in installed ? await output("apt-config", "dump") : "";
   const setting = (name: string): string | undefined => new RegExp(`^${name} "(.*)";$`, "mi").exec(settings)?.[1];
   // Without systemd, cron runs the same script as the timer.
@@ -211,7 +211,7 @@ async function nearest(directory: string): Promise<string> {
   return (await exists(directory)) ? directory : nearest(dirname(directory));
 }
 
-async function describeDirectory(path: string): Promise<MachineValues["stateDirectory"]> {
+async function describeDirectory(path: string): Promise<HostValues["stateDirectory"]> {
   const existing = await nearest(path);
   const { bavail, bsize } = await statfs(existing);
   // Of file systems that are mounted over each other, the last one counts.
@@ -220,15 +220,15 @@ async function describeDirectory(path: string): Promise<MachineValues["stateDire
 }
 
 /** Writes that hang occupy one of Node's few threads, so there is one measurement at a time. */
-let measuring: Promise<MachineValues["syncLatency"]> | null = null;
+let measuring: Promise<HostValues["syncLatency"]> | null = null;
 
-function measureSync(directory: string): Promise<MachineValues["syncLatency"]> {
+function measureSync(directory: string): Promise<HostValues["syncLatency"]> {
   measuring ??= timeWrites(directory).finally(() => (measuring = null));
   const limitMs = 3 * SYNC_WORST_MAX_MS;
   return withinMs(measuring, limitMs, { medianMs: null, worstMs: limitMs });
 }
 
-async function timeWrites(directory: string): Promise<MachineValues["syncLatency"]> {
+async function timeWrites(directory: string): Promise<HostValues["syncLatency"]> {
   const path = join(await nearest(directory), `.muster-validate-${randomUUID()}`);
   const file = await open(path, "wx", 0o600);
   const times: number[] = [];

@@ -3,7 +3,7 @@ import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { Step, Steps } from "./examiner.ts";
 import { probeLabel } from "./probes.ts";
 import { adapterWith, valueOf } from "./rules/facts.ts";
-import type { Fact, Link, Machine, MachineFacts, Path } from "./rules/facts.ts";
+import type { Fact, Link, ExaminedHost, HostFacts, Path } from "./rules/facts.ts";
 
 /** Leads the examiners of all machines through a validation. */
 
@@ -28,7 +28,7 @@ export function ask<Name extends keyof Steps>(
 }
 
 /** The facts of all machines, in their order. */
-export function examineMachines(contacts: readonly Contact[]): Promise<Machine[]> {
+export function examineHosts(contacts: readonly Contact[]): Promise<ExaminedHost[]> {
   return Promise.all(
     contacts.map(async (contact) => {
       const facts = await ask(contact, "facts", null);
@@ -38,7 +38,7 @@ export function examineMachines(contacts: readonly Contact[]): Promise<Machine[]
   );
 }
 
-async function readClock(contact: Contact): Promise<MachineFacts["clock"]> {
+async function readClock(contact: Contact): Promise<HostFacts["clock"]> {
   let best = { aheadMs: 0, errorMs: Number.POSITIVE_INFINITY };
   for (let sample = 0; sample < CLOCK_SAMPLES; sample++) {
     const [wallMs, begunMs] = [Date.now(), monotonicMs()];
@@ -53,11 +53,11 @@ async function readClock(contact: Contact): Promise<MachineFacts["clock"]> {
 /** Tests each direction between the machines that answer, on each link on which both have their address. */
 export async function probePaths(
   contacts: readonly Contact[],
-  machines: readonly Machine[],
+  hosts: readonly ExaminedHost[],
   planned: readonly Link[],
 ): Promise<Path[]> {
   const mtuOf = (at: number, address: string | null = null): number | null =>
-    adapterWith(valueOf(machines[at]!, "adapters"), address ?? "")?.mtu ?? null;
+    adapterWith(valueOf(hosts[at]!, "adapters"), address ?? "")?.mtu ?? null;
   const links = planned.map((link) => ({
     ...link,
     addresses: link.addresses.map((address, at) => (mtuOf(at, address) === null ? null : address)),

@@ -25,12 +25,12 @@ export class Reports {
     const reports = await Promise.all((await this.#ids()).map((id) => this.#read(id)));
     return reports
       .filter((report) => report !== null)
-      .map(({ id, cluster, startedAtWallMs, durationMs, machines, counts }) => ({
+      .map(({ id, cluster, startedAtWallMs, durationMs, machines: hosts, counts }) => ({
         id,
         cluster,
         startedAtWallMs,
         durationMs,
-        machines,
+        machines: hosts,
         counts,
       }));
   }
@@ -49,8 +49,8 @@ export class Reports {
   }
 
   /** The newest report of the same cluster, or without one of the same machines. */
-  async previous(cluster: string | null, machines: readonly string[]): Promise<ValidationReport | null> {
-    const names = machines.toSorted().join();
+  async previous(cluster: string | null, hosts: readonly string[]): Promise<ValidationReport | null> {
+    const names = hosts.toSorted().join();
     const isSame = (one: ValidationSummary): boolean =>
       cluster === null
         ? one.cluster === null &&

@@ -1,18 +1,18 @@
 import type { CheckResult, ValidationReport } from "../model/validation.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { attempt } from "./gather.ts";
-import { ask, examineMachines, probePaths } from "./observe.ts";
+import { ask, examineHosts, probePaths } from "./observe.ts";
 import type { Contact } from "./observe.ts";
 import { reportId } from "./reports.ts";
 import type { Reports } from "./reports.ts";
-import type { ClusterFacts, Link, Machine, Observed } from "./rules/facts.ts";
+import type { ClusterFacts, Link, ExaminedHost, Observed } from "./rules/facts.ts";
 import { compare, countOutcomes, judge, printable, summarize } from "./rules/judge.ts";
 
 /** The subject of a validation: a cluster, or machines without one. */
 export interface Subject {
   readonly contacts: readonly Contact[];
   readonly reports: Reports;
-  links(machines: readonly Machine[]): readonly Link[];
+  links(hosts: readonly ExaminedHost[]): readonly Link[];
   cluster(): Promise<ClusterFacts | null>;
   /** The destructive test, which gets the results of the other checks; absent = it was not asked for. */
   readonly failover?: (checks: readonly CheckResult[]) => Promise<Observed["failover"]>;
@@ -42,7 +42,7 @@ export async function validate(subject: Subject, fix: boolean): Promise<Validati
     cluster,
     startedAtWallMs,
     durationMs: Math.round(monotonicMs() - begunMs),
-    machines: seen.machines.map(summarize),
+    machines: seen.hosts.map(summarize),
     counts: countOutcomes(checks),
     ...compare(checks, "value" in previous ? previous.value : null),
     repairs,
@@ -53,17 +53,17 @@ export async function validate(subject: Subject, fix: boolean): Promise<Validati
 }
 
 async function observe(subject: Subject): Promise<Observed> {
-  const machines = await examineMachines(subject.contacts);
-  const links = subject.links(machines);
-  const paths = await probePaths(subject.contacts, machines, links);
-  return { machines, links, paths, cluster: await subject.cluster(), failover: null };
+  const hosts = await examineHosts(subject.contacts);
+  const links = subject.links(hosts);
+  const paths = await probePaths(subject.contacts, hosts, links);
+  return { hosts, links, paths, cluster: await subject.cluster(), failover: null };
 }
 
 function repair(contacts: readonly Contact[], checks: readonly CheckResult[]): Promise<ValidationReport["repairs"]> {
   const repairs = checks
     .flatMap(({ findings }) => findings)
-    .flatMap(({ machine, command, repair: name }) => {
-      const contact = contacts.find((one) => one.name === machine);
+    .flatMap(({ machine: host, command, repair: name }) => {
+      const contact = contacts.find((one) => one.name === host);
       return name === null || contact === undefined ? [] : [{ contact, name, command }];
     });
   return Promise.all(

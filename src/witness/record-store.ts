@@ -36,14 +36,14 @@ export function createRecordWitness(store: RecordStore): Witness {
   const ask = <Answer>(
     done: (answer: Answer) => void,
     failed: (reason: string) => Answer,
-    question: () => Promise<Answer>,
+    request: () => Promise<Answer>,
   ): void => {
     // A place that does not answer must not be asked a second time before it did: it would hold one thread after the
     // other.
     if (isAsked && waiting !== null) return done(failed("it has not answered earlier requests"));
-    if (isAsked) return void (waiting = () => ask(done, failed, question));
+    if (isAsked) return void (waiting = () => ask(done, failed, request));
     isAsked = true;
-    question()
+    request()
       .catch((error: unknown) => failed(error instanceof Error ? error.message : String(error)))
       .then((answer) => {
         isAsked = false;

@@ -18,7 +18,7 @@ export interface BucketAddress {
   readonly key: string;
 }
 
-export interface Question {
+export interface RequestOptions {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly content?: string;
@@ -33,11 +33,11 @@ export interface Answer {
   refusal(): Error;
 }
 
-export type Ask = (method: "GET" | "PUT" | "DELETE", name: string, question?: Question) => Promise<Answer>;
+export type Ask = (method: "GET" | "PUT" | "DELETE", name: string, pending?: RequestOptions) => Promise<Answer>;
 
 const ASK_LIMIT_MS = 10_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
-const WORDS_MAX = 200;
+const MESSAGE_MAX = 200;
 
 export function createAsk(bucket: BucketAddress): Ask {
   const endpoint = endpointOf(bucket.endpoint);
@@ -153,7 +153,7 @@ function reasonOf(
   body: string,
   answered: IncomingHttpHeaders,
 ): string {
-  const words = (/<Message>([^<]*)<\/Message>/.exec(body)?.[1] ?? "").slice(0, WORDS_MAX);
+  const text = (/<Message>([^<]*)<\/Message>/.exec(body)?.[1] ?? "").slice(0, MESSAGE_MAX);
   switch (code) {
     case "SignatureDoesNotMatch":
       return "the signature is wrong. Check PrimaryKey, AccountName and Region";
@@ -170,7 +170,7 @@ function reasonOf(
       return `the clock of this node is wrong by ${skewS(answered)} s. Synchronize it with a time server`;
     case "AuthorizationHeaderMalformed": {
       const region = /<Region>([^<]*)<\/Region>/.exec(body)?.[1];
-      return region === undefined ? words : `the bucket is in another region: set Region=${region}`;
+      return region === undefined ? text : `the bucket is in another region: set Region=${region}`;
     }
     case "NotImplemented":
       return "it cannot be a witness, because it does not support conditional writes (If-None-Match)";
@@ -179,7 +179,7 @@ function reasonOf(
         const place = URL.canParse(answered.location ?? "") ? ` (${new URL(answered.location!).host})` : "";
         return `the bucket is at another address${place}: set EndpointInfo and Region`;
       }
-      return [`status ${status}`, code, words].filter((part) => part !== "").join(", ");
+      return [`status ${status}`, code, text].filter((part) => part !== "").join(", ");
   }
 }
 

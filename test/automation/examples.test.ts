@@ -29,7 +29,7 @@ const runners = {
   },
 };
 
-function run(program: string, words: readonly string[], url: string): Promise<string> {
+function run(program: string, args: readonly string[], url: string): Promise<string> {
   const env = {
     ...process.env,
     MUSTER_CONNECT: url,
@@ -38,7 +38,7 @@ function run(program: string, words: readonly string[], url: string): Promise<st
     PYTHONDONTWRITEBYTECODE: "1",
   };
   return new Promise((resolve) =>
-    execFile(program, words, { env, timeout: 60_000, killSignal: "SIGKILL" }, (_, out, error) => resolve(out + error)),
+    execFile(program, args, { env, timeout: 60_000, killSignal: "SIGKILL" }, (_, out, error) => resolve(out + error)),
   );
 }
 

@@ -43,8 +43,8 @@ test("a client that was generated from the API's description compiles and works"
     const file = join(place, "use.ts");
     writeFileSync(file, USE);
     const options = "--noEmit --strict --module esnext --moduleResolution bundler --target es2024 --lib es2024,dom";
-    const words = [...options.split(" "), "--types", "", file];
-    const checked = spawnSync(join(root, "node_modules/.bin/tsc"), words, { cwd: place, encoding: "utf8" });
+    const parts = [...options.split(" "), "--types", "", file];
+    const checked = spawnSync(join(root, "node_modules/.bin/tsc"), parts, { cwd: place, encoding: "utf8" });
     assert.equal(checked.status, 0, checked.stdout);
     const outfile = join(place, "use.mjs");
     await build({ entryPoints: [file], outfile, bundle: true, format: "esm", platform: "node" });

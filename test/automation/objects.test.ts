@@ -178,13 +178,13 @@ function inPython({ url, fingerprint, authority }: Office): Promise<object> {
     AUTHORITY: authority,
   };
   return new Promise((resolve, reject) =>
-    execFile("python3", ["-W", "error", "-c", PYTHON], { env, timeout: 120_000 }, (error, out, words) =>
-      error === null ? resolve(JSON.parse(out) as object) : reject(new Error(words)),
+    execFile("python3", ["-W", "error", "-c", PYTHON], { env, timeout: 120_000 }, (error, out, text) =>
+      error === null ? resolve(JSON.parse(out) as object) : reject(new Error(text)),
     ),
   );
 }
 
-for (const [language, play] of Object.entries({ JavaScript: inJavaScript, Python: inPython }))
+for (const [language, run] of Object.entries({ JavaScript: inJavaScript, Python: inPython }))
   describe(`objects in ${language}`, () => {
     let office: Office;
     before(async () => {
@@ -197,7 +197,7 @@ for (const [language, play] of Object.entries({ JavaScript: inJavaScript, Python
     });
 
     test("they find, change and refuse what they should; the token is sent to no other server", async () => {
-      assert.deepEqual(await play(office), FOUND);
+      assert.deepEqual(await run(office), FOUND);
       assert.deepEqual([...new Set(office.asked)], [`Bearer ${TOKEN}`]);
     });
   });

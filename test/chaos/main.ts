@@ -132,13 +132,13 @@ const random = new Random(seed);
 const randomOfClients = new Random(seed + 1);
 const startedMs = nowMs();
 const EVIDENCE = join(tmpdir(), `muster-chaos-${seed}-${Date.now()}`);
-const told: string[] = [];
+const reported: string[] = [];
 const pauses = new Pauses({ shortestMs, longestMs, requiresFencing });
 const outages = new Map<string, number[]>();
 
-function tell(text: string): void {
+function report(text: string): void {
   const line = `${((nowMs() - startedMs) / 1_000).toFixed(1).padStart(7)} ${text}`;
-  told.push(line);
+  reported.push(line);
   process.stdout.write(`${line}\n`);
 }
 
@@ -150,14 +150,14 @@ async function round(scene: Scene): Promise<void> {
   if (isWhole && random.chance(pausePart)) {
     await watched(scene, hasWitness, () => pauseAndResume(scene));
     await scene.cluster.until("batch runs", async () => nowMs() - scene.tokenMs < scene.lastBeat.atMs);
-    pauses.measure(scene, tell);
+    pauses.measure(scene, report);
     return scene.check();
   }
   const waiting = isWhole && random.chance(WITH_WAITING) ? await Waiting.begin(scene, WAITING) : null;
   try {
     if (waiting !== null) await sleep(EXCHANGED_MS);
     const before = scene.client.lastReply?.generation ?? 0;
-    const names = await (isWhole ? watched(scene, false, () => breakAndMend(scene)) : breakAndMend(scene));
+    const names = await (isWhole ? watched(scene, false, () => breakAndRepair(scene)) : breakAndRepair(scene));
     // Not while the roles are watched: it takes so long that it would count as a stall of the machine.
     if (isWhole) scene.check();
     if (waiting === null || !isWhole || names.some((name) => name.startsWith(SITE_OFF))) return;
@@ -170,7 +170,7 @@ async function round(scene: Scene): Promise<void> {
     const first = scene.client.answers.find(({ generation }) => (generation ?? 0) > before);
     const lastMs = Math.max(...waiting.ends.map(({ endedMs }) => endedMs));
     const afterMs = lastMs - (first?.receivedMs ?? lastMs);
-    tell(`  ${WAITING} waiting clients were freed, the last ${afterMs.toFixed(0)} ms after the first answer`);
+    report(`  ${WAITING} waiting clients were freed, the last ${afterMs.toFixed(0)} ms after the first answer`);
   } finally {
     waiting?.end();
   }
@@ -182,24 +182,24 @@ async function round(scene: Scene): Promise<void> {
  * @param isWitnessSafe the faulty node cannot take the witness from the other one
  */
 function watched<Value>(scene: Scene, isWitnessSafe: boolean, body: () => Promise<Value>): Promise<Value> {
-  const options = { nodes: scene.names, tokenMs: scene.tokenMs, hasWitness: isWitnessSafe, diagnostic: tell };
+  const options = { nodes: scene.names, tokenMs: scene.tokenMs, hasWitness: isWitnessSafe, diagnostic: report };
   return scene.bystanders.during(options, body);
 }
 
 async function pauseAndResume(scene: Scene): Promise<void> {
   const fromMs = nowMs();
-  const name = await pauses.inject(scene, random, tell);
+  const name = await pauses.inject(scene, random, report);
   const resumedMs = nowMs();
   // The nodes may report the old view until they have noticed a short pause.
   await sleep(DETECTION_PER_TOKEN * scene.tokenMs);
   await scene.untilWhole();
   await scene.untilServed({ sinceMs: resumedMs });
   outages.set(name, [...(outages.get(name) ?? []), longestOutageMs(scene.client.answers, fromMs, nowMs())]);
-  tell(`  whole ${((nowMs() - resumedMs) / 1_000).toFixed(1)} s after the resume`);
+  report(`  whole ${((nowMs() - resumedMs) / 1_000).toFixed(1)} s after the resume`);
 }
 
 /** @returns what was broken */
-async function breakAndMend(scene: Scene): Promise<readonly string[]> {
+async function breakAndRepair(scene: Scene): Promise<readonly string[]> {
   const wasWhole = isWhole;
   isWhole = false;
   const count = random.chance(TWO_AT_ONCE) ? 2 : 1;
@@ -217,13 +217,13 @@ async function breakAndMend(scene: Scene): Promise<readonly string[]> {
     // Nothing more happens to a host that is off or stands still, and a command in it would wait.
     const host = scene.lab.host(target);
     if (!host.isOn || host.isPaused) continue;
-    tell(`${kind} ${target}${target === owner ? " (owner)" : ""}`);
+    report(`${kind} ${target}${target === owner ? " (owner)" : ""}`);
     try {
       const undo = await KINDS[kind]!(scene, target);
       if (undo !== null) undone.push(undo);
       names.push(`${kind}${kind === SITE_OFF ? "" : target === owner ? ", owner" : ", another"}`);
     } catch (error) {
-      tell(`  could not: ${String(error).split("\n")[0]!.slice(0, 200)}`);
+      report(`  could not: ${String(error).split("\n")[0]!.slice(0, 200)}`);
       names.push("failed");
     }
   }
@@ -234,13 +234,13 @@ async function breakAndMend(scene: Scene): Promise<readonly string[]> {
   const isShortCut =
     wasWhole && nowMs() - fromMs < SURVIVED_CUT_MS && picked.every(([kind]) => kind.startsWith("cut off"));
   if (random.chance(IN_A_ROW)) return names;
-  const mendedMs = nowMs();
+  const repairedMs = nowMs();
   await scene.untilWhole();
-  await scene.untilServed({ sinceMs: mendedMs });
+  await scene.untilServed({ sinceMs: repairedMs });
   const outageMs = longestOutageMs(scene.client.answers, fromMs, nowMs());
   if (wasWhole && names.length === 1) outages.set(names[0]!, [...(outages.get(names[0]!) ?? []), outageMs]);
-  tell(
-    `  whole ${((nowMs() - mendedMs) / 1_000).toFixed(1)} s after mending; no answer for ` +
+  report(
+    `  whole ${((nowMs() - repairedMs) / 1_000).toFixed(1)} s after mending; no answer for ` +
       `${outageMs.toFixed(0)} ms at most`,
   );
   if (isShortCut) checkSurvived(worker, scene.lastBeat);
@@ -253,11 +253,11 @@ let survivedCuts = 0;
 /** The generation changes with the owner, and stays when the owner starts a program again. */
 function checkSurvived(before: Heartbeat, after: Heartbeat): void {
   if (after.generation !== before.generation) return;
-  assert.equal(after.life, before.life, "a short cut has killed a program whose node is still its owner");
+  assert.equal(after.copyId, before.copyId, "a short cut has killed a program whose node is still its owner");
   survivedCuts++;
 }
 
-async function play(): Promise<void> {
+async function run(): Promise<void> {
   const options = { hosts: nodes, profile, diskBytes: DISK_BYTES, hasContainers: true, evidenceTo: EVIDENCE };
   await Scene.with({ ...options, hasOwnClocks: pausePart > 0 }, (scene) =>
     hasWitness
@@ -270,7 +270,7 @@ async function runRounds(scene: Scene): Promise<void> {
   await scene.cluster.muster("n1", "cluster", "set", `DiskTimeout=${DISK_TIMEOUT_MS}ms`);
   if (requiresFencing) await scene.cluster.muster("n1", "role", "set", "batch", "RequireFencing=1");
   await scene.cluster.until("batch runs", async () => scene.heartbeats().length > 0);
-  tell(`ready: seed ${seed}, ${nodes} nodes, profile ${profile}`);
+  report(`ready: seed ${seed}, ${nodes} nodes, profile ${profile}`);
   const workload = scene.workload(() => randomOfClients.next());
   workload.start();
   const endMs = nowMs() + minutes * 60_000;
@@ -281,9 +281,9 @@ async function runRounds(scene: Scene): Promise<void> {
   }
   await scene.lab.heal();
   await scene.untilWhole();
-  await scene.judge({ diagnostic: tell }, workload);
+  await scene.judge({ diagnostic: report }, workload);
   await scene.untilKeptFollowed();
-  tell(`${rounds} rounds; the program survived all ${survivedCuts} short cuts that its owner did`);
+  report(`${rounds} rounds; the program survived all ${survivedCuts} short cuts that its owner did`);
 }
 
 function summary(): string {
@@ -301,14 +301,15 @@ function summary(): string {
 }
 
 try {
-  await play();
+  await run();
   process.stdout.write(`${summary()}\nchaos: nothing was wrong (seed ${seed})\n`);
 } catch (error) {
   process.stdout.write(
     `${summary()}\n\nchaos: FAILED. Again: npm run chaos -- --minutes ${minutes} --seed ${seed} --nodes ` +
       `${nodes} --profile ${profile} --faults ${values.faults} --pause-seconds ${values["pause-seconds"]}` +
       `${requiresFencing ? " --require-fencing" : ""}\nLogs and records: ` +
-      `${EVIDENCE}\n${told.join("\n")}\n${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
+      `${EVIDENCE}\n${reported.join("\n")}\n` +
+      `${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
   );
   process.exitCode = 1;
 }

@@ -2,7 +2,7 @@ import { leaseParameters } from "../../src/lease/rules/parameters.ts";
 import type { ClusterView } from "../../src/model/views.ts";
 import { nowMs } from "../lab/support/clock.ts";
 import { overlapMs } from "../lab/support/pauses.ts";
-import type { MachinePause } from "../lab/support/pauses.ts";
+import type { HostPause } from "../lab/support/pauses.ts";
 import { sleep } from "../lab/support/scene.ts";
 import type { Scene } from "../lab/support/scene.ts";
 import type { Random } from "../simulation/random.ts";
@@ -28,14 +28,14 @@ export class Pauses {
   #count = 0;
   #shortestWithOverlapMs = Number.POSITIVE_INFINITY;
   /** Their overlaps are not counted yet. */
-  #open: MachinePause[] = [];
+  #open: HostPause[] = [];
 
   constructor(options: PauseOptions) {
     this.#options = options;
   }
 
   /** Pauses one node or all, and resumes them. @returns the name of the fault */
-  async inject(scene: Scene, random: Random, tell: (text: string) => void): Promise<string> {
+  async inject(scene: Scene, random: Random, report: (text: string) => void): Promise<string> {
     const { shortestMs, longestMs } = this.#options;
     const lengthMs = shortestMs * (longestMs / shortestMs) ** random.next();
     const [isAll, isOwner, clockRuns] = [OF_ALL_NODES, OF_ITS_OWNER, CLOCK_RUNS].map((part) => random.chance(part));
@@ -43,7 +43,7 @@ export class Pauses {
     const nodes = isAll ? scene.names : [isOwner ? owner : any];
     const kind = `${isAll ? "all machines" : "machine"} paused, clock ${clockRuns ? "runs" : "stops"}`;
     const bounds = await this.#boundsOf(scene, clockRuns!);
-    tell(`${kind}: ${nodes.join(", ")} for ${(lengthMs / 1_000).toFixed(2)} s (batch is on ${owner})`);
+    report(`${kind}: ${nodes.join(", ")} for ${(lengthMs / 1_000).toFixed(2)} s (batch is on ${owner})`);
     const paused = await Promise.all(
       nodes.map(async (node) => {
         const fromMs = nowMs();
@@ -64,7 +64,7 @@ export class Pauses {
   }
 
   /** The waits are those that `muster role show` promises now. */
-  async #boundsOf(scene: Scene, clockRuns: boolean): Promise<Pick<MachinePause, "program" | "address">> {
+  async #boundsOf(scene: Scene, clockRuns: boolean): Promise<Pick<HostPause, "program" | "address">> {
     const waitOf = async (role: string): Promise<number | null> =>
       (await scene.cluster.group(scene.names[0]!, role)).failoverTime?.waitMs ?? null;
     const { tokenMs, cut } = (await scene.through((api) => api.get<ClusterView>("/v1/cluster"))).heartbeat!.inForce;
@@ -81,14 +81,14 @@ export class Pauses {
   }
 
   /** Counts the overlap of the last pause. Call it when the cluster is healthy again. */
-  measure(scene: Scene, tell: (text: string) => void): void {
+  measure(scene: Scene, report: (text: string) => void): void {
     for (const pause of this.#open.splice(0)) {
       const besideMs = overlapMs(scene.heartbeats(), pause);
       if (besideMs === null) continue;
       const lengthMs = pause.toMs - pause.fromMs;
       this.#overlapsMs.push(besideMs);
       this.#shortestWithOverlapMs = Math.min(this.#shortestWithOverlapMs, lengthMs);
-      tell(
+      report(
         `  the old copy ran beside its successor for ${besideMs.toFixed(0)} ms, after a pause of ` +
           `${lengthMs.toFixed(0)} ms. Allowed: ${JSON.stringify(pause.program)}`,
       );

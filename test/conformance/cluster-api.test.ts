@@ -9,7 +9,7 @@ import { ClusterClient } from "../../src/client/cluster-client.ts";
 import { queries } from "../../src/client/queries.ts";
 import type { Declaration } from "../../src/model/commands/declaration.ts";
 import { commands } from "../../src/model/commands/index.ts";
-import { namedCommands } from "../../src/model/commands/words.ts";
+import { namedCommands } from "../../src/model/commands/syntax.ts";
 import type { ServiceFacade } from "../../src/service/facade.ts";
 import { API_FUNCTIONS } from "./facts.ts";
 
@@ -29,8 +29,8 @@ before(async () => {
 });
 
 function exists(here: string): boolean {
-  const [kind = "", ...words] = here.split(" ");
-  const name = words.join(" ");
+  const [kind = "", ...args] = here.split(" ");
+  const name = args.join(" ");
   switch (kind) {
     case "run":
       return (namedCommands.get(name)?.declaration.api ?? null) !== null;
@@ -42,7 +42,7 @@ function exists(here: string): boolean {
       return typeof ClusterClient.prototype[name as "whatIf"] === "function";
     case "muster":
       return (
-        words.reduce<Program | undefined>(
+        args.reduce<Program | undefined>(
           (command, word) => command?.commands.find((one) => one.name() === word),
           createProgram(),
         )?.commands.length === 0

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { EventCatalogue } from "../../src/model/events.ts";
 import { commonProperties } from "../../src/model/properties.ts";
 import type { PropertyOwner } from "../../src/model/properties.ts";
-import { EVENTS, FEATURES, FEATURE_WORDS, NLB_EVENTS, PROPERTIES } from "./facts.ts";
+import { EVENTS, FEATURES, FEATURE_PATTERNS, NLB_EVENTS, PROPERTIES } from "./facts.ts";
 
 /** Checks that docs/windows-compatibility.md claims exactly what the code and its tests do. */
 
@@ -72,7 +72,7 @@ test("every feature has one row, and what works names its test", () => {
     if (state === "works")
       assert.match(
         textOf(named ?? "", row),
-        FEATURE_WORDS[Number(number)] ?? /^$/,
+        FEATURE_PATTERNS[Number(number)] ?? /^$/,
         `${row}: ${named} does not speak of it`,
       );
     else assert.equal(named, "–", `${row}: a test of what does not work`);

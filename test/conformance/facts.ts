@@ -6,7 +6,7 @@
 export const FEATURES = 93;
 
 /** What the test of a feature must speak of, so that a row cannot name just any test. */
-export const FEATURE_WORDS: Readonly<Record<number, RegExp>> = {
+export const FEATURE_PATTERNS: Readonly<Record<number, RegExp>> = {
   1: /"cluster", "create"|LabCluster\.create/,
   2: /"--address"/,
   3: /join/,

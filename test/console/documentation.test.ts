@@ -9,7 +9,7 @@ import { openBrowser, Visitor } from "./support/browser.ts";
 /** The documentation site as a node serves it, in a real browser. */
 
 /** What an administrator types, and the page that answers it. */
-const QUESTIONS: Readonly<Record<string, string>> = {
+const FAQ: Readonly<Record<string, string>> = {
   "how do I install muster": "how-to/install",
   "which ports do I need to open": "how-to/firewall",
   "add a node to the cluster": "how-to/add-remove-node",
@@ -62,15 +62,15 @@ test("the page that answers a question is among the first three search results",
   await page.getByRole("button", { name: "Search" }).click();
   const [input, results] = [page.getByRole("searchbox"), page.getByRole("option").getByRole("link")];
   const missed: Record<string, unknown> = {};
-  for (const [question, answer] of Object.entries(QUESTIONS)) {
+  for (const [heading, answer] of Object.entries(FAQ)) {
     await input.clear();
     await results.first().waitFor({ state: "detached" });
-    await input.fill(question);
+    await input.fill(heading);
     await results.first().waitFor();
     const found = await Promise.all((await results.all()).slice(0, 3).map((one) => one.getAttribute("href")));
     const rank = found.findIndex((address) => address!.startsWith(`/docs/${answer}.html`)) + 1;
-    if (rank === 0) missed[question] = found;
-    else context.diagnostic(`${rank}. ${question}`);
+    if (rank === 0) missed[heading] = found;
+    else context.diagnostic(`${rank}. ${heading}`);
   }
   assert.deepEqual(missed, {});
   assert.deepEqual(visitor.complaints, []);

@@ -75,10 +75,10 @@ test("each event arrives once, although the receiver is away for a while and who
   assert.match(list.stdout, /tell +\/.*\/tell … +error and worse\n/);
   assert.doesNotMatch(list.stdout, /secret|a word/);
 
-  for (const words of ["events --level audit", "history list", "cluster export"]) {
-    const { stdout, stderr } = await launcher.muster(...words.split(" "), "--json");
+  for (const phrase of ["events --level audit", "history list", "cluster export"]) {
+    const { stdout, stderr } = await launcher.muster(...phrase.split(" "), "--json");
     assert.match(stdout, /ops/, stderr);
-    assert.doesNotMatch(stdout, /a-secret/, words);
+    assert.doesNotMatch(stdout, /a-secret/, phrase);
   }
 
   const tried = await launcher.muster("alert", "test", "ops");
@@ -139,7 +139,7 @@ test("each event arrives once, although the receiver is away for a while and who
   );
   assert.ok(receiver.messages.some(({ resource, next }) => resource === web.name && next !== null));
 
-  const told = await until(
+  const reported = await until(
     "the end of the incidents",
     () => {
       const text = readFileSync(file, "utf8");
@@ -148,9 +148,9 @@ test("each event arrives once, although the receiver is away for a while and who
     },
     { limitMs: 90_000 },
   );
-  assert.equal(told.match(/"status":"problem".*"code":1069/g)?.length, 1, "three crashes are one incident");
-  assert.match(told, /^\{"text":"demo, error: .*\n(error|critical) n[123]\n/);
-  assert.equal((told.match(/"id":/g) ?? []).length, new Set(told.match(/"id":"[^"]*"/g)).size);
+  assert.equal(reported.match(/"status":"problem".*"code":1069/g)?.length, 1, "three crashes are one incident");
+  assert.match(reported, /^\{"text":"demo, error: .*\n(error|critical) n[123]\n/);
+  assert.equal((reported.match(/"id":/g) ?? []).length, new Set(reported.match(/"id":"[^"]*"/g)).size);
 
   await launcher.json("alert", "delete", "ops");
   assert.equal(await launcher.interrupt(), 0);

@@ -46,7 +46,7 @@ os.remove(sys.argv[1])
 sys.exit(code)`;
 
 /** @returns its output, and what it has sent to the system log. Neither may have the secret */
-async function play(properties = PROPERTIES, ...more: readonly string[]): Promise<string> {
+async function run(properties = PROPERTIES, ...more: readonly string[]): Promise<string> {
   const playbook = sandbox.path("playbook.yml");
   writeFileSync(
     playbook,
@@ -70,8 +70,8 @@ async function play(properties = PROPERTIES, ...more: readonly string[]): Promis
                 properties: { ${properties} }
 `,
   );
-  const words = ["ansible-playbook", "-vvv", "-i", "localhost,", "-c", "local", playbook, ...more];
-  const child = spawn("python3", ["-c", WITH_LOG, sandbox.path("log"), ...words], {
+  const args = ["ansible-playbook", "-vvv", "-i", "localhost,", "-c", "local", playbook, ...more];
+  const child = spawn("python3", ["-c", WITH_LOG, sandbox.path("log"), ...args], {
     env: sandbox.environment({ ANSIBLE_ROLES_PATH: join(ROOT, "packaging", "ansible"), ANSIBLE_NOCOLOR: "1" }),
     stdio: ["ignore", "pipe", "pipe"],
   });
@@ -88,13 +88,13 @@ async function play(properties = PROPERTIES, ...more: readonly string[]): Promis
 }
 
 test("a playbook brings the cluster to the state it describes, and changes nothing the second time", async () => {
-  const checked = await play(PROPERTIES, "--check", "--diff");
+  const checked = await run(PROPERTIES, "--check", "--diff");
   assert.match(checked, /changed=1 .*failed=0/);
   assert.match(checked, /muster resource create till-program .*DB_PASSWORD=\(set\)/);
   assert.equal((await launcher.muster("role", "show", "till")).exitCode, 105);
-  assert.match(await play(), /changed=1 .*failed=0/);
+  assert.match(await run(), /changed=1 .*failed=0/);
   await until("the new role is online", async () => (await launcher.group("till")).state === "Online");
-  assert.match(await play(), /changed=0 .*failed=0/);
+  assert.match(await run(), /changed=0 .*failed=0/);
 });
 
 test("a playbook shows why a configuration is refused, without its secrets", async () => {
@@ -103,7 +103,7 @@ test("a playbook shows why a configuration is refused, without its secrets", asy
     [`CommandLine: sleep 1, Environment: [${SECRET}]`, /"msg": .*Environment/],
     [`CommandLine: no-such-program, Environment: [DB_PASSWORD=${SECRET}-2]`, /"msg": .*no-such-program/],
   ] as const) {
-    const output = await play(properties);
+    const output = await run(properties);
     assert.match(output, /failed=1/);
     assert.match(output, reason);
   }

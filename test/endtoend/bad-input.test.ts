@@ -16,7 +16,7 @@ after(() => sandbox.dispose());
 
 const APPLICATION = ["resource", "create", "x", "--group", "sleep", "--type", "Generic Application"];
 /** Exit code, error, field, words of the command. */
-const COMMANDS: readonly (readonly [exitCode: number, code: string, field: string | null, words: readonly string[]])[] =
+const COMMANDS: readonly (readonly [exitCode: number, code: string, field: string | null, args: readonly string[]])[] =
   [
     // names
     [105, "MUSTER_GROUP_NOT_FOUND", null, ["group", "online", "nothing"]],
@@ -156,12 +156,12 @@ test("commands and requests that are wrong: a named error, and nothing is change
   // A few at a time: each is a process of its own.
   for (let first = 0; first < COMMANDS.length; first += 4) {
     await Promise.all(
-      COMMANDS.slice(first, first + 4).map(async ([exitCode, code, field, words]) => {
-        const result = await launcher.muster(...words, "--json");
-        assert.equal(result.exitCode, exitCode, `${words.join(" ")}: ${result.stdout}${result.stderr}`);
+      COMMANDS.slice(first, first + 4).map(async ([exitCode, code, field, args]) => {
+        const result = await launcher.muster(...args, "--json");
+        assert.equal(result.exitCode, exitCode, `${args.join(" ")}: ${result.stdout}${result.stderr}`);
         const error = result.error();
-        assert.equal(error.code, code, words.join(" "));
-        if (field !== null) assert.equal(error.field, field, words.join(" "));
+        assert.equal(error.code, code, args.join(" "));
+        if (field !== null) assert.equal(error.field, field, args.join(" "));
         assert.ok(
           !error.message.includes("{") && error.next !== "" && !error.next.includes("{"),
           `${error.message} ${error.next}`,
@@ -187,8 +187,8 @@ test("commands and requests that are wrong: a named error, and nothing is change
   assert.equal(await snapshot(), before);
 
   // An address that another role has is refused by its name, and nothing is taken away.
-  const words = ["--group", "other", "--type", "IP Address", "Address=127.0.16.1", "--json"];
-  const twin = await launcher.muster("resource", "create", "twin", ...words);
+  const args = ["--group", "other", "--type", "IP Address", "Address=127.0.16.1", "--json"];
+  const twin = await launcher.muster("resource", "create", "twin", ...args);
   assert.deepEqual([twin.exitCode, twin.error().code], [65, "MUSTER_ADDRESS_IN_USE"]);
   assert.match(twin.error().message, /127\.0\.16\.1 .*'sleep'/);
   assert.equal((await launcher.group("sleep")).state, "Online");

@@ -28,17 +28,17 @@ before(async () => {
 after(() => sandbox.dispose());
 
 /** Runs a command for people; it must succeed. */
-async function run(...words: readonly string[]): Promise<CommandResult> {
-  const result = await launcher.muster(...words);
-  assert.equal(result.exitCode, 0, `muster ${words.join(" ")}: ${result.stderr}`);
+async function run(...args: readonly string[]): Promise<CommandResult> {
+  const result = await launcher.muster(...args);
+  assert.equal(result.exitCode, 0, `muster ${args.join(" ")}: ${result.stderr}`);
   // eslint-disable-next-line no-control-regex
   assert.ok(!/\u001b/.test(result.stdout + result.stderr), "no colours in a pipe");
   return result;
 }
 
-async function fails(exitCode: number, code: string, ...words: readonly string[]): Promise<CommandResult> {
-  const result = await launcher.muster(...words, "--json");
-  assert.equal(result.exitCode, exitCode, `muster ${words.join(" ")}: ${result.stderr}`);
+async function fails(exitCode: number, code: string, ...args: readonly string[]): Promise<CommandResult> {
+  const result = await launcher.muster(...args, "--json");
+  assert.equal(result.exitCode, exitCode, `muster ${args.join(" ")}: ${result.stderr}`);
   assert.equal(result.stdout, "", "errors do not go to stdout");
   assert.equal(result.error().code, code);
   return result;
@@ -66,25 +66,25 @@ const PLANS_MAX = 4;
  * What the cluster records by itself a second after a role got its node may fall between two looks, once per role.
  * What a dry run changed it would change each time.
  */
-async function planned(words: readonly string[]): Promise<Plan> {
+async function planned(args: readonly string[]): Promise<Plan> {
   for (let attempt = 1; ; attempt++) {
     const before = await snapshot();
-    const plan = await launcher.json<Plan>(...words, "--dry-run");
+    const plan = await launcher.json<Plan>(...args, "--dry-run");
     const after = await snapshot();
     if (isDeepStrictEqual(after, before)) return plan;
     if (attempt === PLANS_MAX)
-      assert.deepEqual(after, before, `--dry-run of ${words.join(" ")} changed something, ${PLANS_MAX} times`);
+      assert.deepEqual(after, before, `--dry-run of ${args.join(" ")} changed something, ${PLANS_MAX} times`);
   }
 }
 
 /** A dry run changes nothing; done in earnest, the same groups end in the same states at the same places. */
-async function plannedAndDone(...words: readonly string[]): Promise<Plan> {
-  const plan = await planned(words);
+async function plannedAndDone(...args: readonly string[]): Promise<Plan> {
+  const plan = await planned(args);
   const last = (await launcher.get<ClusterEvent[]>("/v1/events")).at(-1)!.id;
-  const done = await launcher.muster(...words);
+  const done = await launcher.muster(...args);
   assert.equal(done.exitCode, 0, done.stderr);
   for (const planned of plan.groups) {
-    await until(`${planned.group} is as planned after ${words.join(" ")}`, async () => {
+    await until(`${planned.group} is as planned after ${args.join(" ")}`, async () => {
       const group = (await launcher.get<GroupView[]>("/v1/groups")).find(
         (candidate) => candidate.name === planned.group,
       );
@@ -94,15 +94,15 @@ async function plannedAndDone(...words: readonly string[]): Promise<Plan> {
     });
   }
   // A node that is busy comes to know of them later.
-  const events = await until(`n1 knows the events of ${words.join(" ")}`, async () => {
-    const told = await launcher.client("n1").get<ClusterEvent[]>("/v1/events", { query: { after: last } });
-    return told.length >= plan.events.length ? told : null;
+  const events = await until(`n1 knows the events of ${args.join(" ")}`, async () => {
+    const reported = await launcher.client("n1").get<ClusterEvent[]>("/v1/events", { query: { after: last } });
+    return reported.length >= plan.events.length ? reported : null;
   });
   const codes = (list: readonly ClusterEvent[]): number[] => list.map((event) => event.code);
   assert.deepEqual(
     codes(plan.events).toSorted(),
     codes(events.slice(0, plan.events.length)).toSorted(),
-    `what was told differs from the plan of ${words.join(" ")}`,
+    `what was told differs from the plan of ${args.join(" ")}`,
   );
   return plan;
 }
@@ -249,14 +249,14 @@ test("errors have a name, an exit code and a next step; nothing is printed to st
   ]);
   const plain = await launcher.muster("why", "nothing");
   assert.equal(plain.stderr, "muster: There is no role named 'nothing'.\nRoles: muster role list\n");
-  for (const words of [
+  for (const args of [
     ["no-such-command"],
     ["group", "show"],
     ["status", "--no-such-option"],
     ["resource", "create", "x", "--group", "web"],
   ]) {
-    const wrong = await sandbox.muster(words);
-    assert.equal(wrong.exitCode, 2, `${words.join(" ")}: ${wrong.stderr}`);
+    const wrong = await sandbox.muster(args);
+    assert.equal(wrong.exitCode, 2, `${args.join(" ")}: ${wrong.stderr}`);
     assert.match(wrong.stderr, /^muster: .+\n.*--help\n$|^Usage: /);
     assert.equal(wrong.stdout, "");
   }
@@ -328,8 +328,8 @@ test("Ctrl-C while a role is created prints what continues, and how to undo it",
     env: sandbox.environment(),
     stdio: ["ignore", "ignore", "pipe"],
   });
-  let said = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => (said += text));
+  let output = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => (output += text));
   const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
   const isStarting = async (): Promise<boolean> => {
     const groups = await launcher.get<GroupView[]>("/v1/groups");
@@ -339,8 +339,8 @@ test("Ctrl-C while a role is created prints what continues, and how to undo it",
   // Between the answer of the cluster and the first read of the role.
   await sleep(500);
   child.kill("SIGINT");
-  assert.equal(await exited, 130, said);
-  assert.match(said, /The operation continues in the cluster.*muster why slow.*muster role delete slow --force/);
+  assert.equal(await exited, 130, output);
+  assert.match(output, /The operation continues in the cluster.*muster why slow.*muster role delete slow --force/);
   assert.ok(await isStarting());
   await run("role", "delete", "slow", "--force");
 });
@@ -351,9 +351,9 @@ test("a node that hangs holds up no command; events -f continues when nodes die;
     stdio: ["ignore", "pipe", "pipe"],
   });
   let followed = "";
-  let talk = "";
+  let notes = "";
   follower.stdout.setEncoding("utf8").on("data", (text: string) => (followed += text));
-  follower.stderr.setEncoding("utf8").on("data", (text: string) => (talk += text));
+  follower.stderr.setEncoding("utf8").on("data", (text: string) => (notes += text));
   const ids = (): string[] =>
     followed
       .split("\n")
@@ -375,12 +375,12 @@ test("a node that hangs holds up no command; events -f continues when nodes die;
 
   // Take each node in turn, to include the one that serves the stream.
   for (const name of ["n1", "n2", "n3"]) {
-    if (talk !== "") break;
+    if (notes !== "") break;
     kill((await launcher.node(name)).information!.processId, "SIGKILL");
     await launcher.healthy();
     await sleep(200);
   }
-  assert.notEqual(talk, "", "it says that it looks for another node");
+  assert.notEqual(notes, "", "it says that it looks for another node");
   await run("group", "create", "the last one");
   await until("the last event is followed", () => followed.includes("the last one"));
   const all = (await launcher.get<ClusterEvent[]>("/v1/events")).map((event) => event.id);
@@ -390,10 +390,10 @@ test("a node that hangs holds up no command; events -f continues when nodes die;
   await until("what nodes wrote down for themselves is followed, too", () => begun.every((id) => ids().includes(id)));
   kill(follower.pid!, "SIGTERM");
 
-  for (const words of ["events", "resource-type list", "status"]) {
+  for (const phrase of ["events", "resource-type list", "status"]) {
     const piped = await sandbox.run(
       "sh",
-      ["-c", `"$1" "$2" ${words} --directory "$3" | head -1`, "sh", process.execPath, MUSTER, launcher.directory],
+      ["-c", `"$1" "$2" ${phrase} --directory "$3" | head -1`, "sh", process.execPath, MUSTER, launcher.directory],
       { environment: { NO_COLOR: "1" } },
     );
     assert.equal(piped.stdout.split("\n").length, 2);

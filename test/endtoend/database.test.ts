@@ -183,7 +183,7 @@ async function followEvents(launcher: Launcher, context: TestContext): Promise<v
   const first = (await launcher.get<ClusterEvent[]>("/v1/events")).at(-1)!.id;
   const controller = new AbortController();
   context.after(() => controller.abort());
-  let told = "";
+  let reported = "";
   const follower = (async () => {
     while (!controller.signal.aborted) {
       for (const node of ["n3", "n1", "n2"]) {
@@ -192,7 +192,7 @@ async function followEvents(launcher: Launcher, context: TestContext): Promise<v
             .client(node)
             .events({ after: collected.at(-1)?.id ?? first }, controller.signal)) {
             collected.push(event);
-            told = node;
+            reported = node;
           }
         } catch {
           // It is gone; the next one.
@@ -203,7 +203,7 @@ async function followEvents(launcher: Launcher, context: TestContext): Promise<v
   })();
   for (let number = 0; number < 3; number++)
     await launcher.send("POST", "/v1/groups", { body: { name: `before ${number}` } });
-  await until("n3 tells", () => told === "n3" && collected.length >= 3);
+  await until("n3 tells", () => reported === "n3" && collected.length >= 3);
   kill((await launcher.node("n3")).information!.processId, "SIGKILL");
   for (let number = 0; number < 3; number++)
     await launcher.send("POST", "/v1/groups", { body: { name: `meanwhile ${number}` }, timeoutMs: 20_000 });
@@ -232,9 +232,9 @@ const placeOf = (id: string): number => Number(id.split(".")[1]);
 
 /** Every command reports what the node cannot see as unknown, also to scripts. */
 async function showsWhatItKnows(connect: string): Promise<void> {
-  const ask = async <Value>(...words: readonly string[]): Promise<Value> => {
-    const answer = await sandbox.muster([...words, "--connect", connect, "--json"]);
-    assert.equal(answer.exitCode, 4, `${words.join(" ")}: ${answer.stderr}`);
+  const ask = async <Value>(...args: readonly string[]): Promise<Value> => {
+    const answer = await sandbox.muster([...args, "--connect", connect, "--json"]);
+    assert.equal(answer.exitCode, 4, `${args.join(" ")}: ${answer.stderr}`);
     assert.equal(answer.stderr.trim().split("\n").length, 1, answer.stderr);
     return answer.json<Value>();
   };

@@ -102,7 +102,7 @@ test("a damaged copy is found at the start: the node fetches a fresh one, gets i
 
 test("a damaged copy of a node that is alone: refused with instructions, and left as it is", async () => {
   const directory = sandbox.path("home", "alone");
-  const words = ["try", "--directory", directory, "--name", "alone", "--nodes", "1", "--address", "127.0.17.2"];
+  const args = ["try", "--directory", directory, "--name", "alone", "--nodes", "1", "--address", "127.0.17.2"];
   const first = await Launcher.start(sandbox, {
     directory,
     name: "alone",
@@ -119,7 +119,7 @@ test("a damaged copy of a node that is alone: refused with instructions, and lef
     ...readdirSync(join(directory, "nodes", "n1")).filter((name) => name.startsWith("database")),
   ];
   for (let attempt = 0; attempt < 2; attempt++) {
-    const result = await sandbox.muster([...words, "--", ...SLEEPER]);
+    const result = await sandbox.muster([...args, "--", ...SLEEPER]);
     assert.equal(result.exitCode, 74, result.stderr);
     assert.match(result.stderr, /database\.sqlite .*damaged/);
   }
@@ -180,14 +180,14 @@ test(
       return /database\.sqlite .*full/.test(result.stdout + result.stderr) ? result : null;
     });
     assert.ok(status !== null);
-    const words = ["status", "--directory", directory];
+    const args = ["status", "--directory", directory];
     const shown = await sandbox.run("nsenter", [
       "--mount",
       "--target",
       String(launcher.processId),
       process.execPath,
       MUSTER,
-      ...words,
+      ...args,
     ]);
     assert.match(shown.stdout, /^n2 +Down .*n2\/database\.sqlite .*full/m, shown.stderr);
     assert.equal((await launcher.group("sleep")).state, "Online");

@@ -42,9 +42,9 @@ async function instances(): Promise<readonly Answer[]> {
   return answers.filter((answer) => answer !== null);
 }
 
-async function run(...words: readonly string[]): Promise<string> {
-  const { exitCode, stdout, stderr } = await launcher.muster(...words);
-  assert.equal(exitCode, 0, `muster ${words.join(" ")}: ${stderr}`);
+async function run(...args: readonly string[]): Promise<string> {
+  const { exitCode, stdout, stderr } = await launcher.muster(...args);
+  assert.equal(exitCode, 0, `muster ${args.join(" ")}: ${stderr}`);
   return `${stdout}${stderr}`;
 }
 

@@ -20,8 +20,8 @@ describe("a name for a role", { skip: CANNOT }, () => {
     const key = dns.key("muster", "hmac-sha512");
     await dns.start(["muster"]);
     const launcher = await Launcher.start(sandbox, { options: ["--nodes", "3"], program: ["sleep", "1000"] });
-    const done = async (...words: readonly string[]): Promise<void> => {
-      const { exitCode, stderr } = await launcher.muster(...words);
+    const done = async (...args: readonly string[]): Promise<void> => {
+      const { exitCode, stderr } = await launcher.muster(...args);
       assert.equal(exitCode, 0, stderr);
     };
     await done("group", "create", "web");

@@ -25,9 +25,9 @@ before(async () => {
 });
 after(() => sandbox.dispose());
 
-async function run(...words: readonly string[]): Promise<string> {
-  const result = await launcher.muster(...words);
-  assert.equal(result.exitCode, 0, `muster ${words.join(" ")}: ${result.stderr}`);
+async function run(...args: readonly string[]): Promise<string> {
+  const result = await launcher.muster(...args);
+  assert.equal(result.exitCode, 0, `muster ${args.join(" ")}: ${result.stderr}`);
   return result.stdout;
 }
 

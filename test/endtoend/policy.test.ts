@@ -30,7 +30,7 @@ interface Status {
 }
 
 /** A role of one program. */
-async function create(group: string, words: readonly string[], ...properties: readonly string[]): Promise<void> {
+async function create(group: string, args: readonly string[], ...properties: readonly string[]): Promise<void> {
   await launcher.json("group", "create", group);
   await launcher.json(
     "resource",
@@ -40,7 +40,7 @@ async function create(group: string, words: readonly string[], ...properties: re
     group,
     "--type",
     "Generic Application",
-    `CommandLine=${words.map((word) => `"${word}"`).join(" ")}`,
+    `CommandLine=${args.map((word) => `"${word}"`).join(" ")}`,
     ...properties,
   );
 }
@@ -170,8 +170,12 @@ test("a role that does not stay where it was moved is no success: where it is no
   assert.notEqual(after, "n3");
   assert.match(moved.error().message, new RegExp(`not on n3.*online on ${after}.*no disk here`));
   const [there] = ["n1", "n2"].filter((node) => node !== after);
-  const well = await launcher.muster("role", "move", "picky", "--to", there!);
-  assert.deepEqual([well.exitCode, well.stdout], [0, `picky is online on ${there}.\n`], `${before}: ${well.stderr}`);
+  const healthy = await launcher.muster("role", "move", "picky", "--to", there!);
+  assert.deepEqual(
+    [healthy.exitCode, healthy.stdout],
+    [0, `picky is online on ${there}.\n`],
+    `${before}: ${healthy.stderr}`,
+  );
   assert.equal((await launcher.muster("role", "delete", "picky", "--force")).exitCode, 0);
 });
 

@@ -51,12 +51,12 @@ const SERVER = `import { createServer } from "node:http";
   }).listen(Number(port), address);`;
 
 test("five nodes: a Node server with words that need quotes, an environment and a relative file", async () => {
-  const words = ["two words", `it's "quoted"`, "back\\slash", "", "$HOME `id` *", "ünïcödé", "--port", "-x"];
+  const args = ["two words", `it's "quoted"`, "back\\slash", "", "$HOME `id` *", "ünïcödé", "--port", "-x"];
   writeFileSync(sandbox.path("server.mjs"), SERVER);
   writeFileSync(sandbox.path("relative.txt"), "found");
   const launcher = await Launcher.start(sandbox, {
     options: ["--nodes", "5", "--address", "127.0.11.2", "--port", "18112"],
-    program: [process.execPath, "server.mjs", ...words],
+    program: [process.execPath, "server.mjs", ...args],
     environment: { OF_THE_CALLER: "a value\nof two lines" },
   });
   assert.equal(launcher.nodeNames.length, 5);
@@ -65,7 +65,7 @@ test("five nodes: a Node server with words that need quotes, an environment and 
   const owner = (await launcher.group("server")).ownerNode;
   const { processId, ...rest } = served;
   assert.deepEqual(rest, {
-    words,
+    words: args,
     mine: "a value\nof two lines",
     port: "18112",
     address: "127.0.11.2",
@@ -73,7 +73,7 @@ test("five nodes: a Node server with words that need quotes, an environment and 
     file: "found",
     directory: sandbox.directory,
   });
-  assert.deepEqual(commandLine(Number(processId)).slice(2), words);
+  assert.deepEqual(commandLine(Number(processId)).slice(2), args);
   // Nothing of the monitor's own business is handed on.
   assert.ok(
     !environment(Number(processId)).some(
@@ -197,9 +197,9 @@ test("a program on another port than --port: this is reported, and Ctrl-C stops 
     options: ["--nodes", "1", "--address", "127.0.11.6", "--port", "18117"],
     program: [process.execPath, "-e", `require("node:http").createServer().listen(18118, "127.0.11.6")`],
   });
-  const said = /tcp:\/\/127\.0\.11\.6:18117 does not answer \(connection refused\), .* port 18118/;
-  await until("what is wrong", () => said.test(launcher.output) || launcher.hasEnded);
-  assert.match(launcher.output, said);
+  const output = /tcp:\/\/127\.0\.11\.6:18117 does not answer \(connection refused\), .* port 18118/;
+  await until("what is wrong", () => output.test(launcher.output) || launcher.hasEnded);
+  assert.match(launcher.output, output);
   assert.equal(await launcher.interrupt(), 0);
   await sandbox.assertNothingLeft();
 });
@@ -210,7 +210,7 @@ test("a missing program and wrong command lines: a named error, an exit code, no
   assert.match(missing.stderr, /'no-such-program-at-all'/);
   await sandbox.assertNothingLeft();
 
-  for (const [words, problem] of [
+  for (const [args, problem] of [
     [["--nodes", "0"], /--nodes: .*\b1 .*\b64\b/],
     [["--nodes", "three"], /--nodes: /],
     [["--port", "70000"], /--port: .*\b65535\b/],
@@ -218,8 +218,8 @@ test("a missing program and wrong command lines: a named error, an exit code, no
     [["--nodes", "1", "--address", "10.0.0.1"], /Address: 10\.0\.0\.1 /],
     [["--addres", "127.0.0.1"], /--addres: .*--address/],
   ] as const) {
-    const result = await sandbox.muster(["try", ...words, "--", "sleep", "1000"]);
-    assert.equal(result.exitCode, 2, `${words.join(" ")}: ${result.stderr}`);
+    const result = await sandbox.muster(["try", ...args, "--", "sleep", "1000"]);
+    assert.equal(result.exitCode, 2, `${args.join(" ")}: ${result.stderr}`);
     assert.match(result.stderr, problem);
     assert.ok(!/ {4}at /.test(result.stderr), "no stack trace");
     await sandbox.assertNothingLeft();

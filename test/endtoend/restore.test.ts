@@ -37,12 +37,12 @@ test("a restore lists its obstacles first, starts what can run, and finishes whe
   const { exitCode, stdout, stderr } = await launcher.muster("cluster", "restore", file);
   assert.equal(exitCode, 1, stderr);
   const listed = stderr.slice(0, stderr.indexOf("role create"));
-  for (const said of [dry.stderr, listed]) {
-    assert.match(said, /witness: not restored/);
-    assert.match(said, /node n9: not restored/);
-    assert.match(said, /role fine: left out of its preferred owners\. This cluster has no node n9/);
-    assert.match(said, /resource agent-b: not restored; role 'agent' stays offline/);
-    assert.match(said, /resource lone-a: restored; role 'lone' stays offline.*there is no program/);
+  for (const output of [dry.stderr, listed]) {
+    assert.match(output, /witness: not restored/);
+    assert.match(output, /node n9: not restored/);
+    assert.match(output, /role fine: left out of its preferred owners\. This cluster has no node n9/);
+    assert.match(output, /resource agent-b: not restored; role 'agent' stays offline/);
+    assert.match(output, /resource lone-a: restored; role 'lone' stays offline.*there is no program/);
   }
   assert.match(stdout, /^fine +Online +n2/m);
   assert.match(stdout, /^lone +Offline .*there is no program/m);

@@ -36,8 +36,8 @@ test("a password is known to its program alone, and a backup brings it back, her
   const directory = first.path("cluster");
   const launcher = await Launcher.start(first, { directory, options: ["--address", "127.0.29.1", "--port", "18291"] });
   await launcher.json("role", "create", "till");
-  const words = ["--role", "till", "--type", "Generic Application", "CommandLine=sleep 1000000"];
-  await launcher.json("resource", "create", "till-program", ...words, `Environment=${ENVIRONMENT}`);
+  const args = ["--role", "till", "--type", "Generic Application", "CommandLine=sleep 1000000"];
+  await launcher.json("resource", "create", "till-program", ...args, `Environment=${ENVIRONMENT}`);
   await launcher.json("role", "start", "till");
   const running = await untilOnline(launcher, "till-program");
   assert.ok(environmentOf(running).includes(`DB_PASSWORD=${SECRET}`));
@@ -70,7 +70,7 @@ test("a password is known to its program alone, and a backup brings it back, her
     return one.processId !== running.processId && one;
   });
   assert.ok(environmentOf(again).includes(`DB_PASSWORD=${SECRET}`));
-  const said = await Promise.all(
+  const output = await Promise.all(
     [
       ["history"],
       ["audit"],
@@ -79,7 +79,7 @@ test("a password is known to its program alone, and a backup brings it back, her
       ["resource", "show", "till-program"],
     ].map(async (line) => (await launcher.muster(...line)).stdout),
   );
-  assert.ok(!said.join().includes(SECRET));
+  assert.ok(!output.join().includes(SECRET));
   cpSync(join(directory, "key"), key);
   assert.equal(await launcher.interrupt(), 0);
   const files = filesBelow(first.directory);

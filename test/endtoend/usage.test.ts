@@ -56,8 +56,8 @@ test("every node reports its capacity and usage", async () => {
 
 test("a role shows its processor time and memory, and keeps its history after a move", async () => {
   const program = ["sh", "-c", '"$0" -e "$1"; exit 1', process.execPath, BURNER];
-  const words = ["role", "create", "burner", "--directory", launcher.directory];
-  const created = await sandbox.muster([...words, "--", ...program]);
+  const args = ["role", "create", "burner", "--directory", launcher.directory];
+  const created = await sandbox.muster([...args, "--", ...program]);
   assert.equal(created.exitCode, 0, created.stderr);
   const from = (await launcher.group("burner")).ownerNode!;
   const earlier = (await busyOn(from)).samples;

@@ -31,9 +31,9 @@ export class HowTo {
     this.#sections.delete(heading);
     const outputs: string[] = [];
     for (const line of commands) {
-      const words = parseCommandLine(line).slice(1);
-      if (/user add|--new-password/.test(line)) await withPassword(this.#cluster, words, password);
-      else outputs.push(await this.#cluster.muster("n1", ...words));
+      const args = parseCommandLine(line).slice(1);
+      if (/user add|--new-password/.test(line)) await withPassword(this.#cluster, args, password);
+      else outputs.push(await this.#cluster.muster("n1", ...args));
     }
     return outputs;
   }

@@ -38,8 +38,8 @@ export class Visitor {
   }
 
   /** Runs smbcacls. @returns its output, or its NT status */
-  async acl(path: string, ...words: readonly string[]): Promise<string> {
-    const command = ["smbcacls", this.#service, path, "-U", this.#login, "--numeric", ...words];
+  async acl(path: string, ...args: readonly string[]): Promise<string> {
+    const command = ["smbcacls", this.#service, path, "-U", this.#login, "--numeric", ...args];
     const { code, stdout, stderr } = await this.#client.run(command, { timeoutMs: 60_000 });
     return /NT_STATUS_(\w+)/.exec(stdout + stderr)?.[1] ?? (code === 0 ? stdout.trim() : stdout + stderr);
   }

@@ -41,7 +41,7 @@ export async function smbclient(host: LabHost, service: string, login: string, c
 }
 
 /** Runs a `muster share user` command that asks for a password. */
-export async function withPassword(cluster: LabCluster, words: readonly string[], password = PASSWORD): Promise<void> {
+export async function withPassword(cluster: LabCluster, args: readonly string[], password = PASSWORD): Promise<void> {
   await cluster.host("n1").run(["sh", "-c", "cat > /run/password"], { input: password });
-  await cluster.muster("n1", ...words, "--password-file", "/run/password");
+  await cluster.muster("n1", ...args, "--password-file", "/run/password");
 }

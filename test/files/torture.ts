@@ -14,8 +14,8 @@ const BOTH = "10.77.0.99";
 const LIMIT_MS = 600_000;
 
 async function run(lab: Lab, address: string, port: number): Promise<{ passed: number; failed: string[] }> {
-  const words = ["smbtorture", `//${address}/docs`, "-p", String(port), "-U", `alice%${PASSWORD}`, ...SUITES];
-  const { stdout } = await lab.client.run(["sh", "-c", 'cd /run; exec "$@"', "sh", ...words], { timeoutMs: LIMIT_MS });
+  const args = ["smbtorture", `//${address}/docs`, "-p", String(port), "-U", `alice%${PASSWORD}`, ...SUITES];
+  const { stdout } = await lab.client.run(["sh", "-c", 'cd /run; exec "$@"', "sh", ...args], { timeoutMs: LIMIT_MS });
   const named = (pattern: RegExp): string[] => Array.from(stdout.matchAll(pattern), (match) => match[1]!);
   assert.match(stdout, /^\w+: access-sharemode/m, "the tests have not run to their end");
   return { passed: named(/^success: (\S+)/gm).length, failed: named(/^(?:failure|error): (\S+)/gm) };

@@ -12,7 +12,7 @@ import { FacadeOfCore } from "../unit/api/facade.ts";
 const RUNS = Number(process.env["FUZZ_RUNS"] ?? 3_000);
 const SEED = Number(process.env["SEED"] ?? 29);
 
-const words = fc.constantFrom(
+const args = fc.constantFrom(
   "web",
   "n1",
   "nobody",
@@ -75,11 +75,11 @@ test(`${RUNS} requests to all routes`, async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.constantFrom(...all),
-      words,
+      args,
       json,
       fc.dictionary(
         fc.constantFrom("dryRun", "timeoutMs", "force", "consistent", "after", "sinceMs", "atMs", "limit", "prefix"),
-        words,
+        args,
         { maxKeys: 2 },
       ),
       async ({ path, method }, word, body, query) => {

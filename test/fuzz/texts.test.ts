@@ -6,8 +6,8 @@ import { parseTime } from "../../src/cli/times.ts";
 import { parseDependency } from "../../src/core/state/dependency.ts";
 import { parseCommandLine, quoteCommandLine } from "../../src/model/command-line.ts";
 import { closest } from "../../src/model/commands/closest.ts";
-import { readProperties } from "../../src/model/commands/property-words.ts";
-import { NO_TYPES, readCommands } from "../../src/model/commands/words.ts";
+import { readProperties } from "../../src/model/commands/property-syntax.ts";
+import { NO_TYPES, readCommands } from "../../src/model/commands/syntax.ts";
 import { readDuration } from "../../src/model/durations.ts";
 import { MusterError } from "../../src/model/errors.ts";
 import { groupProperties } from "../../src/model/properties.ts";
@@ -119,9 +119,9 @@ describe("texts of people", () => {
 
   test("what is written is read as it was", () => {
     fc.assert(
-      fc.property(fc.array(fc.string({ minLength: 1, maxLength: 20 }), { minLength: 1, maxLength: 5 }), (words) => {
-        assert.deepEqual(parseCommandLine(quoteCommandLine(words)), words);
-        assert.deepEqual(readYaml(writeYaml({ words }, null)), { words });
+      fc.property(fc.array(fc.string({ minLength: 1, maxLength: 20 }), { minLength: 1, maxLength: 5 }), (args) => {
+        assert.deepEqual(parseCommandLine(quoteCommandLine(args)), args);
+        assert.deepEqual(readYaml(writeYaml({ words: args }, null)), { words: args });
       }),
       options,
     );

@@ -18,9 +18,9 @@ const goldenOf = ({ name }: Moment): string => fileURLToPath(new URL(`./moments/
 const DISK_BYTES = 64 * 1024 * 1024;
 /** When a golden text is written, all has come to rest. */
 const REST_MS = 12_000;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** Commands cost a busy machine more than anything else here: without a change nodes are asked as rarely as this. */
-const LOOK_AGAIN_MS = 4_000;
+const RECHECK_MS = 4_000;
 const PATIENCE_MS = 90_000;
 const isWriting = process.env["UPDATE_GOLDEN"] !== undefined;
 const only = process.env["MOMENTS"]?.split(",");
@@ -32,7 +32,7 @@ if (CLUSTERS > 1) process.env["MUSTER_SHARED_PROCESSORS"] = "1";
 /** The longest first. A forced removal comes last, because it leaves a reminder in `status`. */
 const rankOf = ({ name, restMs = REST_MS }: Moment): number => (name === "evicted-machine" ? 0 : restMs);
 
-async function play(scene: Scene, moment: Moment): Promise<void> {
+async function run(scene: Scene, moment: Moment): Promise<void> {
   const file = goldenOf(moment);
   const sinceMs = Date.now();
   const undo = await moment.begin(scene, moment.on ?? "n3");
@@ -56,18 +56,18 @@ async function play(scene: Scene, moment: Moment): Promise<void> {
 
 /** Waits briefly until the output of any node changes. Not every fault changes it. */
 async function untilChanged({ cluster, names }: Scene): Promise<void> {
-  const said = async (): Promise<string> => {
+  const messageOf = async (): Promise<string> => {
     const views = await Promise.all(names.map((name) => cluster.view(name)));
     return withPlaces(JSON.stringify(views.map((view) => view && [view.state, view.nodesUp, view.problems])));
   };
-  const before = await said();
-  const endMs = Date.now() + LOOK_AGAIN_MS;
-  do await sleep(LOOK_MS);
-  while (Date.now() < endMs && (await said()) === before);
+  const before = await messageOf();
+  const endMs = Date.now() + RECHECK_MS;
+  do await sleep(POLL_MS);
+  while (Date.now() < endMs && (await messageOf()) === before);
 }
 
 /** Restores a healthy cluster first. */
-async function playAll(context: TestContext, scene: Scene, moments: Moment[]): Promise<void> {
+async function runAll(context: TestContext, scene: Scene, moments: Moment[]): Promise<void> {
   const { cluster } = scene;
   // Where roles go, and who gives up its vote, is the same each time.
   await cluster.muster("n1", "cluster", "set", "LowerQuorumPriorityNodeID=2");
@@ -84,7 +84,7 @@ async function playAll(context: TestContext, scene: Scene, moments: Moment[]): P
     // Networks and findings take longer than nodes and roles.
     await cluster.until("all is healthy", async () => (await cluster.view("n1"))?.problems.length === 0);
     context.diagnostic(`${name}: all was well after ${((nowMs() - fromMs) / 1_000).toFixed(1)} s`);
-    await context.test(name, () => play(scene, moment));
+    await context.test(name, () => run(scene, moment));
   }
 }
 
@@ -105,7 +105,7 @@ describe("bad moments", { concurrency: CLUSTERS }, () => {
       try {
         await Scene.with({ hosts: 3, diskBytes: DISK_BYTES }, async (scene) => {
           resolve();
-          await playAll(context, scene, waiting!);
+          await runAll(context, scene, waiting!);
         });
       } finally {
         resolve();

@@ -23,14 +23,14 @@ describe("the owner loses a carrier", () => {
         (await scene.cluster.json<readonly ClusterEvent[]>("n1", "events", "--role", "web", "--level", "warning"))
           .map(({ text }) => text)
           .filter((text) => text.startsWith("Resource 'address' failed"));
-      const play = (name: string, fault: Fault, expect: "stays" | "moves"): Promise<unknown> =>
+      const run = (name: string, fault: Fault, expect: "stays" | "moves"): Promise<unknown> =>
         scene.scenario(context, { name, on: "owner", fault, expect, isUnnoticed: true });
 
-      await play("short flaps", flaps, "stays");
-      await play("the other link", faults.unpluggedOnSecond, "stays");
+      await run("short flaps", flaps, "stays");
+      await run("the other link", faults.unpluggedOnSecond, "stays");
       assert.deepEqual(await failures(), []);
 
-      await play("the link of the clients", faults.unplugged, "moves");
+      await run("the link of the clients", faults.unplugged, "moves");
       assert.match((await failures())[0] ?? "", /which has a failed adapter/);
     });
   });

@@ -31,8 +31,8 @@ describe("links and addresses of nodes change while roles run", () => {
       const owner = await scene.owner();
       const before = { epoch: (await cluster.view("n1"))?.epoch, generation: scene.client.lastReply!.generation };
       const fromMs = nowMs();
-      const ip = async (host: string, ...words: readonly string[]): Promise<void> => {
-        const { code, stderr } = await lab.host(host).run(["ip", ...words]);
+      const ip = async (host: string, ...args: readonly string[]): Promise<void> => {
+        const { code, stderr } = await lab.host(host).run(["ip", ...args]);
         assert.equal(code, 0, stderr);
       };
       const addressesOf = async (name: string): Promise<readonly string[]> =>

@@ -67,7 +67,7 @@ test("corosync is restarted if it stays alone while a majority exchanges heartbe
 test("a node that stalls while another one leaves keeps its roles", async () => {
   await Scene.with({ hosts: 5, profile: "slow" }, async (scene) => {
     await scene.untilWhole();
-    const { life, node } = scene.lastBeat;
+    const { copyId, node } = scene.lastBeat;
     const [leaving = ""] = scene.others(node).slice(-1);
     const resume = await faults.serviceStopped(scene, node);
     await faults.serviceKilled(scene, leaving);
@@ -77,6 +77,6 @@ test("a node that stalls while another one leaves keeps its roles", async () => 
     await scene.untilWhole();
     const wholeMs = nowMs();
     await scene.cluster.until("batch runs", async () => scene.lastBeat.atMs > wholeMs);
-    assert.equal(scene.lastBeat.life, life);
+    assert.equal(scene.lastBeat.copyId, copyId);
   });
 });

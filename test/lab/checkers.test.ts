@@ -7,7 +7,7 @@ import type { Heartbeat } from "./support/heartbeats.ts";
 import { checkLinearizable, list, register } from "./support/linearizability.ts";
 import type { ListInput, Operation, RegisterInput, RegisterOutput } from "./support/linearizability.ts";
 import { overlapMs, unexcusedAnswers, unexcusedHeartbeats } from "./support/pauses.ts";
-import type { MachinePause } from "./support/pauses.ts";
+import type { HostPause } from "./support/pauses.ts";
 
 /** A check that cannot fail is worth nothing: histories made by hand, good and bad ones. */
 
@@ -79,13 +79,13 @@ describe("what a client may see of a role", () => {
 
 describe("what a role without an address may report about itself", () => {
   const beats = (node: string, generation: number, ...times: number[]): Heartbeat[] =>
-    times.map((atMs) => ({ life: `${node}/${generation}`, node, generation, atMs }));
+    times.map((atMs) => ({ copyId: `${node}/${generation}`, node, generation, atMs }));
 
   it("is one life after the other", () => {
     const text = [...beats("n1", 1, 0, 20, 40), ...beats("n2", 2, 50, 70)]
       .map((beat) => `${JSON.stringify(beat)}\n`)
       .join("");
-    assert.deepEqual(checkHeartbeats(parseHeartbeats(`${text}{"life":`)), []);
+    assert.deepEqual(checkHeartbeats(parseHeartbeats(`${text}{"copyId":`)), []);
   });
 
   it("is not two at a time, and not an earlier generation later", () => {
@@ -224,16 +224,16 @@ describe("linearizability", () => {
 
 describe("the bounds of a machine's pause", () => {
   const bound = { waitMs: 2_000, continuesMs: 1_500 };
-  const pause: MachinePause = { node: "n1", fromMs: 1_000, toMs: 5_000, program: bound, address: bound };
+  const pause: HostPause = { node: "n1", fromMs: 1_000, toMs: 5_000, program: bound, address: bound };
   /** The old copy continues after the pause, until this time. */
   const beatsUntil = (lastMs: number): Heartbeat[] => [
-    { life: "old", node: "n1", generation: 1, atMs: 990 },
-    { life: "new", node: "n2", generation: 2, atMs: 3_200 },
-    { life: "old", node: "n1", generation: 1, atMs: 5_000 },
-    { life: "old", node: "n1", generation: 1, atMs: lastMs },
-    { life: "new", node: "n2", generation: 2, atMs: 9_000 },
+    { copyId: "old", node: "n1", generation: 1, atMs: 990 },
+    { copyId: "new", node: "n2", generation: 2, atMs: 3_200 },
+    { copyId: "old", node: "n1", generation: 1, atMs: 5_000 },
+    { copyId: "old", node: "n1", generation: 1, atMs: lastMs },
+    { copyId: "new", node: "n2", generation: 2, atMs: 9_000 },
   ];
-  const problems = (lastMs: number, change: Partial<MachinePause> = {}): number =>
+  const problems = (lastMs: number, change: Partial<HostPause> = {}): number =>
     checkHeartbeats(unexcusedHeartbeats(beatsUntil(lastMs), [{ ...pause, ...change }])).length;
 
   it("excuse an overlap within them, which is measured", () => {

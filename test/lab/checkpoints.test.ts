@@ -37,12 +37,12 @@ describe("files that follow a resource", () => {
       await write("n1", "key", SECRET);
       await shell(lab, "n1", `chown 1:2 ${DIRECTORY}/key && chmod 640 ${DIRECTORY}/key`);
       await cluster.muster("n1", "role", "create", "shop");
-      const words = ["--role", "shop", "--type", "Generic Application", "--checkpoints", DIRECTORY];
+      const args = ["--role", "shop", "--type", "Generic Application", "--checkpoints", DIRECTORY];
       // It reads its configuration at the start, as programs do, and writes something when it is stopped.
       const program =
         `trap "date +%N > ${DIRECTORY}/stopped; exit" TERM; ` +
         `cat ${DIRECTORY}/shop.conf > /run/seen; while :; do sleep 0.1; done`;
-      await cluster.muster("n1", "resource", "create", "shop", ...words, `CommandLine=sh -c '${program}'`);
+      await cluster.muster("n1", "resource", "create", "shop", ...args, `CommandLine=sh -c '${program}'`);
       await savedAfter(() => cluster.muster("n1", "role", "start", "shop", "--on", "n1"));
 
       await context.test("a change on the owner is there after a planned move", async () => {

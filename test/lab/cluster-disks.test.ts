@@ -45,16 +45,16 @@ async function addDisks(site: Site): Promise<void> {
 
 async function moveWhileBusy(site: Site): Promise<void> {
   const { cluster } = site;
-  const words = ["ledger", "--disk", `data:${PLACE}`, "--preferred-owners", HOSTS.join(",")];
-  await cluster.muster("n1", "role", "create", ...words, "--", "sh", "-c", WRITER);
+  const args = ["ledger", "--disk", `data:${PLACE}`, "--preferred-owners", HOSTS.join(",")];
+  await cluster.muster("n1", "role", "create", ...args, "--", "sh", "-c", WRITER);
   const file = join(site.shared, "cluster.yaml");
   writeFileSync(file, await cluster.muster("n1", "cluster", "export"));
   await cluster.muster("n1", "cluster", "diff", file);
   await cluster.muster("n1", "role", "move", "ledger", "--to", "n1");
   await sh(cluster.host("n1"), `systemd-run --unit shell -p WorkingDirectory=${PLACE} sleep infinity`);
   await sh(cluster.host("n1"), "systemd-run --unit container unshare --mount --propagation private sleep infinity");
-  const said = await cluster.muster("n1", "role", "move", "ledger", "--to", "n2");
-  assert.deepEqual(mountedOn(site), ["n2"], said);
+  const output = await cluster.muster("n1", "role", "move", "ledger", "--to", "n2");
+  assert.deepEqual(mountedOn(site), ["n2"], output);
   await cluster.until("both starts are on the disk", async () =>
     (await sh(cluster.host("n2"), `cat ${PLACE}/starts`)).endsWith("n1\nn2"),
   );

@@ -41,7 +41,7 @@ async function collideProcessIds({ cluster }: Site): Promise<void> {
   await sh(cluster.host("n2"), `sed -i '1s/.*/${other}/' ${PLACE}/postgresql/postmaster.pid; sync -f ${PLACE}`);
 }
 
-async function play(site: Site, server: DatabaseServer): Promise<void> {
+async function run(site: Site, server: DatabaseServer): Promise<void> {
   const { cluster } = site;
   const { local, remote, setUp } = CLIENTS[server];
   const query = (sql: string): Promise<string> => sh(cluster.host("n3"), `${remote} "${sql}"`);
@@ -50,8 +50,8 @@ async function play(site: Site, server: DatabaseServer): Promise<void> {
     await sh(host, `useradd --no-create-home --uid ${2_001 + at} ${USER}`);
   }
   await cluster.muster("n1", "disk", "add", "data", site.disk("data").id);
-  const words = ["--template", server, "--disk", `data:${PLACE}`, "--address", ADDRESS, "--user", USER];
-  await cluster.muster("n1", "role", "create", "db", ...words, "--preferred-owners", "n1,n2");
+  const args = ["--template", server, "--disk", `data:${PLACE}`, "--address", ADDRESS, "--user", USER];
+  await cluster.muster("n1", "role", "create", "db", ...args, "--preferred-owners", "n1,n2");
   await sh(cluster.host("n1"), `${local} "${setUp}"`);
   await query("insert into orders values (1)");
 
@@ -79,4 +79,4 @@ async function play(site: Site, server: DatabaseServer): Promise<void> {
 
 for (const server of IS_SAMPLE ? DATABASE_SERVERS.slice(0, 1) : DATABASE_SERVERS)
   test(`${server} keeps its commits through a move and a power cut, and never starts without its data`, () =>
-    Site.with(3, (site) => play(site, server)));
+    Site.with(3, (site) => run(site, server)));

@@ -93,18 +93,18 @@ const SMALL_DISKS: Readonly<Record<string, (scene: Scene, context: TestContext) 
     const [n1 = ""] = scene.names;
     const file = join(lab.host(n1).stateDirectory, "corosync", "corosync.conf");
     const log = join(lab.host(n1).stateDirectory, "nodes", n1, "service.log");
-    const told = (): number => readFileSync(log, "utf8").match(/corosync\.conf .*by hand/g)?.length ?? 0;
+    const reported = (): number => readFileSync(log, "utf8").match(/corosync\.conf .*by hand/g)?.length ?? 0;
     const before = readFileSync(file, "utf8");
     await cluster.muster(n1, "node", "stop");
     appendFileSync(file, "totem {\n  token: 99999\n}\n");
     await scene.untilWhole();
     assert.equal(readFileSync(file, "utf8"), before);
-    assert.equal(told(), 1);
+    assert.equal(reported(), 1);
     writeFileSync(file, "totem {\n  version: 2\n  cluster_name: another\n");
     await lab.kill(n1, "corosync -f", "SIGKILL");
     await scene.cluster.until("it is as it was", async () => readFileSync(file, "utf8") === before);
     await scene.untilWhole();
-    assert.equal(told(), 2);
+    assert.equal(reported(), 2);
     scene.check();
   },
 };

@@ -13,8 +13,8 @@ describe("a disk stands still", () => {
   test("three nodes, each with its own disk", async (context) => {
     await Scene.with({ hosts: 3, diskBytes: DISK_BYTES }, async (scene) => {
       await context.test("what makes a machine a node survives a power cut right after it has joined", async () => {
-        const mend = await breakDisk(scene.lab, scene.names.at(-1)!);
-        await mend();
+        const repair = await breakDisk(scene.lab, scene.names.at(-1)!);
+        await repair();
         await scene.untilWhole();
       });
 

@@ -28,16 +28,16 @@ interface Scene {
 
 interface Step extends Sampled {
   readonly name: string;
-  readonly play: (scene: Scene) => Promise<void>;
+  readonly run: (scene: Scene) => Promise<void>;
 }
 
-function joinWords({ site }: Scene, user: string, password: string = LAB_DOMAIN.password): string[] {
+function joinArgs({ site }: Scene, user: string, password: string = LAB_DOMAIN.password): string[] {
   const file = join(site.shared, "password");
   writeFileSync(file, password);
   return ["cluster", "join-domain", "lab.test", "--user", user, "--password-file", file];
 }
 
-function createWords(name: string, address: string): string[] {
+function createArgs(name: string, address: string): string[] {
   const disk = address === FILES ? "one:/var/lib/one" : "two:/var/lib/two";
   return ["role", "create", name, "--template", "file-server", "--disk", disk, "--address", address];
 }
@@ -48,18 +48,18 @@ async function addDisk({ site, cluster }: Scene, name: string): Promise<void> {
 }
 
 /** The command is refused, and neither the domain nor the cluster changes. CI leaves these out for time. */
-async function refuses({ cluster, domain }: Scene, words: readonly string[], message: RegExp): Promise<void> {
+async function refuses({ cluster, domain }: Scene, args: readonly string[], message: RegExp): Promise<void> {
   if (IS_SAMPLE) return;
   const api = cluster.api("n1");
-  const look = (): Promise<unknown> =>
+  const check = (): Promise<unknown> =>
     Promise.all([
       domain.computers(),
       api.get("/v1/domain"),
       api.get("/v1/resources").then((all) => (all as { name: string }[]).map(({ name }) => name)),
     ]);
-  const before = await look();
-  assert.match((await cluster.refused("n1", ...words)).message, message);
-  assert.deepEqual(await look(), before);
+  const before = await check();
+  assert.match((await cluster.refused("n1", ...args)).message, message);
+  assert.deepEqual(await check(), before);
 }
 
 /** Runs `body` while a program of all nodes is replaced by a script; "" = it is not installed. */
@@ -94,33 +94,33 @@ async function untilPasswordChanged({ cluster }: Scene, host: string): Promise<v
 const STEPS: readonly Step[] = [
   {
     name: "a join that cannot work is refused with the reason, and changes nothing",
-    async play(scene) {
+    async run(scene) {
       const { cluster, domain } = scene;
       await domain.addComputer("TAKEN", `CN=Computers,${BASE}`, true);
-      await refuses(scene, joinWords(scene, "Administrator", "wrong"), /refuses the logon .*Password incorrect/);
-      await refuses(scene, joinWords(scene, "bob"), /bob lacks the right Create Computer objects on CN=Computers/);
-      const words = joinWords(scene, "Administrator");
-      await refuses(scene, [...words, "--name", "taken"], /TAKEN is in use .* an enabled account/);
-      await refuses(scene, [...words, "--name", "dc"], /DC is in use .* not a member computer/);
-      await refuses(scene, [...words, "--name", "a-name-of-16-chr"], /at most 15/);
-      await refuses(scene, [...words, "--ou", `OU=Nowhere,${BASE}`], /the domain has no 'OU=Nowhere/);
-      await refuses(scene, words.with(2, "other.test"), /No controller of the domain other.test/);
-      await replacing(scene, LDBMODIFY, "", () => refuses(scene, words, /'ldbmodify' is not installed/));
-      await cluster.muster("n1", ...words, "--dry-run");
+      await refuses(scene, joinArgs(scene, "Administrator", "wrong"), /refuses the logon .*Password incorrect/);
+      await refuses(scene, joinArgs(scene, "bob"), /bob lacks the right Create Computer objects on CN=Computers/);
+      const args = joinArgs(scene, "Administrator");
+      await refuses(scene, [...args, "--name", "taken"], /TAKEN is in use .* an enabled account/);
+      await refuses(scene, [...args, "--name", "dc"], /DC is in use .* not a member computer/);
+      await refuses(scene, [...args, "--name", "a-name-of-16-chr"], /at most 15/);
+      await refuses(scene, [...args, "--ou", `OU=Nowhere,${BASE}`], /the domain has no 'OU=Nowhere/);
+      await refuses(scene, args.with(2, "other.test"), /No controller of the domain other.test/);
+      await replacing(scene, LDBMODIFY, "", () => refuses(scene, args, /'ldbmodify' is not installed/));
+      await cluster.muster("n1", ...args, "--dry-run");
       assert.equal(await domain.attribute("LAB$", "dn"), "");
     },
   },
   {
     name: "a user with full control of a prestaged account joins the cluster",
     isSampled: true,
-    async play(scene) {
+    async run(scene) {
       const { cluster, domain } = scene;
       await domain.tool(`ou add ${OU}`);
       const dn = await domain.addComputer("CLUS", OU, false);
-      const words = [...joinWords(scene, "bob"), "--name", "clus"];
-      await refuses(scene, words, /bob lacks the right Full control on CN=CLUS/);
+      const args = [...joinArgs(scene, "bob"), "--name", "clus"];
+      await refuses(scene, args, /bob lacks the right Full control on CN=CLUS/);
       await domain.grant("bob", FULL_CONTROL, dn);
-      await cluster.muster("n2", ...words);
+      await cluster.muster("n2", ...args);
       assert.equal(await domain.attribute("CLUS$", "userAccountControl"), "4096");
       const { accessPoint, joined } = await cluster.json<DomainView>("n1", "cluster", "domain");
       assert.deepEqual([accessPoint, joined?.workgroup, joined?.account], ["ActiveDirectoryAndDns", "LAB", "CLUS"]);
@@ -134,13 +134,13 @@ const STEPS: readonly Step[] = [
   {
     name: "the cluster creates the account of a new file server, and domain users log on after a move",
     isSampled: true,
-    async play(scene) {
+    async run(scene) {
       const { cluster, domain } = scene;
       await addDisk(scene, "one");
-      const words = [...createWords("files", FILES), "--preferred-owners", "n1,n2"];
-      await refuses(scene, words, /CLUS\$ lacks the right Create Computer objects on OU=Clusters/);
+      const args = [...createArgs("files", FILES), "--preferred-owners", "n1,n2"];
+      await refuses(scene, args, /CLUS\$ lacks the right Create Computer objects on OU=Clusters/);
       await domain.grant("CLUS$", CREATE_COMPUTERS, OU);
-      await cluster.muster("n1", ...words);
+      await cluster.muster("n1", ...args);
       assert.equal(await domain.attribute("FILES$", "dn"), `CN=FILES,${OU}`);
       assert.equal(await domain.addresses("files"), FILES);
       await cluster.muster("n1", "share", "add", "docs", "--write", "@LAB\\staff", "--read", "LAB\\bob");
@@ -161,7 +161,7 @@ const STEPS: readonly Step[] = [
   {
     name: "the permissions of domain users are kept, and a domain group takes over the folder of a deleted user",
     isSampled: true,
-    async play({ cluster, domain }) {
+    async run({ cluster, domain }) {
       for (const user of ["erin", "frank"]) await domain.tool(`user create ${user} ${LAB_DOMAIN.password}`);
       await cluster.muster("n1", "share", "add", "team");
       await cluster.muster("n1", "resource", "set", "files server", "Administrators=@LAB\\Domain Admins");
@@ -187,28 +187,26 @@ const STEPS: readonly Step[] = [
   },
   {
     name: "a role never takes the account or the DNS name of another machine",
-    async play(scene) {
+    async run(scene) {
       await addDisk(scene, "two");
       await scene.domain.grant("CLUS$", FULL_CONTROL, `CN=TAKEN,CN=Computers,${BASE}`);
-      await refuses(scene, createWords("taken", MORE), /TAKEN is in use .* an enabled account/);
+      await refuses(scene, createArgs("taken", MORE), /TAKEN is in use .* an enabled account/);
       await scene.domain.addRecord("printer", "10.77.0.99");
-      await refuses(scene, createWords("printer", MORE), /printer.lab.test is in use .* 10.77.0.99/);
-      await refuses(scene, createWords("clus", MORE), /name of the cluster/);
-      await replacing(scene, "/usr/sbin/winbindd", "", () =>
-        refuses(scene, createWords("more", MORE), /needs winbind/),
-      );
+      await refuses(scene, createArgs("printer", MORE), /printer.lab.test is in use .* 10.77.0.99/);
+      await refuses(scene, createArgs("clus", MORE), /name of the cluster/);
+      await replacing(scene, "/usr/sbin/winbindd", "", () => refuses(scene, createArgs("more", MORE), /needs winbind/));
     },
   },
   {
     name: "a prestaged account that is enabled between the check and the claim is not taken over",
-    async play(scene) {
+    async run(scene) {
       const { site, cluster, domain } = scene;
       const dn = await domain.addComputer("RACE", `CN=Computers,${BASE}`, false);
       await domain.grant("CLUS$", FULL_CONTROL, dn);
       const [waiting, go] = [join(site.shared, "waiting"), join(site.shared, "go")];
       const script = `touch ${waiting}; until [ -e ${go} ]; do sleep 0.1; done; exec /run/real "$@"`;
       await replacing(scene, LDBMODIFY, script, async () => {
-        const creating = cluster.refused("n1", ...createWords("race", MORE));
+        const creating = cluster.refused("n1", ...createArgs("race", MORE));
         await cluster.until("the account has been checked", async () => existsSync(waiting));
         await domain.tool("user enable 'RACE$'");
         const before = await domain.computers();
@@ -220,10 +218,10 @@ const STEPS: readonly Step[] = [
   },
   {
     name: "an existing role joins with a prestaged account, and two members share a node",
-    async play(scene) {
+    async run(scene) {
       const { site, cluster, domain } = scene;
       const more = "//more.lab.test/plans";
-      await cluster.muster("n1", ...createWords("more", MORE), "--no-domain", "--preferred-owners", "n2,n1");
+      await cluster.muster("n1", ...createArgs("more", MORE), "--no-domain", "--preferred-owners", "n2,n1");
       await cluster.muster(
         "n1",
         "share",
@@ -257,26 +255,26 @@ const STEPS: readonly Step[] = [
   },
   {
     name: "another node finishes a change of the cluster's password, wherever it was interrupted",
-    async play(scene) {
+    async run(scene) {
       const { cluster, domain } = scene;
-      const words = ["cluster", "change-domain-password"];
+      const args = ["cluster", "change-domain-password"];
       const lastSet = (): Promise<string> => domain.attribute("CLUS$", "pwdLastSet");
       for (const [script, hasChanged] of [
         ["exit 1", false],
         ['/run/real "$@"; exit 1', true],
       ] as const) {
         const before = await lastSet();
-        await replacing(scene, LDBMODIFY, script, () => cluster.refused("n1", ...words));
+        await replacing(scene, LDBMODIFY, script, () => cluster.refused("n1", ...args));
         assert.equal((await lastSet()) !== before, hasChanged);
-        await cluster.muster("n2", ...words);
+        await cluster.muster("n2", ...args);
         assert.notEqual(await lastSet(), before);
-        await cluster.muster("n1", ...words, "--dry-run");
+        await cluster.muster("n1", ...args, "--dry-run");
       }
     },
   },
   {
     name: "DNS follows the addresses of a role, also after a rotation of the cluster's keys",
-    async play({ cluster, domain }) {
+    async run({ cluster, domain }) {
       await cluster.muster("n1", "cluster", "rotate-keys", "--timeout", "110s");
       const create = ["resource", "create", "second", "--role", "files", "--type", "IP Address", "Address=10.77.0.63"];
       await cluster.muster("n1", ...create);
@@ -287,7 +285,7 @@ const STEPS: readonly Step[] = [
   },
   {
     name: "without a controller a role warns, stays, starts on another node and accepts tickets",
-    async play(scene) {
+    async run(scene) {
       const { site, cluster, domain } = scene;
       await checkLogons(scene);
       await cluster.lab.cut("dc", { from: "n1" });
@@ -309,7 +307,7 @@ const STEPS: readonly Step[] = [
   },
   {
     name: "accounts that an administrator has reset are reported, and joining again repairs them",
-    async play(scene) {
+    async run(scene) {
       const { cluster, domain } = scene;
       for (const name of ["FILES", "CLUS"])
         for (const round of [1, 2])
@@ -319,7 +317,7 @@ const STEPS: readonly Step[] = [
       // A change of the names makes the cluster log on.
       await cluster.muster("n1", "role", "stop", "files");
       await untilProblem(scene, /refuses the logon of CLUS/);
-      await cluster.muster("n1", ...joinWords(scene, "bob"));
+      await cluster.muster("n1", ...joinArgs(scene, "bob"));
       await cluster.muster("n1", "role", "join-domain", "files");
       const lastSet = (): Promise<string> => domain.attribute("FILES$", "pwdLastSet");
       const first = await lastSet();
@@ -331,7 +329,7 @@ const STEPS: readonly Step[] = [
   },
   {
     name: "deleting a role without a controller reports what is left in the domain",
-    async play({ cluster, domain }) {
+    async run({ cluster, domain }) {
       await cluster.muster("n1", "role", "join-domain", "more");
       await cluster.lab.cut("dc");
       const { stderr } = await cluster.try("n1", "role", "delete", "more", "--force");
@@ -342,14 +340,14 @@ const STEPS: readonly Step[] = [
   },
   {
     name: "the cluster leaves after its roles, and can join under a new account with its own address",
-    async play(scene) {
+    async run(scene) {
       const { cluster, domain } = scene;
       await refuses(scene, ["cluster", "leave-domain"], /role 'files' is in the domain/);
       await cluster.muster("n1", "role", "leave-domain", "files");
       await cluster.muster("n1", "cluster", "leave-domain");
       assert.equal((await cluster.json<DomainView>("n1", "cluster", "domain")).accessPoint, "None");
       await cluster.muster("n1", "role", "create", "Cluster Group", "GroupType=1", "--address", "10.77.0.60");
-      await cluster.muster("n1", ...joinWords(scene, "LAB\\Administrator"), "--ou", OU);
+      await cluster.muster("n1", ...joinArgs(scene, "LAB\\Administrator"), "--ou", OU);
       assert.equal(await domain.attribute("LAB$", "dn"), `CN=LAB,${OU}`);
       assert.equal(await domain.addresses("lab"), "10.77.0.60");
       await cluster.muster("n1", "cluster", "leave-domain");
@@ -363,7 +361,7 @@ test("Active Directory", (context) =>
     2,
     async (site) => {
       const scene = { site, cluster: site.cluster, domain: new LabDomain(site.cluster.lab) };
-      for (const { name, play } of sampleOf(STEPS)) await context.test(name, () => play(scene));
+      for (const { name, run } of sampleOf(STEPS)) await context.test(name, () => run(scene));
     },
     true,
   ));

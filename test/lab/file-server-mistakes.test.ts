@@ -121,7 +121,7 @@ const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
 };
 
 test("a file server refuses, repairs or reports mistakes", { skip: IS_SAMPLE }, (context) => {
-  const play = async (site: Site): Promise<void> => {
+  const run = async (site: Site): Promise<void> => {
     const { cluster } = site;
     await site.disk("data").attach(cluster.host("n1"));
     await cluster.muster("n1", "disk", "add", "data", site.disk("data").id);
@@ -130,5 +130,5 @@ test("a file server refuses, repairs or reports mistakes", { skip: IS_SAMPLE }, 
     await cluster.muster("n1", "share", "add", "docs");
     for (const [name, step] of Object.entries(STEPS)) await context.test(name, () => step(site));
   };
-  return Site.with(1, play, true);
+  return Site.with(1, run, true);
 });

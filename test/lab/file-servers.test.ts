@@ -144,8 +144,8 @@ test("the tasks of docs/how-to/file-servers.md work as they are written", () =>
 async function createServer(site: Site, role: string, disk: string, address: string): Promise<void> {
   const { cluster } = site;
   await addDisk(site, disk);
-  const words = ["--template", "file-server", "--disk", disk, "--address", address, "--preferred-owners", "n2,n1"];
-  await cluster.muster("n1", "role", "create", role, ...words);
+  const args = ["--template", "file-server", "--disk", disk, "--address", address, "--preferred-owners", "n2,n1"];
+  await cluster.muster("n1", "role", "create", role, ...args);
   await withPassword(cluster, ["share", "user", "add", "alice", "--role", role], role === "files" ? PASSWORD : "other");
   await cluster.muster("n1", "share", "add", "docs", "--role", role);
   await cluster.muster("n1", "share", "add", "builds", "--role", role, "--protocol", "nfs", "--read", "10.77.0.0/24");
@@ -154,8 +154,8 @@ async function createServer(site: Site, role: string, disk: string, address: str
 async function changesByHand(site: Site): Promise<void> {
   const { cluster } = site;
   const owner = cluster.host("n2");
-  const refusal = async (...words: string[]): Promise<string> =>
-    (await cluster.refused("n1", "share", "add", ...words, "--role", "files")).message;
+  const refusal = async (...args: string[]): Promise<string> =>
+    (await cluster.refused("n1", "share", "add", ...args, "--role", "files")).message;
   await sh(owner, "ln -s /etc /srv/data/link; useradd --no-create-home carol");
   assert.match(await refusal("bad", "--path", "/etc"), /inside a disk or volume of the role: \/srv\/data/);
   assert.match(await refusal("bad", "--path", "link/ssl"), /was not added.*symbolic link/);

@@ -35,11 +35,11 @@ describe("what a node finds wrong with itself", () => {
       await untilReported("nothing is broken", () => all(null, "well", "atRisk"));
 
       await context.test("a firewall without the port for datagrams", async () => {
-        const mend = await datagramsBlocked(scene, "n3");
+        const repair = await datagramsBlocked(scene, "n3");
         await untilReported("all know it", () => all(/do not reach n3[^\n]*3344/, "broken"));
         const events = await cluster.api("n1").get<ClusterEvent[]>("/v1/events?level=warning");
         assert.ok(events.some(({ code, node }) => code === EventCatalogue.NodeProblem.code && node === "n3"));
-        await mend?.();
+        await repair?.();
         await untilReported("it is over", () => all(null, "well", "atRisk"));
       });
 

@@ -171,7 +171,7 @@ const PARTIAL: readonly Scenario[] = [
   {
     name: "the owner does not hear one other node, which hears it",
     on: "owner",
-    fault: faults.oneWayFromOne,
+    fault: faults.oneDirectionFromOne,
     expect: "either",
     isStable: true,
   },

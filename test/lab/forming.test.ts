@@ -17,7 +17,7 @@ const OWN = "10.77.0.100";
 const MUSTER = fileURLToPath(new URL("../../bin/muster.js", import.meta.url));
 
 /** What `status` prints beside the answer, which is another node's when this one is in no view. */
-async function talkOf(cluster: LabCluster, host: string): Promise<string> {
+async function notesOf(cluster: LabCluster, host: string): Promise<string> {
   return (await cluster.try(host, "status")).stderr;
 }
 
@@ -33,7 +33,7 @@ describe("machines form a cluster", () => {
         const key = `key "lab" { algorithm hmac-sha256; secret "${randomBytes(32).toString("base64")}"; };\n`;
         for (const { name } of lab.hosts)
           await lab.host(name).run(["sh", "-ec", "umask 077; cat > /etc/muster/dns.key"], { input: key });
-        const create = (...words: string[]): string[] => ["cluster", "create", "office", ...words];
+        const create = (...args: string[]): string[] => ["cluster", "create", "office", ...args];
         const dns = ["--dns", "DnsZone=example.test", "DnsServer=10.77.0.9", "TsigKeyFile=/etc/muster/dns.key"];
         for (const wrong of [
           ["--address", OWN],
@@ -85,13 +85,13 @@ describe("machines form a cluster", () => {
       await cluster.untilUp("n1", 2);
       await cluster.muster("n1", "node", "evict", "n3", "--force");
       await cluster.muster("n3", "node", "start");
-      let said = "";
+      let output = "";
       await cluster.until(
         "n3 says that it was evicted",
-        async () => /evicted/.test((said = await talkOf(cluster, "n3"))),
-        () => said,
+        async () => /evicted/.test((output = await notesOf(cluster, "n3"))),
+        () => output,
       );
-      assert.match(said, /muster node reset/);
+      assert.match(output, /muster node reset/);
       const tables = async (host: string): Promise<string> =>
         (await lab.host(host).run(["nft", "list", "tables"])).stdout;
       assert.match(await tables("n3"), /muster_/);
@@ -119,13 +119,13 @@ describe("machines form a cluster", () => {
       await cluster.untilUp("n1", 3);
       const { epoch } = (await cluster.view("n1"))!;
       await cluster.muster("n3", "node", "start");
-      let said = "";
+      let output = "";
       await cluster.until(
         "n3 says who has its place",
-        async () => (said = await talkOf(cluster, "n3")).includes("n4 has replaced it"),
-        () => said,
+        async () => (output = await notesOf(cluster, "n3")).includes("n4 has replaced it"),
+        () => output,
       );
-      assert.match(said, /muster node reset/);
+      assert.match(output, /muster node reset/);
       assert.equal((await cluster.view("n1"))!.epoch, epoch, "the others did not notice it");
     });
   });
@@ -148,8 +148,8 @@ describe("machines form a cluster", () => {
   test("a dry run of joining, stopping, cleaning and starting prints the plan, and changes nothing", async () => {
     await withLab({ hosts: 2, logs: LOGS }, async (lab) => {
       const cluster = await LabCluster.create(lab, { nodes: ["n1"] });
-      const dry = <Facts>(host: string, ...words: string[]): Promise<Facts & { readonly steps: readonly string[] }> =>
-        cluster.json(host, ...words, "--dry-run");
+      const dry = <Facts>(host: string, ...args: string[]): Promise<Facts & { readonly steps: readonly string[] }> =>
+        cluster.json(host, ...args, "--dry-run");
       const running = await cluster.refused("n1", "node", "start", "--dry-run");
       assert.equal(running.code, "MUSTER_SERVICE_RUNS");
       const alone = await dry<{ readonly runs: boolean; readonly plan: unknown }>("n1", "node", "stop");
@@ -230,7 +230,7 @@ describe("machines form a cluster", () => {
           );
         assert.equal(code, 0, stderr);
       };
-      const start = async (name: string, ...words: string[]): Promise<void> => {
+      const start = async (name: string, ...args: string[]): Promise<void> => {
         const { code, stderr } = await lab
           .host(name)
           .run(
@@ -238,7 +238,7 @@ describe("machines form a cluster", () => {
               "sh",
               "-ec",
               `PATH=/run/fake:$PATH exec ${process.execPath} --disable-warning=ExperimentalWarning ${MUSTER} ` +
-                `node start ${words.join(" ")}`,
+                `node start ${args.join(" ")}`,
             ],
             { timeoutMs: 90_000 },
           );
@@ -283,7 +283,7 @@ describe("machines form a cluster", () => {
         "IdentityFile=/run/none",
       );
       assert.ok(refused.message.includes(address));
-      const said = await cluster.muster(
+      const output = await cluster.muster(
         "n1",
         "node",
         "add",
@@ -293,7 +293,7 @@ describe("machines form a cluster", () => {
         "IdentityFile=/run/ssh/client",
       );
       await cluster.untilUp("n1", 2);
-      assert.doesNotMatch(said, /muster-join|token/i);
+      assert.doesNotMatch(output, /muster-join|token/i);
       assert.equal((await lab.host("n2").run(["cat", "/run/ssh/words"])).stdout.trim(), "node join -");
     });
   });

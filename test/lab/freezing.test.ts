@@ -40,9 +40,9 @@ class Roles {
 
   async create(): Promise<void> {
     const { cluster, shared } = this.site;
-    const words = (role: string): string[] => [process.execPath, "--no-warnings", PROGRAM, join(shared, role)];
+    const argsOf = (role: string): string[] => [process.execPath, "--no-warnings", PROGRAM, join(shared, role)];
     for (const host of cluster.lab.hosts) {
-      writeUnit(host, "beats.service", `ExecStart=${words("service").join(" ")}`, "ExecStop=/bin/true");
+      writeUnit(host, "beats.service", `ExecStart=${argsOf("service").join(" ")}`, "ExecStop=/bin/true");
       await sh(host, "mkdir /sys/fs/cgroup/elsewhere; systemctl daemon-reload");
       // The agent uses su, and pam_systemd would move its daemon into a login session.
       await sh(host, "sed -i /pam_systemd/d /etc/pam.d/common-session");
@@ -67,13 +67,13 @@ class Roles {
     await create(
       "application",
       "Generic Application",
-      { CommandLine: words("application").join(" "), ...check },
+      { CommandLine: argsOf("application").join(" "), ...check },
       strict,
     );
     await create("service", "Generic Service", { ServiceName: "beats" });
-    const [binfile, ...options] = words("agent");
+    const [binfile, ...options] = argsOf("agent");
     await create("agent", "ocf:heartbeat:anything", { binfile, cmdline_options: options.join(" ") });
-    const leave = `sh -c 'sleep 0.5; echo $$ > /sys/fs/cgroup/elsewhere/cgroup.procs; exec ${words(STRAY).join(" ")}'`;
+    const leave = `sh -c 'sleep 0.5; echo $$ > /sys/fs/cgroup/elsewhere/cgroup.procs; exec ${argsOf(STRAY).join(" ")}'`;
     await create(STRAY, "Generic Application", { CommandLine: leave });
   }
 
@@ -98,8 +98,8 @@ class Roles {
     for (const role of ROLES) {
       const expected = role === STRAY ? /has left its control group/ : /its programs are frozen/;
       let text = "";
-      const look = async (): Promise<boolean> => expected.test((text = (await show(role)).failoverTime?.text ?? ""));
-      await cluster.until(`${role} shows its failover time`, look, () => text);
+      const check = async (): Promise<boolean> => expected.test((text = (await show(role)).failoverTime?.text ?? ""));
+      await cluster.until(`${role} shows its failover time`, check, () => text);
     }
   }
 
@@ -126,16 +126,16 @@ class Roles {
 
 interface Scenario extends Sampled {
   readonly name: string;
-  readonly play: (roles: Roles) => Promise<void>;
+  readonly run: (roles: Roles) => Promise<void>;
 }
 
 const SCENARIOS: readonly Scenario[] = [
   {
     name: "a short loss of the majority freezes all programs, and kills none",
     isSampled: true,
-    async play(roles) {
+    async run(roles) {
       const { cluster } = roles.site;
-      const lives = ROLES.map((role) => roles.beats(role).at(-1)!.life);
+      const lives = ROLES.map((role) => roles.beats(role).at(-1)!.copyId);
       const cutMs = nowMs();
       await Promise.all(["n1", "n2", "n3"].map((node) => cluster.lab.cut(node)));
       await sleep(3_000);
@@ -144,7 +144,7 @@ const SCENARIOS: readonly Scenario[] = [
       // The health check is repeated after the thaw.
       await sleep(2_500);
       assert.deepEqual(
-        ROLES.map((role) => roles.beats(role).at(-1)!.life),
+        ROLES.map((role) => roles.beats(role).at(-1)!.copyId),
         lives,
       );
       for (const role of ROLES) {
@@ -160,7 +160,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: "the promised programs of a node that is cut off start elsewhere before they are killed",
     isSampled: true,
-    async play(roles) {
+    async run(roles) {
       const { lab } = roles.site.cluster;
       await lab.cut("n2");
       const pauses = await roles.pausesAfterLossOf("n2");
@@ -171,7 +171,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "a node that returns after the takeover kills its frozen programs without thawing them",
-    async play(roles) {
+    async run(roles) {
       const { lab } = roles.site.cluster;
       await lab.cut("n2");
       await roles.pausesAfterLossOf("n2", ["application"]);
@@ -181,7 +181,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: "a node that hears from the lease alone that it was left out stops its programs at once, and reports it",
     isSampled: true,
-    async play(roles) {
+    async run(roles) {
       const { cluster } = roles.site;
       const sinceMs = Date.now();
       // Only corosync is cut off, so the log of n2 learns nothing.
@@ -200,11 +200,11 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: "on hold, a pause of all nodes or of the owner costs no role and no service its process",
     isSampled: true,
-    async play(roles) {
+    async run(roles) {
       const { cluster } = roles.site;
       const { lab } = cluster;
       const processes = (): unknown => [
-        ROLES.map((role) => roles.beats(role).at(-1)!.life),
+        ROLES.map((role) => roles.beats(role).at(-1)!.copyId),
         lab.hosts.map((host) => host.processId(SERVICE_PATTERN)),
       ];
       const before = processes();
@@ -237,7 +237,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "a service survives stalls while it starts",
-    async play(roles) {
+    async run(roles) {
       const { cluster } = roles.site;
       const host = cluster.host("n3");
       await sh(host, "systemctl stop muster; systemctl start --no-block muster");
@@ -255,7 +255,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "the lease thread freezes the programs of a monitor that hangs",
-    async play(roles) {
+    async run(roles) {
       const { lab } = roles.site.cluster;
       await Promise.all([lab.kill("n2", MONITOR, "SIGSTOP"), lab.cut("n2")]);
       await roles.pausesAfterLossOf("n2");
@@ -264,7 +264,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "a machine whose kernel still answers gets the long wait",
-    async play(roles) {
+    async run(roles) {
       const { lab } = roles.site.cluster;
       await lab.pause("n2");
       await sleep(4_000);
@@ -277,7 +277,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: "a process outside the unit is killed when systemd kills the monitor and its guard with the service",
     isSampled: true,
-    async play(roles) {
+    async run(roles) {
       const host = roles.site.cluster.host("n2");
       // A restarted service would kill it too, but too late on a busy machine.
       const dropIn = "/run/systemd/system/muster.service.d";
@@ -294,10 +294,10 @@ test("frozen programs", (t) =>
   Site.with(3, async (site) => {
     const roles = new Roles(site);
     await roles.create();
-    for (const { name, play } of sampleOf(SCENARIOS))
+    for (const { name, run } of sampleOf(SCENARIOS))
       await t.test(name, async () => {
         await roles.gatherOn("n2");
-        await play(roles);
+        await run(roles);
         await roles.untilWhole();
         for (const role of ROLES) roles.beats(role);
       });

@@ -29,7 +29,7 @@ async function corosyncToken(scene: Scene, name: string): Promise<number> {
 /** Until every node and its corosync act by this token, and then until no node waits by the former one. */
 async function untilFollowed(scene: Scene, tokenMs: number): Promise<void> {
   let seen: unknown;
-  const tell = (): string => JSON.stringify(seen);
+  const explain = (): string => JSON.stringify(seen);
   const leases = (): Promise<LeaseView[]> =>
     Promise.all(scene.names.map((name) => scene.cluster.api(name).get<LeaseView>("/v1/lease")));
   await scene.cluster.until(
@@ -40,7 +40,7 @@ async function untilFollowed(scene: Scene, tokenMs: number): Promise<void> {
       seen = { now, engines };
       return [...now, ...engines].every((one) => one === tokenMs);
     },
-    tell,
+    explain,
   );
   await scene.cluster.until(
     "nobody is waited for by the former token",
@@ -49,7 +49,7 @@ async function untilFollowed(scene: Scene, tokenMs: number): Promise<void> {
       seen = now.map((lease) => lease.waitingTokenMs);
       return now.every((lease) => lease.waitingTokenMs === tokenMs && lease.leaseMs === Math.ceil(1.5 * tokenMs));
     },
-    tell,
+    explain,
   );
 }
 
@@ -71,8 +71,8 @@ async function change(
   const gaps = await gapsOfLeases(scene);
   const fromMs = nowMs();
   const before = scene.client.lastReply!.generation;
-  const said = await scene.cluster.try(name, "cluster", "set", ...properties);
-  assert.match(`${said.stdout}${said.stderr}`, new RegExp(`\\b${tokenMs} ms`));
+  const output = await scene.cluster.try(name, "cluster", "set", ...properties);
+  assert.match(`${output.stdout}${output.stderr}`, new RegExp(`\\b${tokenMs} ms`));
   await untilFollowed(scene, tokenMs);
   const settledMs = nowMs() - fromMs;
   await sleep(WATCH_MS);

@@ -61,8 +61,8 @@ describe("on hold", () => {
           goesOn(one, scene, "released without the owner", async () => {
             const heal = await faults.partitioned(([first = "", ...rest]) => [[first], rest])(scene, owner);
             await sleep(WORK_MS / 2);
-            const said = await scene.cluster.try(other, "cluster", "release");
-            assert.match(`${said.stdout}${said.stderr}`, new RegExp(`muster node declare-off ${owner}`));
+            const output = await scene.cluster.try(other, "cluster", "release");
+            assert.match(`${output.stdout}${output.stderr}`, new RegExp(`muster node declare-off ${owner}`));
             await sleep(WORK_MS / 2);
             assert.equal((await scene.cluster.group(other, "web")).state, "StateUnknown");
             await heal?.();

@@ -19,10 +19,11 @@ test("an idle node sends little and is woken seldom", async (context) => {
     await sleep(SETTLE_MS);
     const nodes = await activityOf(lab.hosts, SECONDS, (line) => (line === "" ? null : "node"));
     for (const { packets, wakeUps } of nodes) {
-      const said = `${packets.map((count) => count.toFixed(0)).join(" and ")} packets, ${wakeUps.toFixed(0)} wake-ups`;
-      context.diagnostic(said);
-      assert.ok(Math.max(...packets) <= PACKETS_MAX, said);
-      assert.ok(wakeUps <= WAKE_UPS_MAX, said);
+      const counts = packets.map((count) => count.toFixed(0)).join(" and ");
+      const output = `${counts} packets, ${wakeUps.toFixed(0)} wake-ups`;
+      context.diagnostic(output);
+      assert.ok(Math.max(...packets) <= PACKETS_MAX, output);
+      assert.ok(wakeUps <= WAKE_UPS_MAX, output);
     }
   });
 });

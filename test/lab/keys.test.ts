@@ -47,8 +47,8 @@ async function addSecrets(cluster: LabCluster): Promise<() => string[]> {
 async function checkRemovedNode(cluster: LabCluster, newToken: string): Promise<void> {
   const host = cluster.host("n4");
   await cluster.lab.powerOn("n4");
-  const curl = async (...words: readonly string[]): Promise<string> => {
-    const { stdout, stderr } = await host.run(["curl", "-sS", "-w", "\n%{http_code}", ...words]);
+  const curl = async (...args: readonly string[]): Promise<string> => {
+    const { stdout, stderr } = await host.run(["curl", "-sS", "-w", "\n%{http_code}", ...args]);
     return `${stderr}${stdout}`;
   };
   const bearer = (token: string): string[] => ["-H", `Authorization: Bearer ${token}`];

@@ -19,11 +19,11 @@ const UNIT_FILE = "/etc/systemd/system/hello.service";
 /** @param wrapper words that run the command. @returns the lab, which is deleted after the test */
 async function up(
   context: TestContext,
-  words: readonly string[],
+  args: readonly string[],
   wrapper: readonly string[] = [],
 ): Promise<{ lab: Lab; hasSystemd: boolean; stderr: string }> {
   const name = uniqueLabName();
-  const [program, ...rest] = [...wrapper, process.execPath, MUSTER, "lab", "up", "--json", "--name", name, ...words];
+  const [program, ...rest] = [...wrapper, process.execPath, MUSTER, "lab", "up", "--json", "--name", name, ...args];
   const { status, stdout, stderr } = spawnSync(program!, rest, { encoding: "utf8", timeout: LIMIT_MS });
   assert.equal(status, 0, stderr);
   const lab = await Lab.open(name);
@@ -32,9 +32,9 @@ async function up(
   return { lab, hasSystemd: (JSON.parse(stdout) as { hasSystemd: boolean }).hasSystemd, stderr };
 }
 
-async function output(lab: Lab, host: string, ...words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await lab.host(host).run(words, { timeoutMs: LIMIT_MS });
-  assert.equal(code, 0, `${words.join(" ")}: ${stdout}${stderr}`);
+async function output(lab: Lab, host: string, ...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await lab.host(host).run(args, { timeoutMs: LIMIT_MS });
+  assert.equal(code, 0, `${args.join(" ")}: ${stdout}${stderr}`);
   return stdout.trim();
 }
 

@@ -77,15 +77,15 @@ async function datagramArrives(from: LabHost, to: LabHost): Promise<boolean> {
     'const s = require("dgram").createSocket("udp4"); s.on("message", () => { console.log("got"); ' +
     'process.exit(0); }); s.bind(9000, () => console.log("bound"));';
   const child = to.spawn(["node", "-e", receiver]);
-  let said = "";
-  child.stdout!.on("data", (piece: Buffer) => (said += piece.toString()));
+  let output = "";
+  child.stdout!.on("data", (piece: Buffer) => (output += piece.toString()));
   try {
-    await until("the receiver is bound", () => said.includes("bound"));
-    for (let attempt = 0; attempt < 5 && !said.includes("got"); attempt++) {
+    await until("the receiver is bound", () => output.includes("bound"));
+    for (let attempt = 0; attempt < 5 && !output.includes("got"); attempt++) {
       await from.run(["bash", "-c", `echo hello > /dev/udp/${to.addresses[0]!.ipv4}/9000`]);
       await sleep(20);
     }
-    return said.includes("got");
+    return output.includes("got");
   } finally {
     child.kill("SIGKILL");
   }
@@ -544,9 +544,9 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
   it("is used from the command line", async () => {
     const name = uniqueLabName();
     const muster = (
-      ...words: readonly string[]
+      ...args: readonly string[]
     ): { readonly code: number | null; readonly stdout: string; readonly stderr: string } => {
-      const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, "bin/muster.js"), "lab", ...words], {
+      const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, "bin/muster.js"), "lab", ...args], {
         encoding: "utf8",
         timeout: 30_000,
       });
@@ -623,9 +623,10 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
   });
 
   it("prints the state of the hosts when a test fails", async () => {
-    const said: string[] = [];
+    const output: string[] = [];
     const write = process.stderr.write.bind(process.stderr);
-    process.stderr.write = ((text: string | Uint8Array) => said.push(String(text)) > 0) as typeof process.stderr.write;
+    process.stderr.write = ((text: string | Uint8Array) =>
+      output.push(String(text)) > 0) as typeof process.stderr.write;
     const problem = new Error("as wanted");
     try {
       const failed = withLab({ hosts: 2, logs: ["/var/lib/muster/*.log", "/run/*.log"] }, async (lab) => {
@@ -639,7 +640,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
     } finally {
       process.stderr.write = write;
     }
-    const text = said.join("");
+    const text = output.join("");
     for (const wanted of [/host n1: off/, /kept words/, /host n2: paused/, /paused words/]) assert.match(text, wanted);
   });
 

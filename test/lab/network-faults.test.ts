@@ -75,7 +75,7 @@ const SCENARIOS: readonly Scenario[] = [
   {
     name: "the owner does not hear another node, which hears it",
     on: "owner",
-    fault: faults.oneWayFromOne,
+    fault: faults.oneDirectionFromOne,
     expect: "either",
     isStable: true,
   },

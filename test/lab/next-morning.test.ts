@@ -23,8 +23,8 @@ describe("the next morning", () => {
       await cluster.muster(first, "role", "create", "talker", "--", "sh", "-c", "while :; do echo here; sleep 1; done");
       const { ownerNode: lost = "" } = await cluster.untilOnline(first, "talker");
       const other = scene.others(lost!)[0]!;
-      const said = async (name: string, ...words: readonly string[]): Promise<readonly ClusterEvent[]> =>
-        cluster.json<readonly ClusterEvent[]>(name, "events", ...HOUR, ...words);
+      const messageOf = async (name: string, ...args: readonly string[]): Promise<readonly ClusterEvent[]> =>
+        cluster.json<readonly ClusterEvent[]>(name, "events", ...HOUR, ...args);
 
       const undo = await faults.cutOff(scene, lost!);
       await cluster.untilOnline(other, "talker", { notOn: lost! });
@@ -32,7 +32,7 @@ describe("the next morning", () => {
       context.diagnostic(`on ${other}, while ${lost} is cut off:\n${stdout}${stderr}`);
       assert.match(stderr, new RegExp(`${lost} does not answer: its own events are missing`));
       await cluster.until("it writes down that it is alone", async () =>
-        (await said(lost!)).some(({ code, text }) => code === QuorumLost.code && text.includes("talker")),
+        (await messageOf(lost!)).some(({ code, text }) => code === QuorumLost.code && text.includes("talker")),
       );
       const alone = await cluster.try(lost!, "events", "--lines", "5");
       context.diagnostic(`on ${lost}:\n${alone.stdout}${alone.stderr}`);
@@ -45,12 +45,12 @@ describe("the next morning", () => {
       await cluster.until(
         "all tell the same",
         async () => {
-          stories = (await Promise.all(scene.names.map((name) => said(name)))).map(shown);
+          stories = (await Promise.all(scene.names.map((name) => messageOf(name)))).map(shown);
           return stories.every((story) => JSON.stringify(story) === JSON.stringify(stories[0]));
         },
         () => stories.map((story) => story.slice(-25).join("\n")).join("\n\n"),
       );
-      const before = await said(first);
+      const before = await messageOf(first);
       for (const code of [NodeDown.code, QuorumLost.code])
         assert.ok(
           before.some((event) => event.code === code && event.node === lost),
@@ -78,7 +78,7 @@ describe("the next morning", () => {
       const { restartedMs } = await cluster.json<PastView>(first, ...dark);
       assert.ok(restartedMs !== null && restartedMs > darkMs, "nobody knows how it was while no node ran");
       for (const name of scene.names) {
-        const known = shown(await said(name));
+        const known = shown(await messageOf(name));
         assert.deepEqual(
           shown(before).filter((event) => !known.includes(event)),
           [],

@@ -7,7 +7,7 @@ import { sh } from "../support/sh.ts";
 import { musterPackage, previousPackage } from "./support/muster-package.ts";
 import { inHost } from "./support/units.ts";
 import { checkEvidence, describeEvidence } from "./support/update-evidence.ts";
-import { BUSY_MACHINE, FEW_ROLES, UpdateSite } from "./support/update-site.ts";
+import { BUSY_HOST, FEW_ROLES, UpdateSite } from "./support/update-site.ts";
 
 /** Follows docs/how-to/upgrading.md with the unchanged packages of the previous release and of this tree. */
 
@@ -34,7 +34,7 @@ test("an update run upgrades the previous release, and clients notice only the p
     assert.equal(await level(), PROTOCOL_VERSION);
     const evidence = await site.evidence();
     for (const line of describeEvidence(evidence).split("\n")) context.diagnostic(line);
-    checkEvidence(evidence, BUSY_MACHINE);
+    checkEvidence(evidence, BUSY_HOST);
   };
   await UpdateSite.with(FEW_ROLES, upgrade, previous);
 });

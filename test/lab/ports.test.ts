@@ -11,10 +11,10 @@ import { VOLUME_PORT, VOLUME_SERVER } from "../../src/model/volumes.ts";
 import { MIGRATION_PORTS } from "../../src/qemu/migration.ts";
 import { HowTo } from "../files/how-to.ts";
 import { untilServing } from "../files/scale-out.ts";
-import { MachineSite } from "../machines/support/site.ts";
 import { sh } from "../storage/rounds/commands.ts";
 import { PROFILE } from "../storage/rounds/database.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
+import { VmSite } from "../vms/support/site.ts";
 import { prepareHost } from "../volumes/ceph.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { assertListenersDocumented } from "./support/listeners.ts";
@@ -146,11 +146,11 @@ test(
   "a node with both kinds of file server and an incoming machine listens on documented ports, and filters them",
   { skip },
   (context) =>
-    MachineSite.with({ hasSystemd: true }, async (site) => {
+    VmSite.with({ hasSystemd: true }, async (site) => {
       const { cluster, lab } = site;
       await new HowTo(cluster, "scale-out-file-server.md").run("Create the server");
       await untilServing(cluster, 3);
-      const source = lab.host(await site.start(await site.createMachine("vm", { disk: "volume" })));
+      const source = lab.host(await site.start(await site.createVm("vm", { disk: "volume" })));
       const target = lab.hosts.find((host) => host !== source)!;
       const disk = new SharedDisk(join(site.shared, "nas.disk"));
       context.after(() => disk.close());

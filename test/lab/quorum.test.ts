@@ -17,7 +17,7 @@ import type { Kind } from "./support/witnesses.ts";
 const KINDS: readonly Kind[] = ["none", "fileShare", "daemon", "cloud"];
 const named = (kind: Kind): string => (kind === "none" ? "no witness" : kind);
 
-function play(
+function run(
   context: TestContext,
   scene: Scene,
   name: string,
@@ -52,21 +52,21 @@ async function twoNodes(context: TestContext, scene: Scene, witnesses: Witnesses
   // Both sides hear the witness and the client.
   for (const kind of KINDS) {
     if (kind !== "none") await witnesses.use(kind);
-    await play(context, scene, `two nodes, ${named(kind)}: they do not hear each other`, {
+    await run(context, scene, `two nodes, ${named(kind)}: they do not hear each other`, {
       fault: faults.partitioned(([owner = "", other = ""]) => [[owner], [other]]),
       expect: "either",
     });
     // The directory is reachable without the network, so an isolated node may claim it first and keep quorum with no
     // clients.
     if (kind !== "none")
-      await play(context, scene, `two nodes, ${kind}: the owner is cut off from everybody`, {
+      await run(context, scene, `two nodes, ${kind}: the owner is cut off from everybody`, {
         fault: faults.cutOff,
         expect: kind === "fileShare" ? "safe" : "moves",
       });
   }
-  await play(context, scene, "two nodes, cloud: the owner loses power", { fault: faults.poweredOff, expect: "moves" });
+  await run(context, scene, "two nodes, cloud: the owner loses power", { fault: faults.poweredOff, expect: "moves" });
   await witnesses.use("daemon");
-  await play(context, scene, "two nodes, daemon: it stands still while it is not needed", {
+  await run(context, scene, "two nodes, daemon: it stands still while it is not needed", {
     fault: async () => (witnesses.daemon.kill("SIGSTOP"), async () => void witnesses.daemon.kill("SIGCONT")),
     expect: "stays",
   });
@@ -112,23 +112,23 @@ describe("which nodes continue", () => {
         await scene.grow("n3");
         for (const kind of KINDS) {
           await witnesses.use(kind);
-          await play(context, scene, `three nodes, ${named(kind)}: the owner alone on one side`, {
+          await run(context, scene, `three nodes, ${named(kind)}: the owner alone on one side`, {
             fault: faults.partitioned(([owner = "", ...others]) => [[owner], others]),
             expect: "moves",
           });
         }
-        await play(context, scene, "three nodes, cloud: the owner on the side with two", {
+        await run(context, scene, "three nodes, cloud: the owner on the side with two", {
           fault: faults.partitioned(([owner = "", second = "", third = ""]) => [[owner, second], [third]]),
           expect: "stays",
         });
-        await play(context, scene, "three nodes, cloud: each alone", {
+        await run(context, scene, "three nodes, cloud: each alone", {
           fault: faults.partitioned((names) => names.map((name) => [name])),
           expect: "waits",
         });
 
         await scene.grow("n4");
         await witnesses.use("daemon");
-        await play(context, scene, "four nodes, daemon: two and two", {
+        await run(context, scene, "four nodes, daemon: two and two", {
           fault: faults.partitioned(([owner = "", second = "", ...others]) => [[owner, second], others]),
           expect: "either",
         });
@@ -136,19 +136,19 @@ describe("which nodes continue", () => {
         await scene.grow("n5");
         for (const kind of KINDS) {
           await witnesses.use(kind);
-          await play(context, scene, `five nodes, ${named(kind)}: the owner on the side with two`, {
+          await run(context, scene, `five nodes, ${named(kind)}: the owner on the side with two`, {
             fault: faults.partitioned(([owner = "", second = "", ...others]) => [[owner, second], others]),
             expect: "moves",
           });
         }
-        await play(context, scene, "five nodes, cloud: the owner on the side with three", {
+        await run(context, scene, "five nodes, cloud: the owner on the side with three", {
           fault: faults.partitioned(([owner = "", second = "", third = "", ...others]) => [
             [owner, second, third],
             others,
           ]),
           expect: "stays",
         });
-        await play(context, scene, "five nodes, cloud: two, two and one", {
+        await run(context, scene, "five nodes, cloud: two, two and one", {
           fault: faults.partitioned(([owner = "", second = "", third = "", ...others]) => [
             [owner],
             [second, third],

@@ -23,21 +23,21 @@ interface RealService {
   readonly check: (lab: Lab) => Promise<void>;
 }
 
-async function say(host: LabHost, ...words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await host.run(words, { timeoutMs: 30_000 });
-  assert.equal(code, 0, `${host.name}$ ${words.join(" ")}\n${stdout}${stderr}`);
+async function output(host: LabHost, ...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await host.run(args, { timeoutMs: 30_000 });
+  assert.equal(code, 0, `${host.name}$ ${args.join(" ")}\n${stdout}${stderr}`);
   return stdout;
 }
 
 const mainProcess = (lab: Lab, host: string, unit: string): Promise<string> =>
-  say(lab.host(host), "systemctl", "show", "--property=MainPID", unit);
+  output(lab.host(host), "systemctl", "show", "--property=MainPID", unit);
 
-const redis = (lab: Lab, ...words: readonly string[]): Promise<string> =>
-  say(lab.client, "redis-cli", "-e", "--no-auth-warning", "-a", PASSWORD, "-h", "10.77.0.60", ...words);
+const redis = (lab: Lab, ...args: readonly string[]): Promise<string> =>
+  output(lab.client, "redis-cli", "-e", "--no-auth-warning", "-a", PASSWORD, "-h", "10.77.0.60", ...args);
 
 /** A real client that forgets its lease at once. It asks for no address, so the server's memory alone decides. */
 const lease = (lab: Lab): Promise<string> =>
-  say(lab.client, "busybox", "udhcpc", "-i", "eth0", "-n", "-q", "-f", "-t", "20", "-T", "1", "-s", "/run/told");
+  output(lab.client, "busybox", "udhcpc", "-i", "eth0", "-n", "-q", "-f", "-t", "20", "-T", "1", "-s", "/run/told");
 
 let leased = "";
 
@@ -57,13 +57,13 @@ const SERVICES: readonly RealService[] = [
     unit: "cups",
     address: "10.77.0.61",
     use: async (lab, owner) => {
-      await say(owner, "lpadmin", "-p", "office", "-E", "-v", "socket://10.77.0.250:9100", "-m", "raw");
-      await say(lab.client, "lp", "-h", "10.77.0.61:631", "-d", "office", "-H", "indefinite", "/etc/hosts");
-      await say(owner, "lpadmin", "-p", "jam", "-E", "-v", "socket://10.77.0.250:9100", "-m", "raw");
-      await say(lab.client, "lp", "-h", "10.77.0.61:631", "-d", "jam", "/etc/hosts");
+      await output(owner, "lpadmin", "-p", "office", "-E", "-v", "socket://10.77.0.250:9100", "-m", "raw");
+      await output(lab.client, "lp", "-h", "10.77.0.61:631", "-d", "office", "-H", "indefinite", "/etc/hosts");
+      await output(owner, "lpadmin", "-p", "jam", "-E", "-v", "socket://10.77.0.250:9100", "-m", "raw");
+      await output(lab.client, "lp", "-h", "10.77.0.61:631", "-d", "jam", "/etc/hosts");
     },
     check: async (lab) =>
-      assert.match(await say(lab.client, "lpstat", "-h", "10.77.0.61:631", "-o", "office"), /^office-1 /),
+      assert.match(await output(lab.client, "lpstat", "-h", "10.77.0.61:631", "-o", "office"), /^office-1 /),
   },
   {
     role: "leases",
@@ -105,11 +105,11 @@ test("redis, cups and kea as their packages bring them: used, moved, killed, and
         for (const { role, unit, address, use } of SERVICES) {
           mkdirSync(join(disk, role));
           // As it is when its package has just been installed.
-          for (const host of lab.hosts) await say(host, "systemctl", "enable", "--now", unit);
-          const words = ["role", "create", role, "--unit", unit, "--address", address];
-          const refused = await cluster.try("n1", ...words);
+          for (const host of lab.hosts) await output(host, "systemctl", "enable", "--now", unit);
+          const args = ["role", "create", role, "--unit", unit, "--address", address];
+          const refused = await cluster.try("n1", ...args);
           assert.match(refused.stderr, /runs without the cluster.*repeat the command with --fix/s);
-          await cluster.muster("n1", ...words, "--fix", `DataDirectory=${join(disk, role)}`);
+          await cluster.muster("n1", ...args, "--fix", `DataDirectory=${join(disk, role)}`);
           copies.push(new UnitCopies(lab, unit));
           const { ownerNode } = await cluster.untilOnline("n1", role);
           await use(lab, lab.host(ownerNode!));
@@ -123,7 +123,7 @@ test("redis, cups and kea as their packages bring them: used, moved, killed, and
         const processes = (): Promise<readonly string[]> =>
           Promise.all(SERVICES.map(({ unit }) => mainProcess(lab, "n2", unit)));
         const running = await processes();
-        for (const { unit } of SERVICES) await say(lab.host("n2"), "systemctl", "enable", unit);
+        for (const { unit } of SERVICES) await output(lab.host("n2"), "systemctl", "enable", unit);
         assert.match(await cluster.muster("n1", "status", "--fix"), /n2 .*disable cups\.service cups\.(socket|path)/);
         assert.match(await cluster.muster("n1", "status", "--fix"), /Nothing to fix/);
         assert.deepEqual(await processes(), running, "what the cluster runs goes on");
@@ -132,7 +132,7 @@ test("redis, cups and kea as their packages bring them: used, moved, killed, and
         assert.ok(backend !== null, "a printer that does not answer keeps a program of cups busy");
         for (const { unit, role } of SERVICES) {
           const first = await mainProcess(lab, "n2", unit);
-          await say(lab.host("n2"), "systemctl", "kill", "--signal=KILL", unit);
+          await output(lab.host("n2"), "systemctl", "kill", "--signal=KILL", unit);
           await cluster.until(`${unit} is started again`, async () => {
             const { state, ownerNode } = await cluster.group("n1", role);
             return state === "Online" && ownerNode !== null && (await mainProcess(lab, ownerNode, unit)) !== first;

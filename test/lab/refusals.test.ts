@@ -39,12 +39,12 @@ class Refusals {
   async join(
     context: TestContext,
     code: string,
-    words: readonly string[],
+    args: readonly string[],
     nodeOptions: readonly string[] = [],
   ): Promise<string> {
     const n2 = this.cluster.host("n2");
     const before = await this.#known();
-    const result = await n2.run([...NODE, ...nodeOptions, MUSTER, "node", "join", ...words, "--json"], {
+    const result = await n2.run([...NODE, ...nodeOptions, MUSTER, "node", "join", ...args, "--json"], {
       timeoutMs: 60_000,
     });
     assert.notEqual(result.code, 0, result.stdout);
@@ -204,7 +204,7 @@ const MEMBERS: Readonly<Record<string, Case>> = {
 /** The reason stands in `status` on both sides. */
 async function otherVersion(context: TestContext, refusals: Refusals): Promise<void> {
   const { cluster } = refusals;
-  const says = async (name: string): Promise<string> => {
+  const reports = async (name: string): Promise<string> => {
     const { stdout, stderr } = await cluster.try(name, "status");
     return `${stdout}${stderr}`;
   };
@@ -219,7 +219,7 @@ async function otherVersion(context: TestContext, refusals: Refusals): Promise<v
       ] as const) {
         await cluster.until(
           `${name} says why`,
-          async () => pattern.test((seen = await says(name))),
+          async () => pattern.test((seen = await reports(name))),
           () => seen,
         );
         context.diagnostic(`${name}: ${pattern.exec(seen)![0]}`);
@@ -232,7 +232,7 @@ async function otherVersion(context: TestContext, refusals: Refusals): Promise<v
       await cluster.untilUp("n1", 2);
     });
   // A finding goes when it has been gone for some seconds.
-  await cluster.until("n1 no longer says it", async () => !(await says("n1")).includes("protocol version"));
+  await cluster.until("n1 no longer says it", async () => !(await reports("n1")).includes("protocol version"));
 }
 
 /** The disk of a node in another machine, which has other addresses. */
@@ -323,27 +323,27 @@ async function witnesses(context: TestContext, { cluster }: Refusals): Promise<v
   assert.equal(code, "MUSTER_NO_WITNESS_CLIENT", message);
   // Each machine has a /run of its own, as where a share is not mounted.
   await cluster.muster("n1", "witness", "set", "fileShare", "SharePath=/run");
-  let said = "";
+  let output = "";
   await cluster.until(
     "the node that does not see it says so",
     async () =>
       / \/run\b/.test(
-        (said = (await Promise.all(["n1", "n3"].map(async (name) => (await cluster.try(name, "status")).stdout))).join(
-          "\n",
-        )),
+        (output = (
+          await Promise.all(["n1", "n3"].map(async (name) => (await cluster.try(name, "status")).stdout))
+        ).join("\n")),
       ),
-    () => said,
+    () => output,
   );
   await cluster.muster("n1", "witness", "remove");
   await cluster.until(
     "nothing is said any more",
     async () =>
       !/ \/run\b/.test(
-        (said = (await Promise.all(["n1", "n3"].map(async (name) => (await cluster.try(name, "status")).stdout))).join(
-          "\n",
-        )),
+        (output = (
+          await Promise.all(["n1", "n3"].map(async (name) => (await cluster.try(name, "status")).stdout))
+        ).join("\n")),
       ),
-    () => said,
+    () => output,
   );
 }
 

@@ -88,8 +88,8 @@ test("a reinstalled machine takes its node back at the same addresses, without s
     const { addresses } = (await cluster.nodes("n1"))[2]!;
     await cluster.muster("n3", "node", "reset", "--force");
     await untilReplaceable(cluster);
-    const [, ...words] = (await cluster.muster("n1", "node", "replace", "n3")).trim().split(" ");
-    await cluster.muster("n3", ...words);
+    const [, ...args] = (await cluster.muster("n1", "node", "replace", "n3")).trim().split(" ");
+    await cluster.muster("n3", ...args);
     await cluster.untilUp("n1", 3);
     // It replays the entries that made its node vacant.
     await cluster.muster("n3", "node", "stop");

@@ -104,7 +104,7 @@ async function install(host: LabHost): Promise<void> {
 /** n1 and n2 may run the roles. n3 only votes, so that a role has no way around the sabotaged node. */
 async function createRoles(cluster: LabCluster): Promise<void> {
   const [app, shop] = ROLES.map(({ name, address, port }) => [name, "--address", address, "--port", String(port)]);
-  const create = (...words: string[]): Promise<string> => cluster.muster("n3", "role", "create", ...words);
+  const create = (...args: string[]): Promise<string> => cluster.muster("n3", "role", "create", ...args);
   const first = ["--preferred-owners", "n1"];
   await create(...app!, ...first, "--user", "app", "CurrentDirectory=/var/lib/app/work", "--", "/var/lib/app/serve");
   await create(...shop!, ...first, "--unit", "shop");
@@ -168,13 +168,13 @@ test("whenever status is healthy after a sabotage, every role survives the loss 
       assert.deepEqual(await servers(cluster), [owner, owner]);
       const [damage, repair] = SABOTAGES[name]!;
       await sh(cluster.host(standby), damage);
-      const said = await complaint(cluster);
-      t.diagnostic(`round ${round + 1}, ${name} on ${standby}: ${said ?? "healthy"}`);
-      if (said === null) await survivesLoss(cluster, owner);
+      const output = await complaint(cluster);
+      t.diagnostic(`round ${round + 1}, ${name} on ${standby}: ${output ?? "healthy"}`);
+      if (output === null) await survivesLoss(cluster, owner);
       await sh(cluster.host(standby), repair);
       // A cluster that complains for ever would pass. After the repair it must report healthy, and be right.
-      if (said !== null && (only !== undefined || round % 2 === 0)) continue;
-      if (said !== null) await untilHealthy(cluster).then(() => survivesLoss(cluster, owner));
+      if (output !== null && (only !== undefined || round % 2 === 0)) continue;
+      if (output !== null) await untilHealthy(cluster).then(() => survivesLoss(cluster, owner));
       [owner, standby] = [standby, owner];
     }
     await untilHealthy(cluster);

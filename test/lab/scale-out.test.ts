@@ -100,5 +100,5 @@ test("a Scale-Out File Server in a domain", (context) =>
   withLab({ ...SCALE_OUT_LAB, hasDomain: true }, async (lab) => {
     const cluster = new LabCluster(lab);
     await createInDomain(cluster);
-    for (const [name, play] of Object.entries(CHANGES)) await context.test(name, () => play(cluster));
+    for (const [name, run] of Object.entries(CHANGES)) await context.test(name, () => run(cluster));
   }));

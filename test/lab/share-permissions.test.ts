@@ -27,8 +27,8 @@ async function createServer(site: Site): Promise<void> {
     await sh(host, "mount -t tmpfs srv /srv");
   }
   await cluster.muster("n1", "disk", "add", "data", site.disk("data").id);
-  const words = ["--template", "file-server", "--disk", "data", "--address", ADDRESS, "--preferred-owners", "n1,n2"];
-  await cluster.muster("n1", "role", "create", "files", ...words, "Administrators=@admins");
+  const args = ["--template", "file-server", "--disk", "data", "--address", ADDRESS, "--preferred-owners", "n1,n2"];
+  await cluster.muster("n1", "role", "create", "files", ...args, "Administrators=@admins");
   for (const [user, groups] of Object.entries({ alice: "staff", bob: "users", carol: "staff", dave: "admins" }))
     await withPassword(cluster, ["share", "user", "add", user, "--groups", groups]);
   await cluster.muster("n1", "share", "add", "docs");

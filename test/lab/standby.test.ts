@@ -72,9 +72,9 @@ async function gather(scene: Scene, owner: string): Promise<void> {
   await scene.cluster.until(`batch runs on ${owner}`, async () => scene.lastBeat.node === owner);
 }
 
-async function play(context: TestContext, scene: Scene, { fault }: Loss, owner: string): Promise<void> {
+async function run(context: TestContext, scene: Scene, { fault }: Loss, owner: string): Promise<void> {
   await gather(scene, owner);
-  const { life } = scene.lastBeat;
+  const { copyId } = scene.lastBeat;
   const { generation } = scene.client.lastReply!;
   const fromMs = nowMs();
   const undo = await fault(scene, scene.others(owner)[0]!);
@@ -85,7 +85,7 @@ async function play(context: TestContext, scene: Scene, { fault }: Loss, owner: 
   const wholeMs = nowMs();
   await scene.cluster.until("batch runs", async () => scene.lastBeat.atMs > wholeMs);
   context.diagnostic(`no answer for ${longestOutageMs(scene.client.answers, fromMs, nowMs()).toFixed(0)} ms`);
-  assert.equal(scene.lastBeat.life, life, "the owner's program was restarted");
+  assert.equal(scene.lastBeat.copyId, copyId, "the owner's program was restarted");
   assert.equal(scene.client.lastReply!.generation, generation, "the owner lost its address");
 }
 
@@ -99,7 +99,7 @@ for (const [profile, losses] of Map.groupBy(sampleOf(LOSSES), (loss) => loss.pro
           if (loss.witness !== witness) await witnesses.use((witness = loss.witness));
           // The node with the lower number proposes views, so both take turns.
           const owner = scene.names[at % 2]!;
-          await context.test(`${loss.name}, witness ${witness}`, (inner) => play(inner, scene, loss, owner));
+          await context.test(`${loss.name}, witness ${witness}`, (inner) => run(inner, scene, loss, owner));
         }
       }),
     ));

@@ -32,9 +32,9 @@ interface Bundle {
   readonly files: ReadonlyMap<string, Buffer>;
 }
 
-async function bundle(cluster: LabCluster, host: string, ...words: string[]): Promise<Bundle> {
+async function bundle(cluster: LabCluster, host: string, ...args: string[]): Promise<Bundle> {
   const place = mkdtempSync(join(root, "b"));
-  const { nodes } = await cluster.json<Bundle>(host, "support-bundle", "/var/lib/muster/bundle.tar.gz", ...words);
+  const { nodes } = await cluster.json<Bundle>(host, "support-bundle", "/var/lib/muster/bundle.tar.gz", ...args);
   const file = join(cluster.host(host).stateDirectory, "bundle.tar.gz");
   assert.equal(statSync(file).mode & 0o777, 0o600);
   execFileSync("tar", ["-xzf", file, "-C", place, "--strip-components=1"]);

@@ -72,8 +72,8 @@ describe("services of systemd as roles", () => {
 
   test("what systemd does in its own way", async () => {
     await withLab({ hosts: 1, hasSystemd: true }, async (lab) => {
-      const words = ["--disable-warning=ExperimentalWarning", "--test", HERE("inside/generic-service.ts")];
-      const { code, stdout } = await lab.hosts[0]!.run([process.execPath, ...words], { timeoutMs: INSIDE_LIMIT_MS });
+      const args = ["--disable-warning=ExperimentalWarning", "--test", HERE("inside/generic-service.ts")];
+      const { code, stdout } = await lab.hosts[0]!.run([process.execPath, ...args], { timeoutMs: INSIDE_LIMIT_MS });
       assert.equal(code, 0, stdout);
     });
   });

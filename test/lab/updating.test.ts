@@ -6,7 +6,7 @@ import { sh } from "../support/sh.ts";
 import { output } from "./support/lab-packages.ts";
 import { inHost } from "./support/units.ts";
 import { checkEvidence, describeEvidence, gapsOf } from "./support/update-evidence.ts";
-import { BUSY_MACHINE, FEW_ROLES, FULL_UPDATE, TEN_ROLES, UpdateSite } from "./support/update-site.ts";
+import { BUSY_HOST, FEW_ROLES, FULL_UPDATE, TEN_ROLES, UpdateSite } from "./support/update-site.ts";
 
 /** Update runs with real packages and reboots, on hosts with their own root file systems. */
 
@@ -26,7 +26,7 @@ async function assertUpdated(site: UpdateSite, bootIds: readonly (string | null)
   }
 }
 
-async function assertMachineUnchanged(): Promise<void> {
+async function assertHostUnchanged(): Promise<void> {
   assert.doesNotMatch(readFileSync("/var/lib/dpkg/status", "utf8"), /^Package: (liblab1|lab-service)$/m);
   assert.doesNotMatch(await output("dpkg-query", "--show", "corosync"), /\+lab/);
   for (const path of ["/usr/lib/liblab.so.1", "/usr/bin/lab-app", "/usr/share/doc/muster/lab-version"])
@@ -54,10 +54,10 @@ for (const roles of IS_SAMPLE ? [FEW_ROLES] : [FEW_ROLES, TEN_ROLES])
       for (const line of (await site.cluster.muster("n3", "update", "report")).split("\n")) context.diagnostic(line);
       const evidence = await site.evidence();
       for (const line of describeEvidence(evidence).split("\n")) context.diagnostic(line);
-      checkEvidence(evidence, BUSY_MACHINE);
+      checkEvidence(evidence, BUSY_HOST);
       assert.deepEqual(evidence.downTogether.toSorted(), NODES);
       await assertUpdated(site, bootIds);
-      await assertMachineUnchanged();
+      await assertHostUnchanged();
     });
   });
 
@@ -93,9 +93,9 @@ test("a lost repository is an error; a node that loses its power in dpkg is repa
       assert.equal(await site.installedVersion(node, "liblab1"), 2);
       assert.equal(await sh(cluster.host(node), "dpkg --audit"), "");
     }
-    checkEvidence(await site.evidence(), BUSY_MACHINE);
+    checkEvidence(await site.evidence(), BUSY_HOST);
     assert.match(await cluster.muster("n1", "update", "run"), /Up to date: n1, n2, n3/);
-    await assertMachineUnchanged();
+    await assertHostUnchanged();
   }),
 );
 

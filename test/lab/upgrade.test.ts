@@ -187,19 +187,19 @@ const SCENARIOS = [
   {
     name: "upgrade, downgrade and upgrade under load, with a pulled cable: no node leaves, and no request fails",
     options: { hosts: 3 },
-    play: underLoad,
+    run: underLoad,
     isSampled: true as const,
   },
   {
     name: "joins, cold starts and history at both levels; the old release is refused after the raise",
     options: { hosts: 4, nodes: ["n1", "n2"] },
-    play: joinsAndRestarts,
+    run: joinsAndRestarts,
   },
 ];
 
-for (const { name, options, play } of sampleOf(SCENARIOS))
+for (const { name, options, run } of sampleOf(SCENARIOS))
   test(name, (context) => {
     const installed: Installed = new Map();
     const of = (host: string): string => installed.get(host) ?? releases.old;
-    return Scene.with({ ...options, releases: { directory, of } }, (scene) => play(context, scene, installed));
+    return Scene.with({ ...options, releases: { directory, of } }, (scene) => run(context, scene, installed));
   });

@@ -12,8 +12,8 @@ test("users are known by login, token and certificate, and may do no more than t
     const cluster = await LabCluster.create(lab);
     const host = lab.host("n1");
     /** The HTTP status and body of a curl request. */
-    const curl = async (as: readonly string[], ...words: readonly string[]): Promise<string> => {
-      const { stdout, stderr } = await host.run([...as, "curl", "-sS", "-w", "\n%{http_code}", ...words]);
+    const curl = async (as: readonly string[], ...args: readonly string[]): Promise<string> => {
+      const { stdout, stderr } = await host.run([...as, "curl", "-sS", "-w", "\n%{http_code}", ...args]);
       return `${stdout}${stderr}`;
     };
     await cluster.muster("n1", "role", "create", "web", "--", "/bin/sleep", "1000000");

@@ -9,7 +9,7 @@ import { PATIENCE_MS } from "../support/patience.ts";
 import { IS_SAMPLE, sampleOf } from "../support/sample.ts";
 import { LabCluster } from "./support/cluster.ts";
 import { expectExit } from "./support/exits.ts";
-import { ALL_UPDATERS, ON_MACHINES, ON_NODES, PREPARE } from "./support/mistakes.ts";
+import { ALL_UPDATERS, ON_HOSTS, ON_NODES, PREPARE } from "./support/mistakes.ts";
 import type { Mistake } from "./support/mistakes.ts";
 import { letIn } from "./support/ssh.ts";
 import { withLab } from "./support/with-lab.ts";
@@ -107,18 +107,18 @@ test("validation of three machines, and of their cluster", async (context) => {
       "IdentityFile=/run/ssh/client",
       "AddressFamily=inet",
     ];
-    const command = async (host: string, ...words: readonly string[]) => {
-      const { code, stdout, stderr } = await cluster.try(host, "validate", ...words, "--json");
+    const command = async (host: string, ...args: readonly string[]) => {
+      const { code, stdout, stderr } = await cluster.try(host, "validate", ...args, "--json");
       assert.notEqual(stdout, "", stderr);
       return { code, ...(JSON.parse(stdout) as ValidationReport) };
     };
-    const repairs = async (...words: readonly string[]): Promise<void> => {
+    const repairs = async (...args: readonly string[]): Promise<void> => {
       await shell(lab, ["n3"], ALL_UPDATERS.plant);
-      assert.equal((await command("n1", "--fix", "--dry-run", ...words)).code, 1);
-      const fixed = await command("n1", "--fix", ...words);
+      assert.equal((await command("n1", "--fix", "--dry-run", ...args)).code, 1);
+      const fixed = await command("n1", "--fix", ...args);
       assert.deepEqual([fixed.code, alarmsOf(fixed), fixed.resolved.length], [0, [], 3], reportText(fixed));
       assert.deepEqual(
-        fixed.repairs.map(({ machine, problem }) => [machine, problem]),
+        fixed.repairs.map(({ machine: computer, problem }) => [computer, problem]),
         Array.from({ length: 3 }, () => ["n3", null]),
       );
       await shell(lab, ["n3"], ALL_UPDATERS.undo);
@@ -135,7 +135,7 @@ test("validation of three machines, and of their cluster", async (context) => {
     await context.test("healthy machines raise no alarm", async (inner) =>
       assertHealthy(inner, await command("n1", ...withOthers)),
     );
-    if (!IS_SAMPLE) await plantEach(context, cluster, ON_MACHINES, () => command("n1", ...withOthers));
+    if (!IS_SAMPLE) await plantEach(context, cluster, ON_HOSTS, () => command("n1", ...withOthers));
     await context.test("--fix repairs a machine over ssh", FULL_RUN_ONLY, () => repairs(...withOthers));
     await context.test("links with IPv6 only are tested", FULL_RUN_ONLY, async () => {
       await shell(

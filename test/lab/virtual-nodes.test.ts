@@ -98,8 +98,8 @@ test("a cluster on virtual machines gets the profile slow, unless one is named",
   await withLab({ hosts: 2, logs: LOGS }, async (lab) => {
     const cluster = new LabCluster(lab);
     imitateVirtual(lab, "n2");
-    const planned = async (host: string, ...words: string[]): Promise<string> =>
-      (await cluster.json<{ profile: string }>(host, "cluster", "create", "lab", "--dry-run", ...words)).profile;
+    const planned = async (host: string, ...args: string[]): Promise<string> =>
+      (await cluster.json<{ profile: string }>(host, "cluster", "create", "lab", "--dry-run", ...args)).profile;
     assert.equal(await planned("n1"), "standard");
     assert.equal(await planned("n2", "--profile", "standard"), "standard");
     const { stdout, stderr } = await cluster.try("n2", "cluster", "create", "lab", "--no-start");

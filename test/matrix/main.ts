@@ -108,8 +108,8 @@ async function runStories(): Promise<void> {
 
 function report(name: string, verdict: Verdict, durationMs: number): void {
   const date = new Date().toISOString().slice(0, 10);
-  const machine = { processors: availableParallelism(), load: Math.round(loadavg()[0]!) };
-  const result: Result = { name, ...verdict, commit, date, ...machine, durationMs };
+  const host = { processors: availableParallelism(), load: Math.round(loadavg()[0]!) };
+  const result: Result = { name, ...verdict, commit, date, ...host, durationMs };
   results.push(result);
   appendResult(file, result);
   console.log(options.json ? JSON.stringify(result) : resultText(result));

@@ -137,9 +137,9 @@ export class Site {
 
   /** Runs a command that changes the cluster, and must succeed. @param line without `muster` */
   muster(line: string): Promise<string> {
-    const words = [...parseCommandLine(line)];
-    words.splice(words.includes("--") ? words.indexOf("--") : words.length, 0, "--timeout", COMMAND_LIMIT);
-    return this.cluster.muster(this.runningNodes[0]!, ...words);
+    const args = [...parseCommandLine(line)];
+    args.splice(args.includes("--") ? args.indexOf("--") : args.length, 0, "--timeout", COMMAND_LIMIT);
+    return this.cluster.muster(this.runningNodes[0]!, ...args);
   }
 
   /** A request to the API. @returns null if it fails on all nodes */

@@ -39,11 +39,11 @@ interface Outcome {
   readonly unreached: readonly string[];
 }
 
-const words = process.argv.slice(2);
-const wanted = words.filter((word) => word !== "--all");
+const args = process.argv.slice(2);
+const wanted = args.filter((word) => word !== "--all");
 const runs = RUNS.filter(
   (run) =>
-    (words.includes("--all") || run.isLong !== true) &&
+    (args.includes("--all") || run.isLong !== true) &&
     (wanted.length === 0 || wanted.some((name) => run.name.startsWith(name))),
 );
 const directory = mkdtempSync(join(tmpdir(), "muster-models-"));
@@ -130,6 +130,6 @@ function judge(run: Run, text: string, errors: number, signal: string | null): s
   if (Number.isNaN(errors)) return "the checker did not finish";
   if (run.bug !== undefined) return errors > 0 && text.includes("assertion violated") ? null : "the bug was not found";
   if (errors > 0) return (/pan:\d+: (.*)/.exec(text)?.[1] ?? "violated").slice(0, 60);
-  const cut = CUT_SHORT.find((words) => text.toLowerCase().includes(words.toLowerCase()));
+  const cut = CUT_SHORT.find((args) => text.toLowerCase().includes(args.toLowerCase()));
   return cut === undefined ? null : `cut short: ${cut}`;
 }

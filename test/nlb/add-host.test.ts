@@ -17,7 +17,7 @@ describe("a host that is added over ssh", { skip: CANNOT }, () => {
     place = mkdtempSync(join(tmpdir(), "muster-nlb-ssh-"));
     cluster = await Balanced.form({ hosts: 1, spare: 1 });
     // In the place of ssh: it hands its words to a shell on the other machine, as sshd does.
-    const { namespace } = cluster.lab.machine(2);
+    const { namespace } = cluster.lab.host(2);
     script(
       "ssh",
       `echo "$*" >> ${place}/told\nwhile [ "$1" != -- ]; do shift; done\nshift 2\nexec ip netns exec ` +
@@ -38,10 +38,10 @@ describe("a host that is added over ssh", { skip: CANNOT }, () => {
 
   const script = (name: string, text: string): void =>
     writeFileSync(join(place, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-  const told = (): string => readFileSync(join(place, "told"), "utf8").trim().split("\n").at(-1)!;
+  const reported = (): string => readFileSync(join(place, "told"), "utf8").trim().split("\n").at(-1)!;
 
   test("joins with the settings given for it, and its token appears in no command line", async () => {
-    const words = [
+    const args = [
       "host",
       "add",
       "web 2",
@@ -54,15 +54,15 @@ describe("a host that is added over ssh", { skip: CANNOT }, () => {
       "--ssh-option",
       "BatchMode=yes",
     ];
-    const dry = JSON.parse(cluster.muster(1, ...words, "--dry-run", "--json")) as { readonly ssh: readonly string[] };
+    const dry = JSON.parse(cluster.muster(1, ...args, "--dry-run", "--json")) as { readonly ssh: readonly string[] };
     assert.equal(dry.ssh[3], "web 2");
-    assert.throws(told, "nothing was asked yet");
+    assert.throws(reported, "nothing was asked yet");
     const refused = cluster.tries(1, "host", "add", "web2", "--adapter", "none0");
     assert.notEqual(refused.code, 0);
     assert.match(refused.error, /none0[^]*web2 .*muster nlb join TOKEN/);
-    const made = JSON.parse(cluster.muster(1, ...words, "--json")) as { readonly host: number };
+    const made = JSON.parse(cluster.muster(1, ...args, "--json")) as { readonly host: number };
     assert.equal(made.host, 7);
-    assert.equal(told(), "-o BatchMode=yes -- web 2 muster nlb join - --adapter eth0 --id 7 --name h2 --json");
+    assert.equal(reported(), "-o BatchMode=yes -- web 2 muster nlb join - --adapter eth0 --id 7 --name h2 --json");
     await cluster.state(1, 7, "converged");
   });
 });

@@ -43,7 +43,7 @@ describe("a cluster of eight hosts", { skip: CANNOT }, () => {
       patienceMs: PATIENT_MS,
       rules: false,
       ports: [],
-      talks: [90],
+      sessions: [90],
     });
     for (const [ports, protocol] of [
       ["90", "tcp"],
@@ -128,7 +128,7 @@ describe("a cluster of eight hosts", { skip: CANNOT }, () => {
     affinity: Affinity,
     all: readonly Client[],
     weights: readonly number[],
-    say: (text: string) => void,
+    print: (text: string) => void,
   ): Promise<void> => {
     const tally = await cluster.client.ask<Tally>(
       protocol === "tcp" ? "countClients" : "countDatagrams",
@@ -167,7 +167,7 @@ describe("a cluster of eight hosts", { skip: CANNOT }, () => {
       serving.map((host) => shareOf(map!, position, host) / BUCKETS),
     );
     const most = CHI_SQUARE_MAX[(serving.length - 1) as keyof typeof CHI_SQUARE_MAX];
-    say(
+    print(
       `${what}: ${all.length} clients in ${(tally.tookMs / 1_000).toFixed(1)} s, ` +
         `${JSON.stringify(tally.byHost)}, chi-square ${found.toFixed(2)} (at most ${most} with ` +
         `${serving.length - 1} degrees of freedom)`,
@@ -179,17 +179,17 @@ describe("a cluster of eight hosts", { skip: CANNOT }, () => {
   const WEIGHTED = [50, 30, 20, 0, 0, 0, 0, 0];
   for (const affinity of ["none", "single"] as const) {
     test(`${CLIENTS} clients, affinity ${affinity}: the count of each host follows its weight`, async (context) => {
-      const say = (text: string): void => context.diagnostic(text);
+      const print = (text: string): void => context.diagnostic(text);
       for (const rule of [TCP, UDP]) await api(1, "POST", "changes", { kind: "setRule", rule, values: { affinity } });
       if (IS_LONG || affinity === "none") {
         await weigh(WEIGHTED);
-        await count(`50, 30, 20, UDP, affinity ${affinity}`, "udp", affinity, clients(1), WEIGHTED, say);
-        await count(`50, 30, 20, TCP, affinity ${affinity}`, "tcp", affinity, tcp(2), WEIGHTED, say);
+        await count(`50, 30, 20, UDP, affinity ${affinity}`, "udp", affinity, clients(1), WEIGHTED, print);
+        await count(`50, 30, 20, TCP, affinity ${affinity}`, "tcp", affinity, tcp(2), WEIGHTED, print);
       }
       if (IS_LONG || affinity === "single") {
         await weigh(ALL.map(() => null));
-        await count(`equal weights, UDP, affinity ${affinity}`, "udp", affinity, clients(3), EQUAL, say);
-        await count(`equal weights, TCP, affinity ${affinity}`, "tcp", affinity, tcp(4), EQUAL, say);
+        await count(`equal weights, UDP, affinity ${affinity}`, "udp", affinity, clients(3), EQUAL, print);
+        await count(`equal weights, TCP, affinity ${affinity}`, "tcp", affinity, tcp(4), EQUAL, print);
       }
     });
   }

@@ -14,14 +14,14 @@ import { CANNOT } from "../unit/network/test-network.ts";
 const MAIN = fileURLToPath(new URL("../../bin/muster.js", import.meta.url));
 const NAME = `nlb-${process.pid}`;
 
-function muster(words: readonly string[]): {
+function muster(args: readonly string[]): {
   readonly code: number | null;
   readonly out: string;
   readonly error: string;
 } {
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    ["--disable-warning=ExperimentalWarning", MAIN, ...words],
+    ["--disable-warning=ExperimentalWarning", MAIN, ...args],
     { encoding: "utf8", timeout: PATIENCE_MS, killSignal: "SIGKILL" },
   );
   return { code: status, out: stdout, error: stderr };
@@ -30,7 +30,7 @@ function muster(words: readonly string[]): {
 /** The console of a host that is not a node is accessible only with the link. */
 function browses(): void {
   const link = new URL(muster(["lab", "run", "n1", "--name", NAME, "--", "/etc/muster/nlb", "console"]).out.trim());
-  const curl = (path: string, ...words: readonly string[]): string => {
+  const curl = (path: string, ...args: readonly string[]): string => {
     const { code, out, error } = muster([
       "lab",
       "run",
@@ -41,7 +41,7 @@ function browses(): void {
       "curl",
       "-sk",
       `${link.origin}${path}`,
-      ...words,
+      ...args,
     ]);
     assert.equal(code, 0, error);
     return out;

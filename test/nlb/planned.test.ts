@@ -18,7 +18,7 @@ test(
         seed: SEED,
         changes: CHANGES,
         isLong: false,
-        talk: () => undefined,
+        report: () => undefined,
       });
       for (const line of describePlanned(outcome).split("\n")) context.diagnostic(line);
       checkSafety("two owners", () => {
@@ -26,10 +26,10 @@ test(
         assert.equal(outcome.datagrams.twice, 0);
       });
       assert.deepEqual(outcome.broken, []);
-      assert.deepEqual(outcome.talks.problems, []);
+      assert.deepEqual(outcome.sessions.problems, []);
       assert.ok(
-        outcome.connections > 200 && outcome.talks.answers > 500,
-        `${outcome.connections} connections, ${outcome.talks.answers} answers`,
+        outcome.connections > 200 && outcome.sessions.answers > 500,
+        `${outcome.connections} connections, ${outcome.sessions.answers} answers`,
       );
     } finally {
       await cluster.close();

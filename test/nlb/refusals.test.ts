@@ -123,7 +123,7 @@ describe("what a cluster refuses", { skip: CANNOT }, () => {
       Buffer.alloc(0),
       randomBytes(1_400),
     ].map((bytes) => bytes.toString("base64"));
-    await cluster.client.ask("send", cluster.lab.machine(1).address, NLB_HEARTBEAT_PORT, [...forged, ...others]);
+    await cluster.client.ask("send", cluster.lab.host(1).address, NLB_HEARTBEAT_PORT, [...forged, ...others]);
     const refused = await until("they are counted", async () => {
       const now = (await cluster.status(1)).heartbeats.refused;
       return now.forged - before.refused.forged >= 40 &&

@@ -17,8 +17,8 @@ describe("a host that stopped without notice and is removed", { skip: CANNOT }, 
   after(() => cluster?.close());
 
   test("a dry run of joining and leaving changes nothing; the process logs its actions in JSON", async () => {
-    const parse = (number: number, ...words: string[]): Record<string, unknown> =>
-      JSON.parse(cluster.muster(number, ...words, "--json")) as Record<string, unknown>;
+    const parse = (number: number, ...args: string[]): Record<string, unknown> =>
+      JSON.parse(cluster.muster(number, ...args, "--json")) as Record<string, unknown>;
     const token = cluster.muster(1, "token").trim();
     const joining = parse(3, "join", token, "--adapter", "eth0", "--dry-run");
     assert.deepEqual([joining["dryRun"], joining["cluster"], joining["host"]], [true, "cluster.local", null]);

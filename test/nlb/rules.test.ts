@@ -31,8 +31,8 @@ describe("rules of a cluster of three hosts", { skip: CANNOT }, () => {
     checkSafety("two owners", () => assert.deepEqual(doubles, []));
   });
 
-  const set = async (...words: readonly string[]): Promise<void> => {
-    cluster.muster(1, "rule", "set", RULE, ...words);
+  const set = async (...args: readonly string[]): Promise<void> => {
+    cluster.muster(1, "rule", "set", RULE, ...args);
     await cluster.settled();
   };
   const burst = (traffic: Traffic, count = 300): Promise<readonly Outcome[]> =>

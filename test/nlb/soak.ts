@@ -27,11 +27,15 @@ async function soak(changes: number, seed: number): Promise<void> {
   const startedMs = performance.now();
   const cluster = await formPlanned(true);
   try {
-    const talk = (text: string): void =>
+    const report = (text: string): void =>
       void process.stdout.write(`${((performance.now() - startedMs) / 1_000).toFixed(1).padStart(7)} ${text}\n`);
-    const outcome = await plannedChanges(cluster, { seed, changes, isLong: true, talk });
+    const outcome = await plannedChanges(cluster, { seed, changes, isLong: true, report });
     process.stdout.write(`${describePlanned(outcome)}\n`);
-    const wrong = [...outcome.doubles, ...outcome.broken.map((one) => JSON.stringify(one)), ...outcome.talks.problems];
+    const wrong = [
+      ...outcome.doubles,
+      ...outcome.broken.map((one) => JSON.stringify(one)),
+      ...outcome.sessions.problems,
+    ];
     for (const line of wrong.slice(0, 60)) process.stdout.write(`${line}\n`);
     process.stdout.write(
       wrong.length + outcome.datagrams.twice === 0

@@ -64,7 +64,7 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
   });
 
   describe("a dry run predicts what then happens", () => {
-    const steps: readonly (readonly [words: readonly string[], asked: number, serving: readonly number[]])[] = [
+    const steps: readonly (readonly [args: readonly string[], asked: number, serving: readonly number[]])[] = [
       [["rule", "drain", RULE, "--host", "2"], 1, ALL],
       [["rule", "enable", RULE, "--host", "H2"], 3, ALL],
       [["rule", "disable", "81", "--host", "1"], 1, ALL],
@@ -77,25 +77,25 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
       [["host", "drain", "2"], 2, [1, 3]],
       [["host", "start", "2"], 3, ALL],
     ];
-    for (const [words, asked, serving] of steps) {
-      test(`${words.join(" ")}, asked of host ${asked}`, async () => {
+    for (const [args, asked, serving] of steps) {
+      test(`${args.join(" ")}, asked of host ${asked}`, async () => {
         const maps = await Promise.all(
           serving.map(async (number) => ({ number, map: (await cluster.snapshot(number)).map })),
         );
         // It serves before and afterwards.
-        const { number: looking, map } = maps.find((one) => one.map !== null)!;
-        const former = await owners(looking);
-        const forecast = JSON.parse(cluster.muster(asked, ...words, "--dry-run", "--json")) as CommandForecast;
-        assert.deepEqual((await cluster.snapshot(looking)).map?.id, map!.id, "nothing was changed");
+        const { number: observer, map } = maps.find((one) => one.map !== null)!;
+        const former = await owners(observer);
+        const forecast = JSON.parse(cluster.muster(asked, ...args, "--dry-run", "--json")) as CommandForecast;
+        assert.deepEqual((await cluster.snapshot(observer)).map?.id, map!.id, "nothing was changed");
         const wanted = forecast.rules.map((one, position) => applied(former[position]!, one));
-        const outcomes = JSON.parse(cluster.muster(asked, ...words, "--json")) as CommandForecast["hosts"];
+        const outcomes = JSON.parse(cluster.muster(asked, ...args, "--json")) as CommandForecast["hosts"];
         assert.deepEqual(outcomes, forecast.hosts);
         await until("the map is as it was foretold", async () =>
-          JSON.stringify(await owners(looking)) === JSON.stringify(wanted) ? true : null,
+          JSON.stringify(await owners(observer)) === JSON.stringify(wanted) ? true : null,
         );
         await cluster.settled(serving);
-        assert.deepEqual(await owners(looking), wanted);
-        assert.equal((await cluster.snapshot(looking)).map?.defaultHost, forecast.defaultHost.after);
+        assert.deepEqual(await owners(observer), wanted);
+        assert.equal((await cluster.snapshot(observer)).map?.defaultHost, forecast.defaultHost.after);
       });
     }
 
@@ -254,14 +254,14 @@ describe("what an administrator asks of a cluster of three hosts", { skip: CANNO
         ? true
         : null;
     });
-    for (const words of [
+    for (const args of [
       ["rule", "set", RULE, "--affinity", "single"],
       ["rule", "set", RULE, "--mode", "single"],
       ["rule", "delete", RULE],
       ["rule", "create", "--ports", "70-80", "--protocol", "both"],
       ["rule", "create", "--address", FOUR, "--ports", "80", "--protocol", "tcp", "--affinity", "network"],
     ]) {
-      cluster.muster(1, ...words);
+      cluster.muster(1, ...args);
       await cluster.settled();
     }
     assert.deepEqual(broken(await Promise.all(downloads)), []);

@@ -8,7 +8,7 @@ import { FOUR, SIX, sources } from "./support/traffic.ts";
 
 const CLIENTS_EACH = 60;
 /** Hosts exchange every second the connections that were idle for a second, and a busy machine takes longer. */
-const TOLD_MS = 5_000;
+const NOTIFIED_MS = 5_000;
 const LOST = 3;
 
 type Ended = readonly (readonly [string, { readonly endedMs: number; readonly how: string }])[];
@@ -28,7 +28,7 @@ describe("clients that had sent their request to a balancing host", { skip: CANN
       [SIX, 6],
     ] as const)
       await cluster.client.ask("wait", { address, port: 80, sources: sources(family, 20, 10) }, CLIENTS_EACH);
-    await sleep(TOLD_MS);
+    await sleep(NOTIFIED_MS);
     const accepted = await cluster.servers[LOST]!.ask<readonly (readonly [string, number])[]>("accepted");
     const its = accepted.map(([client]) => client.replace("::ffff:", "")).sort();
     assert.ok(its.length > 0 && its.length < 2 * CLIENTS_EACH);

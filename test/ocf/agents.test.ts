@@ -46,9 +46,9 @@ describe("real agents", { skip: process.getuid?.() !== 0 }, () => {
 
   before(() => {
     const inside = fileURLToPath(new URL("support/inside.ts", import.meta.url));
-    const words = ["--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"];
+    const args = ["--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"];
     // The shell is the first process there, and reaps orphans.
-    const child = spawn("unshare", [...words, "sh", "-ec", SETUP, "sh", process.execPath, inside], {
+    const child = spawn("unshare", [...args, "sh", "-ec", SETUP, "sh", process.execPath, inside], {
       stdio: ["ignore", "pipe", "pipe"],
     });
     let errors = "";

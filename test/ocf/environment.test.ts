@@ -46,8 +46,8 @@ describe("what an agent is given", () => {
 
   test("it is given a shorter timeout than Muster's own", () => {
     const stated = 20_000;
-    const told = environmentOf({ ...call, limitMs: waitFor(stated) })["OCF_RESKEY_CRM_meta_timeout"];
-    assert.equal(told, String(stated));
+    const reported = environmentOf({ ...call, limitMs: waitFor(stated) })["OCF_RESKEY_CRM_meta_timeout"];
+    assert.equal(reported, String(stated));
     assert.ok(waitFor(stated) > stated);
   });
 

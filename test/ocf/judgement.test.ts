@@ -8,10 +8,22 @@ const CODES = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 127] as const;
 
 describe("what the answers of an agent are worth", () => {
   test("start and stop, by exit code", () => {
-    const isWell = (judge: typeof judgeStart): boolean[] => CODES.map((number) => judge(code(number)) === null);
+    const isHealthy = (judge: typeof judgeStart): boolean[] => CODES.map((number) => judge(code(number)) === null);
     //                                  0      1      2      3      4      5      6      7      8      9      127
-    assert.deepEqual(isWell(judgeStart), [true, false, false, false, false, false, false, false, false, false, false]);
-    assert.deepEqual(isWell(judgeStop), [true, false, false, false, false, true, false, false, false, false, false]);
+    assert.deepEqual(isHealthy(judgeStart), [
+      true,
+      false,
+      false,
+      false,
+      false,
+      false,
+      false,
+      false,
+      false,
+      false,
+      false,
+    ]);
+    assert.deepEqual(isHealthy(judgeStop), [true, false, false, false, false, true, false, false, false, false, false]);
     assert.equal(judgeStart(null), "the agent did not answer in time");
     assert.equal(judgeStart({ code: null, signal: "SIGSEGV", reason: null }), "the agent was killed by SIGSEGV");
     assert.equal(judgeStart({ ...code(1), reason: "no such file" }), "no such file (exit code 1 of the agent)");

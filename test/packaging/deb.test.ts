@@ -43,8 +43,8 @@ function isInstalled(program: string): boolean {
 
 /** The mirror of Debian that this machine uses; null = none. */
 function findMirror(): string | null {
-  const words = ["indextargets", "--format", "$(REPO_URI)", "Created-By: Packages", "Label: Debian"];
-  return spawnSync("apt-get", words, { encoding: "utf8" }).stdout.split("\n")[0] || null;
+  const args = ["indextargets", "--format", "$(REPO_URI)", "Created-By: Packages", "Label: Debian"];
+  return spawnSync("apt-get", args, { encoding: "utf8" }).stdout.split("\n")[0] || null;
 }
 
 const mirror = process.getuid?.() === 0 && isInstalled("apt-get") ? findMirror() : null;
@@ -385,9 +385,9 @@ interface Outcome {
   readonly stderr: string;
 }
 
-function execute(program: string, words: readonly string[]): Promise<Outcome> {
+function execute(program: string, args: readonly string[]): Promise<Outcome> {
   // Killed whenever this process exits, which also removes its namespaces.
-  const child = spawn("setpriv", ["--pdeathsig", "KILL", program, ...words], {
+  const child = spawn("setpriv", ["--pdeathsig", "KILL", program, ...args], {
     cwd: project,
     stdio: ["ignore", "pipe", "pipe"],
     timeout: LIMIT_MS,
@@ -403,10 +403,10 @@ function execute(program: string, words: readonly string[]): Promise<Outcome> {
   });
 }
 
-async function succeed(program: string, words: readonly string[]): Promise<void> {
-  const { status, stdout, stderr } = await execute(program, words);
+async function succeed(program: string, args: readonly string[]): Promise<void> {
+  const { status, stdout, stderr } = await execute(program, args);
   if (status !== 0)
     throw new Error(
-      `${program} ${words.join(" ")} ended with ${status}: ${stdout.slice(-2_000)}${stderr.slice(-2_000)}`,
+      `${program} ${args.join(" ")} ended with ${status}: ${stdout.slice(-2_000)}${stderr.slice(-2_000)}`,
     );
 }

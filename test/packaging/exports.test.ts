@@ -24,8 +24,8 @@ before(() => {
 });
 after(() => rmSync(place, { recursive: true, force: true }));
 
-function run(command: string, ...words: string[]): { readonly status: number | null; readonly output: string } {
-  const { status, stdout, stderr } = spawnSync(command, words, { cwd: place, encoding: "utf8" });
+function run(command: string, ...args: string[]): { readonly status: number | null; readonly output: string } {
+  const { status, stdout, stderr } = spawnSync(command, args, { cwd: place, encoding: "utf8" });
   return { status, output: stdout + stderr };
 }
 

@@ -15,7 +15,7 @@ after(() => rmSync(base, { recursive: true, force: true }));
 
 const library = koffi.load("libc.so.6");
 const socketCall = library.func("int socket(int domain, int type, int protocol)") as (
-  ...words: readonly number[]
+  ...args: readonly number[]
 ) => number;
 const bindCall = library.func("int bind(int fd, const void *address, uint32_t length)") as (
   fd: number,

@@ -88,8 +88,8 @@ const rules = groups.flatMap((group) => group.rules);
 const fill = (text: string, labels: Series): string =>
   text.replace(/\{\{ \$labels\.(\w+) \}\}/g, (_, label: string) => labels[label] ?? "");
 
-function promtool(...words: readonly string[]): void {
-  const { status, stdout, stderr } = spawnSync("promtool", words, { encoding: "utf8" });
+function promtool(...args: readonly string[]): void {
+  const { status, stdout, stderr } = spawnSync("promtool", args, { encoding: "utf8" });
   assert.equal(status, 0, `${stdout}${stderr}`);
 }
 
@@ -126,7 +126,7 @@ test("the rules are right, none fires at rest, and each does when it should, wit
 
 test("the command in each rule is one that this release has", () => {
   for (const { alert, annotations } of rules) {
-    const [first, ...words] = parseCommandLine(fill(annotations.command, CASES[alert]![1]));
+    const [first, ...args] = parseCommandLine(fill(annotations.command, CASES[alert]![1]));
     assert.equal(first, "muster", alert);
     const program = createProgram();
     const silence = (command: typeof program): void => {
@@ -134,6 +134,6 @@ test("the command in each rule is one that this release has", () => {
       for (const one of command.commands) silence(one);
     };
     for (const command of program.commands) silence(command);
-    program.parse(words, { from: "user" });
+    program.parse(args, { from: "user" });
   }
 });

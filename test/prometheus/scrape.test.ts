@@ -46,8 +46,8 @@ test("Prometheus reads the nodes, loads the rules, and answers every question of
     await write("/tmp/prometheus.yml", configuration(["10.77.0.1:3343", "10.77.0.2:3343"]));
     const checked = await host.run(["promtool", "check", "config", "/tmp/prometheus.yml"]);
     assert.equal(checked.code, 0, checked.stdout + checked.stderr);
-    const words = ["--config.file=/tmp/prometheus.yml", "--storage.tsdb.path=/tmp/prometheus"];
-    host.spawn(["prometheus", ...words, "--web.listen-address=127.0.0.1:9090"], { stdio: "ignore" });
+    const args = ["--config.file=/tmp/prometheus.yml", "--storage.tsdb.path=/tmp/prometheus"];
+    host.spawn(["prometheus", ...args, "--web.listen-address=127.0.0.1:9090"], { stdio: "ignore" });
 
     const ask = async <Data>(path: string, ...fields: readonly string[]): Promise<Data> => {
       const data = fields.flatMap((field) => ["--data-urlencode", field]);
@@ -65,9 +65,9 @@ test("Prometheus reads the nodes, loads the rules, and answers every question of
     await cluster.until("both nodes are read", async () => (await values("muster_view_active == 1")).length === 2);
 
     const { panels } = JSON.parse(readFileSync(DASHBOARD, "utf8")) as { readonly panels: readonly Panel[] };
-    const questions = panels.flatMap(({ title, targets }) => targets.map(({ expr }) => ({ title, expr })));
-    assert.ok(questions.length > 15);
-    for (const { title, expr } of questions) {
+    const queries = panels.flatMap(({ title, targets }) => targets.map(({ expr }) => ({ title, expr })));
+    assert.ok(queries.length > 15);
+    for (const { title, expr } of queries) {
       const query = expr.replaceAll("$cluster", ".*").replaceAll("$__rate_interval", "1m");
       await cluster.until(`'${title}' has data: ${query}`, async () => (await values(query)).length > 0);
     }

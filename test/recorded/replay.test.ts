@@ -25,7 +25,11 @@ interface Line {
 }
 
 /** Refusals were durable with their words. Here they get the words of then, so that all else can be compared. */
-function sayAsThen(state: core.ClusterState, input: CoreInput, refusals: Readonly<Record<string, ErrorBody>>): void {
+function stepAsRecorded(
+  state: core.ClusterState,
+  input: CoreInput,
+  refusals: Readonly<Record<string, ErrorBody>>,
+): void {
   if (input.kind !== "command") return;
   const { node, incarnation, number } = input.requestId;
   const body = refusals[`${node}.${incarnation}.${number}`];
@@ -42,8 +46,8 @@ for (const file of globSync(join(directory, "*.jsonl.gz")).sort()) {
   const [first = "", ...rest] = gunzipSync(readFileSync(file)).toString().split("\n");
   const { genesis } = JSON.parse(first) as { readonly genesis: Genesis };
   const lines = rest.map((line) => JSON.parse(line) as Line);
-  const words = readFileSync(file.replace(".jsonl.gz", ".refusals.json"), "utf8");
-  const refusals = JSON.parse(words) as Readonly<Record<string, ErrorBody>>;
+  const text = readFileSync(file.replace(".jsonl.gz", ".refusals.json"), "utf8");
+  const refusals = JSON.parse(text) as Readonly<Record<string, ErrorBody>>;
 
   test(
     `a log of release ${file.slice(directory.length + 1, -9)} gives the same database, entry by entry ` +
@@ -52,7 +56,7 @@ for (const file of globSync(join(directory, "*.jsonl.gz")).sort()) {
       const state = core.createState({ ...genesis, level: FIRST_LEVEL });
       for (const { stamp, input, durableHash } of lines) {
         const { fault } = core.step(state, stamp, input);
-        sayAsThen(state, input, refusals);
+        stepAsRecorded(state, input, refusals);
         assert.equal(fault, null, `${stamp.epoch}.${stamp.index}: ${fault?.message}`);
         assert.equal(
           core.durableHash(state),
@@ -68,7 +72,7 @@ for (const file of globSync(join(directory, "*.jsonl.gz")).sort()) {
     for (const { stamp, input } of lines) {
       if (input.kind !== "command") continue;
       core.step(state, stamp, input);
-      sayAsThen(state, input, refusals);
+      stepAsRecorded(state, input, refusals);
     }
     assert.equal(core.durableHash(state), lines.at(-1)?.durableHash);
   });

@@ -12,7 +12,7 @@ test("finishes at once", () => {});
 
 describe("hangs", () => {
   test("with a namespace and a process", async () => {
-    const { namespace } = new TestNetwork(1).machine(1);
+    const { namespace } = new TestNetwork(1).host(1);
     const child = spawn("sleep", ["100000"], { detached: true, stdio: "ignore" });
     // Give the runner time to learn of this test before it is killed, even on a busy machine.
     await new Promise((resolve) => setTimeout(resolve, 2_000));

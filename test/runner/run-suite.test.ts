@@ -118,11 +118,12 @@ describe("files that share a process", { concurrency: true }, () => {
 
 test("a suite stands still when its progress is the same for too long, however long it takes in all", () => {
   const progress = new Progress(600, 0);
-  const looks = [
+  const checks = [
     [500, 1, false],
     [1_000, 2, false],
     [1_600, 2, false],
     [1_601, 2, true],
   ] as const;
-  for (const [nowMs, done, hasStopped] of looks) assert.equal(progress.hasStopped(done, nowMs), hasStopped, `${nowMs}`);
+  for (const [nowMs, done, hasStopped] of checks)
+    assert.equal(progress.hasStopped(done, nowMs), hasStopped, `${nowMs}`);
 });

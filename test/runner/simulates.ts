@@ -1,7 +1,7 @@
-import { playByCommand } from "../simulation/player.ts";
+import { runByCommand } from "../simulation/seed-command.ts";
 
 /** A simulation for violations.test.ts. Seed 2 fails, and so does every seed with the deliberate bug. */
-playByCommand({
+runByCommand({
   name: "toy",
   sentence: "",
   file: "test/runner/simulates.ts",

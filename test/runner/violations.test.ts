@@ -9,9 +9,9 @@ import { summarize } from "../../scripts/testing/summary.ts";
 import { RUNS } from "../models/runs.ts";
 import type { Run } from "../models/runs.ts";
 
-function run(words: readonly string[], environment: Record<string, string> = {}): Promise<Result> {
+function run(args: readonly string[], environment: Record<string, string> = {}): Promise<Result> {
   const options = { environment, signal: new AbortController().signal, print() {} };
-  return attempt({ name: "some", covers: "", command: ["node", ...words] }, options);
+  return attempt({ name: "some", covers: "", command: ["node", ...args] }, options);
 }
 
 /** Checks a model with stand-ins for Spin and the compiler. @param verdict what the search prints */

@@ -98,8 +98,8 @@ test("without a cluster the key prints nothing, and does not wait long for names
     env: { ...process.env, MUSTER_CONNECT: `unix:${directory}/none.sock` },
     stdio: ["ignore", "pipe", "pipe"],
   });
-  const said: Buffer[] = [];
-  for (const stream of [child.stdout, child.stderr]) stream.on("data", (part: Buffer) => said.push(part));
+  const output: Buffer[] = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (part: Buffer) => output.push(part));
   const code = await new Promise((resolve) => child.on("close", resolve));
-  assert.deepEqual([code, Buffer.concat(said).toString()], [0, ""]);
+  assert.deepEqual([code, Buffer.concat(output).toString()], [0, ""]);
 });

@@ -2,7 +2,7 @@ import { describeDisks, describeNode, describeNodes } from "../../src/core/index
 import type { Command } from "../../src/model/inputs.ts";
 import { createAdministrator, firstCommands, healingCommands } from "./administrator.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
-import { pauseMachine } from "./faults.ts";
+import { pauseHost } from "./faults.ts";
 import type { RunHooks } from "./run.ts";
 import { failedAdapterIsLeft, lossIsAsForetold, mustServe } from "./settled.ts";
 import type { Slot, World } from "./world.ts";
@@ -27,7 +27,7 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
       );
       const commands = first ?? firstCommands(world.random, world.slots.length);
       const ask = (): void => {
-        if (!world.isCalm && !askAnybody(world, cluster, commands)) world.scheduler.after(200, ask);
+        if (!world.isCalm && !askAnyNode(world, cluster, commands)) world.scheduler.after(200, ask);
       };
       world.scheduler.after(500, ask);
     },
@@ -42,20 +42,20 @@ export function clusterHooks(clusterOf: (world: World) => SimulatedCluster, firs
       else if (draw < 0.19) shutDown(world, cluster, slot);
       else if (draw < 0.21) cluster.cables.disturb();
       else if (draw < 0.23) replaceSwitch(world, cluster);
-      else if (draw < 0.26) cluster.installations.disturb(cluster.nodes.get(slot.node)?.machine.state);
+      else if (draw < 0.26) cluster.installations.disturb(cluster.nodes.get(slot.node)?.stateMachine.state);
       else if (draw < 0.27) loseOwnerOfDisk(world, cluster, slot);
-      else if (draw < 0.275) pauseMachine(world, slot, world.random.integer(200, 6_000));
+      else if (draw < 0.275) pauseHost(world, slot, world.random.integer(200, 6_000));
       else cluster.command(slot.node, administrators.get(world)!());
     },
     calm: (world) => {
       const cluster = clusterOf(world);
       cluster.cables.heal();
       cluster.installations.heal();
-      for (const monitor of cluster.monitors.values()) monitor.becomeWell();
+      for (const monitor of cluster.monitors.values()) monitor.becomeHealthy();
       // Administrators put everything back to work once the trouble is over.
       const heal = (): void => {
-        for (const monitor of cluster.monitors.values()) monitor.becomeWell();
-        askAnybody(world, cluster, healingCommands(world.slots.length));
+        for (const monitor of cluster.monitors.values()) monitor.becomeHealthy();
+        askAnyNode(world, cluster, healingCommands(world.slots.length));
       };
       world.scheduler.after(4_000, heal);
       world.scheduler.after(LAST_REPAIR_MS, heal);
@@ -78,7 +78,7 @@ export function replaceSwitch(world: World, cluster: SimulatedCluster): void {
   const away = random.pick(world.slots);
   const lastsMs = HOLD_TAKES_MS + random.integer(2_000, 8_000);
   world.partedUntilMs = scheduler.nowMs + lastsMs;
-  askAnybody(world, cluster, [{ verb: "cluster.hold" }]);
+  askAnyNode(world, cluster, [{ verb: "cluster.hold" }]);
   scheduler.after(HOLD_TAKES_MS, () => {
     if (world.isCalm) return;
     world.trace.add(scheduler.nowMs, away.node, "unplugged", "");
@@ -90,7 +90,7 @@ export function replaceSwitch(world: World, cluster: SimulatedCluster): void {
       network.cut(other.node, away.node);
     }
   });
-  const release = (): void => void askAnybody(world, cluster, [{ verb: "cluster.release" }]);
+  const release = (): void => void askAnyNode(world, cluster, [{ verb: "cluster.release" }]);
   if (random.chance(0.7)) scheduler.after(HOLD_TAKES_MS + random.integer(1_000, 4_000), release);
   scheduler.after(lastsMs, () => {
     if (!world.isCalm) network.heal();
@@ -99,7 +99,7 @@ export function replaceSwitch(world: World, cluster: SimulatedCluster): void {
 
 /** Random faults seldom hit that node while the rest of the cluster works. @param asked any node */
 export function loseOwnerOfDisk(world: World, cluster: SimulatedCluster, asked: Slot): void {
-  const state = cluster.nodes.get(asked.node)?.machine.state;
+  const state = cluster.nodes.get(asked.node)?.stateMachine.state;
   const disks = state === undefined ? [] : describeDisks(state).filter((disk) => disk.state === "Online");
   if (disks.length === 0) return;
   const { ownerNode } = world.random.pick(disks);
@@ -110,7 +110,7 @@ export function loseOwnerOfDisk(world: World, cluster: SimulatedCluster, asked: 
 }
 
 /** @returns whether there is a node to ask */
-export function askAnybody(world: World, cluster: SimulatedCluster, commands: readonly Command[]): boolean {
+export function askAnyNode(world: World, cluster: SimulatedCluster, commands: readonly Command[]): boolean {
   const slot = world.slots.find(
     (candidate) => candidate.process?.status.phase === "active" && candidate.backlog === null,
   );
@@ -128,17 +128,17 @@ export function shutDown(world: World, cluster: SimulatedCluster, slot: Slot, fi
   if (world.slots.some(({ lostCopy }) => lostCopy)) return;
   cluster.command(slot.node, { verb: "node.shutdown", node: name, ...drain, ...(final ? { final } : {}) });
   const giveUpMs = world.scheduler.nowMs + STOP_LIMIT_MS;
-  const look = (): void => {
+  const check = (): void => {
     if (slot.member !== member) return;
     if (world.isCalm) {
       // The wait is over: the node stops, and comes back.
       world.crash(slot);
       return world.scheduler.after(100, () => world.start(slot));
     }
-    const { state } = cluster.nodes.get(slot.node)!.machine;
+    const { state } = cluster.nodes.get(slot.node)!.stateMachine;
     const known = describeNodes(state).some((node) => node.name === name);
     if (known && !describeNode(state, name).mayStop && world.scheduler.nowMs < giveUpMs)
-      return world.scheduler.after(50, look);
+      return world.scheduler.after(50, check);
     world.trace.add(
       world.scheduler.nowMs,
       slot.node,
@@ -148,5 +148,5 @@ export function shutDown(world: World, cluster: SimulatedCluster, slot: Slot, fi
     world.crash(slot);
     world.scheduler.after(world.random.pick([100, 1_000, 3_000]), () => world.start(slot));
   };
-  world.scheduler.after(50, look);
+  world.scheduler.after(50, check);
 }

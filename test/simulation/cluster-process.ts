@@ -1,7 +1,7 @@
 import {
   createState,
   durableRows,
-  machineOf,
+  vmOf,
   newestCopyCheck,
   restore,
   snapshot,
@@ -15,7 +15,7 @@ import type { LogEntry } from "../../src/log/types.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import type { Command, CoreInput } from "../../src/model/inputs.ts";
 import type { MonitorReport } from "../../src/monitor/contract.ts";
-import type { Handled } from "../../src/node/core-machine.ts";
+import type { Handled } from "../../src/node/core-state-machine.ts";
 import type { NodeEnvironment } from "../../src/node/environment.ts";
 import { ClusterNode } from "../../src/node/node.ts";
 import type { Row } from "../../src/node/state-machine.ts";
@@ -25,7 +25,7 @@ import { BrokenInvariant } from "./checker.ts";
 import { CoreChecks } from "./core-checks.ts";
 import { CoreCoverage } from "./core-coverage.ts";
 import { Installations } from "./installations.ts";
-import { Machine, SimulatedMonitor } from "./monitors.ts";
+import { SimulatedHost, SimulatedMonitor } from "./monitors.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
 import { ReplicaProcess } from "./replica-process.ts";
 import { needsNoTakeoverWait } from "./shared-disks.ts";
@@ -39,7 +39,7 @@ const COPY_CHECK_EVERY_MS = 150;
 
 /** What belongs to a whole simulated cluster beside its nodes. */
 export class SimulatedCluster {
-  readonly machine: Machine;
+  readonly host: SimulatedHost;
   readonly cables: Cables;
   readonly installations: Installations;
   readonly monitors = new Map<number, SimulatedMonitor>();
@@ -56,7 +56,7 @@ export class SimulatedCluster {
     this.#world = world;
     this.#coverage = new CoreCoverage(world.coverage);
     this.installations = new Installations(world);
-    this.machine = new Machine(world, this.installations);
+    this.host = new SimulatedHost(world, this.installations);
     this.cables = new Cables(world);
   }
 
@@ -96,7 +96,7 @@ export class SimulatedCluster {
   #watch(entry: LogEntry, state: ClusterState, input: CoreInput, result: StepResult): void {
     this.#coverage.onStep(state, input, result);
     this.checks.onStep(entry, state, input, result);
-    if (input.kind === "view" && input.lineage !== undefined) this.machine.disks.onForcedStart();
+    if (input.kind === "view" && input.lineage !== undefined) this.host.disks.onForcedStart();
     if (input.kind === "released") this.#world.onReleased(input.released);
     this.#watchStarts(entry, state, input, result);
   }
@@ -104,19 +104,19 @@ export class SimulatedCluster {
   #watchStarts(entry: LogEntry, state: ClusterState, input: CoreInput, result: StepResult): void {
     const groupOf = (resource: string): string =>
       [...this.nodes.values()]
-        .map((node) => node.machine.state.tables.resources.get(resource)?.group)
+        .map((node) => node.stateMachine.state.tables.resources.get(resource)?.group)
         .find((group) => group !== undefined) ?? "";
     const reported = input.kind === "report" ? [input] : input.kind === "inventory" ? input.resources : [];
     for (const { resource } of reported.filter((item) => item.state === "online")) {
       const record = state.tables.resources.get(resource);
       // What started without a wait proves nothing about the rest of its role.
       // Nor does the source of a migration prove anything about its target.
-      if (record !== undefined && machineOf(state, record.group) !== undefined) continue;
+      if (record !== undefined && vmOf(state, record.group) !== undefined) continue;
       if (record === undefined || !needsNoTakeoverWait(state, record)) this.#seen.set(groupOf(resource), entry.epoch);
     }
     for (const effect of result.effects) {
       if (state.tables.groups.get(effect.group)?.properties["RequireFencing"] === 1)
-        this.machine.fencedGroups.add(effect.group);
+        this.host.fencedGroups.add(effect.group);
       const seen = this.#seen.get(effect.group) === entry.epoch;
       if (effect.action === "online" && !seen && !needsNoTakeoverWait(state, effect.resource))
         this.#world.onStartOfOther(
@@ -159,25 +159,25 @@ export class SimulatedCluster {
   /** The service has exited. @returns whether its monitor keeps machines running */
   keepMachines(monitor: SimulatedMonitor, released: Member): boolean {
     const { coverage, random, scheduler, slots } = this.#world;
-    if (this.machine.isolation === null || !monitor.keepMachines()) return false;
+    if (this.host.isolation === null || !monitor.keepMachines()) return false;
     this.orphans.set(released.node, monitor);
     coverage.count("machine: outlives its service");
     const reporter = random.pick(slots);
     const { member } = reporter;
-    const tell = (): void => this.nodes.get(reporter.node)!.onReleased({ ...released, keepsMachines: true });
-    if (member !== null) scheduler.after(random.next() * 50, () => this.#world.run(reporter, member, tell));
+    const report = (): void => this.nodes.get(reporter.node)!.onReleased({ ...released, keepsMachines: true });
+    if (member !== null) scheduler.after(random.next() * 50, () => this.#world.run(reporter, member, report));
     return true;
   }
 
   /** The machine of a node without a service loses its power. */
   powerOff({ node }: Slot): void {
-    const { disks } = this.machine;
+    const { disks } = this.host;
     this.orphans.get(node)?.end(0);
     this.orphans.delete(node);
     const side = disks.replicated?.sideOf(node);
     if (side !== undefined) disks.replicated!.drbd.powerOff(side);
     disks.unmountAll(node);
-    this.machine.volumes?.clear(node);
+    this.host.volumes?.clear(node);
   }
 
   /** The monitor dies with all it runs; another one takes its place. */
@@ -185,7 +185,7 @@ export class SimulatedCluster {
     const { member } = slot;
     if (member === null) return;
     // A killed program exits only when it has closed its files on volumes. That wait is not simulated.
-    if (this.machine.volumes?.flushAll(slot.node) === false) return;
+    if (this.host.volumes?.flushAll(slot.node) === false) return;
     this.#world.trace.add(this.#world.scheduler.nowMs, slot.node, "monitor", "killed");
     const lost = this.monitors.get(slot.node)!.inventory();
     this.monitors.get(slot.node)!.die();
@@ -228,20 +228,20 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     cluster.orphans.delete(slot.node);
     // As a new monitor does.
     if (orphan !== undefined) cluster.powerOff(slot);
-    this.monitor = kept?.monitor ?? orphan ?? new SimulatedMonitor(world, cluster.machine, slot, self, onReport);
+    this.monitor = kept?.monitor ?? orphan ?? new SimulatedMonitor(world, cluster.host, slot, self, onReport);
     (kept?.monitor ?? orphan)?.continueFor(self, onReport);
     this.#heldUntilMs = kept?.untilMs ?? null;
     this.node = new ClusterNode(options, durable, weights, this.#surroundings(environment));
     this.#checkReadiness();
     this.#answerCopyCheck();
-    cluster.machine.disks.replicated?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
-    cluster.machine.volumes?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
+    cluster.host.disks.replicated?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
+    cluster.host.volumes?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
   }
 
   #checkReadiness(): void {
     this.#world.scheduler.after(READINESS_EVERY_MS, () =>
       this.#world.run(this.#slot, this.#self, () => {
-        const news = this.#cluster.installations.newsOf(this.#self, this.node.machine.state);
+        const news = this.#cluster.installations.newsOf(this.#self, this.node.stateMachine.state);
         if (news !== null) this.node.reportReadiness(news);
         this.#checkReadiness();
       }),
@@ -250,8 +250,8 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
 
   /** Nothing runs without the cluster here, but starts of disks wait until each node has confirmed that. */
   #answerCopyCheck(): void {
-    const asked = newestCopyCheck(this.node.machine.state);
-    const answered = this.node.machine.state.tables.unmanagedCopies.get(String(this.#self.node))?.checked ?? 0;
+    const asked = newestCopyCheck(this.node.stateMachine.state);
+    const answered = this.node.stateMachine.state.tables.unmanagedCopies.get(String(this.#self.node))?.checked ?? 0;
     if (asked > answered) this.node.reportCopies({ checked: asked, units: [], exited: [] });
     this.#world.scheduler.after(COPY_CHECK_EVERY_MS, () =>
       this.#world.run(this.#slot, this.#self, () => this.#answerCopyCheck()),
@@ -293,10 +293,10 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
           world.scheduler.after(world.random.next() * 10, () => this.#cluster.killMonitor(this.#slot));
       },
       onEntry: (entry, handled, replayed) => {
-        const { machine } = this.node;
-        this.#cluster.onEntry(entry, machine.state, handled, replayed);
-        environment.onStepped(entry, machine.hash(), replayed);
-        shadow.onEntry(machine.state, entry, replayed);
+        const { stateMachine } = this.node;
+        this.#cluster.onEntry(entry, stateMachine.state, handled, replayed);
+        environment.onStepped(entry, stateMachine.hash(), replayed);
+        shadow.onEntry(stateMachine.state, entry, replayed);
       },
     };
   }
@@ -346,7 +346,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
   }
 
   stateText(): string {
-    return this.node.machine.hash();
+    return this.node.stateMachine.hash();
   }
 
   read(done: () => void): void {

@@ -28,16 +28,16 @@ function wipe(world: World, slot: Slot): void {
 /** A node that has just been given its vote sees the next one lose its copy. */
 function wipeOneAfterTheOther(world: World, rounds: number): void {
   let left = rounds;
-  const look = (): void => {
+  const check = (): void => {
     if (world.isCalm || left === 0) return;
     const slot = world.random.pick(world.slots);
     if (world.mayLoseCopy(slot)) {
       left--;
       wipe(world, slot);
     }
-    world.scheduler.after(world.random.integer(20, 300), look);
+    world.scheduler.after(world.random.integer(20, 300), check);
   };
-  world.scheduler.after(100, look);
+  world.scheduler.after(100, check);
 }
 
 /** A backup comes back under a name of its own. */

@@ -106,7 +106,7 @@ const EXPECTED_OF_UPDATES: readonly string[] = [
 
 const ISOLATION_EVENTS = ["NodeIsolated", "NodeLeftIsolation", "GroupUnmonitored", "GroupMonitored"];
 
-const EXPECTED_OF_MACHINES: readonly string[] = [
+const EXPECTED_OF_VMS: readonly string[] = [
   ...[
     "migrated",
     "taken back",
@@ -222,7 +222,7 @@ const EXPECTED_OF_CLUSTERS: readonly string[] = [
 export function expectedOf(kind: Kind): readonly string[] {
   if (kind === "disks") return EXPECTED_OF_DISKS;
   if (kind === "updates") return EXPECTED_OF_UPDATES;
-  if (kind === "machines") return EXPECTED_OF_MACHINES;
+  if (kind === "machines") return EXPECTED_OF_VMS;
   if (kind === "volumes") return EXPECTED_OF_VOLUMES;
   return kind === "cluster" ? [...EXPECTED_RULES, ...EXPECTED_OF_CLUSTERS] : EXPECTED_RULES;
 }

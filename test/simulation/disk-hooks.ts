@@ -2,7 +2,7 @@ import { describeDisks, describeOperations } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
 import { createAddress, createProgram } from "./administrator.ts";
 import { BrokenInvariant } from "./checker.ts";
-import { askAnybody, loseOwnerOfDisk } from "./cluster-hooks.ts";
+import { askAnyNode, loseOwnerOfDisk } from "./cluster-hooks.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
 import { COPIES } from "./replicated-disk.ts";
 import type { RunHooks } from "./run.ts";
@@ -47,7 +47,7 @@ function anAct({ random, slots }: World): Command {
 
 function disturb(world: World, cluster: SimulatedCluster): void {
   const { coverage, random, scheduler } = world;
-  const { withoutPaths, replicated } = cluster.machine.disks;
+  const { withoutPaths, replicated } = cluster.host.disks;
   const { drbd } = replicated!;
   const [slot, side, draw] = [random.pick(world.slots), random.pick(drbd.sides), random.next()];
   const soon = (action: () => void): void => scheduler.after(random.integer(100, 3_000), action);
@@ -75,9 +75,9 @@ export function diskHooks(clusterOf: (world: World) => SimulatedCluster): RunHoo
   return {
     begin: (world) => {
       const cluster = clusterOf(world);
-      cluster.machine.disks.replicate();
+      cluster.host.disks.replicate();
       const ask = (): void => {
-        if (!world.isCalm && !askAnybody(world, cluster, firstCommands(world))) world.scheduler.after(200, ask);
+        if (!world.isCalm && !askAnyNode(world, cluster, firstCommands(world))) world.scheduler.after(200, ask);
       };
       world.scheduler.after(400, ask);
     },
@@ -87,13 +87,13 @@ export function diskHooks(clusterOf: (world: World) => SimulatedCluster): RunHoo
     disturb: (world) => disturb(world, clusterOf(world)),
     calm: (world) => {
       const online = ROLES.map((group): Command => ({ verb: "group.online", group }));
-      for (const atMs of [4_000, 8_000]) world.scheduler.after(atMs, () => askAnybody(world, clusterOf(world), online));
+      for (const atMs of [4_000, 8_000]) world.scheduler.after(atMs, () => askAnyNode(world, clusterOf(world), online));
     },
     settled: (world) => {
       const cluster = clusterOf(world);
-      const { state } = cluster.nodes.get(1)!.machine;
+      const { state } = cluster.nodes.get(1)!.stateMachine;
       const disk = describeDisks(state).find(({ name }) => name === REPLICATED);
-      if (disk === undefined || cluster.machine.disks.mayNeedHelp) return;
+      if (disk === undefined || cluster.host.disks.mayNeedHelp) return;
       if (!disk.copies.every(({ isComplete }) => isComplete))
         throw new BrokenInvariant(`the copies are not complete in the end: ${JSON.stringify(disk)}`);
       const running = describeOperations(state).find(

@@ -12,7 +12,7 @@ export interface Started {
 }
 
 /** What a driver needs of its monitor. */
-export interface DriverWay {
+export interface DriverOptions {
   readonly consent: DiskConsent;
   /** `done` is not called if the start was given up meanwhile. */
   ledger(change: DriverChange, done: (answer: LedgerAnswer | string) => void): void;

@@ -23,7 +23,7 @@ export class SimulatedDisk {
   #held: DurableWrite[] = [];
   #syncing = false;
   /** Counts the lives of the process that uses it: completions of an earlier life are dropped. */
-  #life = 0;
+  #incarnation = 0;
   /** Longest time one sync takes. */
   syncMaxMs = 3;
   /** The disk stalls: pending syncs complete when it resumes. */
@@ -49,7 +49,7 @@ export class SimulatedDisk {
   }
 
   open(): DurableState {
-    this.#life++;
+    this.#incarnation++;
     this.#syncing = false;
     this.#hasFailed = false;
     this.#pending = [];
@@ -69,9 +69,9 @@ export class SimulatedDisk {
       this.#release();
       this.#pending.push({ write, done: null });
     }
-    const life = this.#life;
+    const incarnation = this.#incarnation;
     this.#scheduler.after(50, () => {
-      if (life !== this.#life) return;
+      if (incarnation !== this.#incarnation) return;
       this.#release();
       this.#startSync();
     });
@@ -91,7 +91,7 @@ export class SimulatedDisk {
     this.#pending = [];
     this.#held = [];
     this.#syncing = false;
-    this.#life++;
+    this.#incarnation++;
   }
 
   /** The copy is lost; the next start makes another, with the cluster's first state and without a vote. */
@@ -147,11 +147,11 @@ export class SimulatedDisk {
   #startSync(): void {
     if (this.#syncing || this.#pending.length === 0) return;
     this.#syncing = true;
-    const life = this.#life;
+    const incarnation = this.#incarnation;
     const batch = this.#pending.length;
     const end = (): void => {
-      if (life !== this.#life) return;
-      if (this.isHanging) return this.#scheduler.after(LOOK_MS, end);
+      if (incarnation !== this.#incarnation) return;
+      if (this.isHanging) return this.#scheduler.after(POLL_MS, end);
       const written = this.#pending.splice(0, batch);
       const error = this.#problem(written.length);
       for (const { write } of written.slice(0, error?.written)) this.#apply(write);
@@ -214,7 +214,7 @@ export class SimulatedDisk {
   }
 }
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 /** Few, so that copies are needed often. */
 export const KEPT_ENTRIES = 10;

@@ -21,7 +21,7 @@ export class DrbdSide {
   // In its kernel.
   status: { -readonly [Key in keyof DrbdStatus]: DrbdStatus[Key] } | null = null;
   /** The waiting fence-peer handler. */
-  question: ((isGranted: boolean) => void) | null = null;
+  request: ((isGranted: boolean) => void) | null = null;
   /** Of a Primary without a disk: the data that it last used. DRBD connects it to no others. */
   exposed: number | null = null;
   isBroken = false;
@@ -115,7 +115,7 @@ export class Drbd {
     if (this.sides.every(({ status }) => status!.role === "Primary") || (target && isExposed(target)))
       return this.#refuse();
     for (const side of this.sides) {
-      side.question = null;
+      side.request = null;
       side.status!.isSuspended = false;
       if (first.hasDisk && second.hasDisk && side.data !== GARBAGE) side.status!.disk = "UpToDate";
     }
@@ -181,7 +181,7 @@ export class Drbd {
     this.#note(side, "has lost its peer");
     if (status.role !== "Primary" || peerDisk !== "DUnknown" || status.isSuspended || !side.hasDisk) return;
     status.isSuspended = true;
-    side.question = (isGranted) => {
+    side.request = (isGranted) => {
       if (!isGranted || status.disk !== "UpToDate") return;
       this.#outdatePeer(side);
       status.isSuspended = false;
@@ -196,7 +196,7 @@ export class Drbd {
 
   powerOff(side: DrbdSide): void {
     this.interrupt();
-    Object.assign(side, { status: null, question: null });
+    Object.assign(side, { status: null, request: null });
   }
 
   /** `drbdsetup down` on a Secondary. */
@@ -229,7 +229,7 @@ export class Drbd {
       return finish();
     }
     if (status.peerDisk !== "DUnknown") return finish();
-    side.question = (isGranted) => {
+    side.request = (isGranted) => {
       if (!isGranted || side.status !== status || status.disk !== "UpToDate") return done(false);
       this.#outdatePeer(side);
       this.#world.coverage.count("drbd: promoted alone");
@@ -238,7 +238,7 @@ export class Drbd {
   }
 
   demote(side: DrbdSide): void {
-    side.question = null;
+    side.request = null;
     side.status!.role = "Secondary";
     if (this.#session !== null) this.peerOf(side).status!.peerRole = "Secondary";
   }

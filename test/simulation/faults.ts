@@ -10,7 +10,7 @@ const FAULTS: readonly { readonly weight: number; readonly inflict: (world: Worl
   { weight: 1, inflict: (world) => powerCut(world) },
   { weight: 4, inflict: (world, slot) => world.pause(slot, world.random.integer(50, 4_000)) },
   { weight: 4, inflict: (world) => partition(world) },
-  { weight: 2, inflict: (world, slot) => cutOneWay(world, slot) },
+  { weight: 2, inflict: (world, slot) => cutOneDirection(world, slot) },
   { weight: 2, inflict: (world, slot) => loseMessages(world, slot) },
   { weight: 3, inflict: (world, slot) => world.network.reconnect(slot.node) },
   { weight: 5, inflict: (world) => heal(world) },
@@ -115,9 +115,9 @@ export function forceQuorum(world: World, slot: Slot): void {
   world.start(slot, "force");
   const { member } = slot;
   const giveUpMs = world.scheduler.nowMs + 4_000;
-  const look = (): void => {
+  const check = (): void => {
     const runs = slot.member === member && slot.process?.status.phase === "active";
-    if (!runs && slot.member === member && world.scheduler.nowMs < giveUpMs) return world.scheduler.after(50, look);
+    if (!runs && slot.member === member && world.scheduler.nowMs < giveUpMs) return world.scheduler.after(50, check);
     // An operator who abandons the forced start stops that node before starting others.
     if (!runs && slot.member === member) world.crash(slot);
     for (const other of world.slots) {
@@ -125,7 +125,7 @@ export function forceQuorum(world: World, slot: Slot): void {
       world.start(other);
     }
   };
-  look();
+  check();
 }
 
 export function crashAndRestart(world: World, slot: Slot): void {
@@ -214,14 +214,14 @@ function stopClock(world: World, slot: Slot, forMs: number): void {
 }
 
 /** As a hypervisor does: nothing runs or answers, and the clock stops, so no permit expires. */
-export function pauseMachine(world: World, slot: Slot, forMs: number): void {
+export function pauseHost(world: World, slot: Slot, forMs: number): void {
   if (slot.isClockFrozen || slot.process === null || slot.backlog !== null) return;
   world.coverage.count("machine paused");
   stopClock(world, slot, forMs);
   world.pause(slot, forMs);
 }
 
-function cutOneWay(world: World, slot: Slot): void {
+function cutOneDirection(world: World, slot: Slot): void {
   const other = world.random.pick(world.slots);
   if (other === slot) return;
   world.trace.add(world.scheduler.nowMs, slot.node, "cut", `to n${other.node}`);

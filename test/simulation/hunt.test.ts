@@ -8,8 +8,8 @@ import { hunt } from "./hunter.ts";
 
 const table = new URL("faulty-simulators.ts", import.meta.url);
 
-function command(...words: string[]) {
-  return spawnSync(process.execPath, ["test/simulation/hunt.ts", ...words], { cwd: ROOT, encoding: "utf8" });
+function command(...args: string[]) {
+  return spawnSync(process.execPath, ["test/simulation/hunt.ts", ...args], { cwd: ROOT, encoding: "utf8" });
 }
 
 test("the hunt reports seeds that fail or throw, and continues after them", async () => {
@@ -21,7 +21,7 @@ test("the hunt reports seeds that fail or throw, and continues after them", asyn
     jobs: 1,
     seedLimitMs: PATIENCE_MS,
     shouldStop: () => isDone,
-    onPlayed: (soFar) => (isDone = soFar.every(({ seeds }) => seeds >= 5)),
+    onFinished: (soFar) => (isDone = soFar.every(({ seeds }) => seeds >= 5)),
   });
   assert.deepEqual(failures, [
     { simulator: "faulty", seed: 11, error: "two owners" },
@@ -35,7 +35,7 @@ test("the hunt reports seeds that fail or throw, and continues after them", asyn
 
 test("a seed that never finishes has failed", async () => {
   const options = { table, simulators: ["endless"], from: 7, jobs: 1, seedLimitMs: 300 };
-  const { failures } = await hunt({ ...options, shouldStop: () => true, onPlayed() {} });
+  const { failures } = await hunt({ ...options, shouldStop: () => true, onFinished() {} });
   assert.deepEqual(failures, [{ simulator: "endless", seed: 7, error: "did not finish within 300 ms" }]);
 });
 

@@ -79,7 +79,7 @@ async function main({ minutes, json, ...options }: Arguments): Promise<void> {
     table: new URL("simulators.ts", import.meta.url),
     seedLimitMs: SEED_LIMIT_MS,
     shouldStop: () => isInterrupted || elapsedMinutes() >= minutes,
-    onPlayed(soFar, failure) {
+    onFinished(soFar, failure) {
       if (failure !== null) process.stderr.write(describeFailure(failure));
       if (performance.now() - progressMs < PROGRESS_MS) return;
       progressMs = performance.now();

@@ -16,7 +16,7 @@ export interface HuntOptions {
   readonly seedLimitMs: number;
   /** Asked before each seed, once every simulator has had one. */
   shouldStop(): boolean;
-  onPlayed(tallies: readonly Tally[], failure: Failure | null): void;
+  onFinished(tallies: readonly Tally[], failure: Failure | null): void;
 }
 
 export interface Tally {
@@ -64,7 +64,7 @@ export async function hunt(options: HuntOptions): Promise<{ tallies: readonly Ta
       const isKept = failures.length < FAILURES_KEPT_MAX;
       const failure = error !== null && isKept ? { ...task, error: error.slice(0, ERROR_LENGTH_MAX) } : null;
       if (failure !== null) failures.push(failure);
-      options.onPlayed(tallies, failure);
+      options.onFinished(tallies, failure);
     }
     await worker?.terminate();
   };
@@ -75,6 +75,6 @@ export async function hunt(options: HuntOptions): Promise<{ tallies: readonly Ta
 if (!isMainThread) {
   const { SIMULATORS } = (await import(workerData as string)) as { SIMULATORS: Record<string, Simulator> };
   parentPort!.on("message", ({ simulator, seed }: Omit<Failure, "error">) =>
-    parentPort!.postMessage(SIMULATORS[simulator]!.play(seed)),
+    parentPort!.postMessage(SIMULATORS[simulator]!.run(seed)),
   );
 }

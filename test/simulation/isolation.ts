@@ -1,5 +1,5 @@
 import type { Command } from "../../src/model/inputs.ts";
-import { isMachine } from "../../src/model/machines.ts";
+import { isVm } from "../../src/model/vms.ts";
 import { BrokenInvariant } from "./checker.ts";
 import type { Started } from "./disk-start.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
@@ -26,11 +26,11 @@ export class IsolationChecks {
   constructor(world: World) {
     this.#world = world;
     this.#changesPeriod = world.random.chance(0.5);
-    const look = (): void => {
+    const check = (): void => {
       for (const { node, isClockFrozen } of world.slots) if (isClockFrozen) this.#wasFrozen.add(node);
-      if (!world.isCalm) world.scheduler.after(100, look);
+      if (!world.isCalm) world.scheduler.after(100, check);
     };
-    look();
+    check();
   }
 
   setPeriod(seconds = this.#world.random.pick(PERIODS_S)): Command {
@@ -40,7 +40,7 @@ export class IsolationChecks {
   /** A node starts a resource of which another process exists. */
   onSecondCopy(older: Started & { readonly isWatched: () => boolean }, taker: Started): void {
     const { node } = older.owner;
-    if (!isMachine(taker.resource) || node === taker.owner.node || !older.isWatched()) return;
+    if (!isVm(taker.resource) || node === taker.owner.node || !older.isWatched()) return;
     // A forced start can lose the setting of the period.
     if (this.#wasFrozen.has(node) || (this.#changesPeriod && this.#world.lineage > 0)) return;
     throw new BrokenInvariant(`${taker.resource.name} boots on n${taker.owner.node} while it runs on n${node}`);

@@ -5,12 +5,12 @@ import { diskHooks } from "./disk-hooks.ts";
 import { withIsolation } from "./isolation.ts";
 import type { Kind } from "./kind.ts";
 import { logProcessFactory } from "./log-process.ts";
-import { machineHooks } from "./machine-hooks.ts";
 import { quorumModeOf } from "./quorum-mode.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
 import { runSeed } from "./run.ts";
 import type { RunResult } from "./run.ts";
 import { updateHooks } from "./update-hooks.ts";
+import { vmHooks } from "./vm-hooks.ts";
 import { volumeHooks } from "./volume-hooks.ts";
 import type { World } from "./world.ts";
 
@@ -20,7 +20,7 @@ const HOOKS: Partial<Record<Kind, typeof diskHooks>> = {
   disks: diskHooks,
   volumes: volumeHooks,
   updates: updateHooks,
-  machines: machineHooks,
+  machines: vmHooks,
 };
 const SIZES: Partial<Record<Kind, readonly number[]>> = {
   disks: [3, 2, 3, 4],
@@ -30,7 +30,7 @@ const SIZES: Partial<Record<Kind, readonly number[]>> = {
 };
 
 /** Runs one seed: two to nine nodes, faults, recovery, checks after every step. */
-export function play(kind: Kind, seed: number, trace: boolean): RunResult {
+export function simulate(kind: Kind, seed: number, trace: boolean): RunResult {
   const mode = quorumModeOf(seed, SIZES[kind]);
   return run(kind, seed, kind === "machines" ? withIsolation(mode, seed) : mode, trace);
 }
@@ -45,7 +45,7 @@ export interface FixedScenario {
 }
 
 /** Runs it with the load and the checks of a random run. The seed draws only clocks, latencies and load. */
-export function playScenario(kind: Kind, scenario: FixedScenario, seed: number, trace = false): RunResult {
+export function simulateScenario(kind: Kind, scenario: FixedScenario, seed: number, trace = false): RunResult {
   return run(kind, seed, scenario.mode, trace, scenario);
 }
 

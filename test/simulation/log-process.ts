@@ -127,7 +127,7 @@ class LogProcess extends ReplicaProcess implements SimulatedProcess {
   protected readonly replica: Replica<null>;
   readonly #world: World;
   readonly #self: Member;
-  readonly #machine: Register;
+  readonly #stateMachine: Register;
   #number = 0;
   readonly #waiting = new Map<number, (sequence: number) => void>();
   readonly #reads = new Map<number, () => void>();
@@ -137,9 +137,9 @@ class LogProcess extends ReplicaProcess implements SimulatedProcess {
     super({ node: options.self.node, store: options.store });
     this.#world = world;
     this.#self = options.self;
-    const machine = new Register(world, options.self.node);
-    this.#machine = machine;
-    const replica: Replica<null> = new Replica(options, durable, weights, machine, {
+    const stateMachine = new Register(world, options.self.node);
+    this.#stateMachine = stateMachine;
+    const replica: Replica<null> = new Replica(options, durable, weights, stateMachine, {
       ...environment,
       onStatus: (status) => environment.onStatus(status, replica.committed),
       onAppliedElsewhere: (entry) => {
@@ -154,7 +154,7 @@ class LogProcess extends ReplicaProcess implements SimulatedProcess {
         if (ok) done?.();
       },
       onStepped: (entry, _stamp, _result, replayed) => {
-        environment.onStepped(entry, machine.hash(), replayed);
+        environment.onStepped(entry, stateMachine.hash(), replayed);
         this.#acknowledge(entry);
       },
     });
@@ -191,7 +191,7 @@ class LogProcess extends ReplicaProcess implements SimulatedProcess {
   }
 
   stateText(): string {
-    return this.#machine.hash();
+    return this.#stateMachine.hash();
   }
 
   read(done: () => void): void {

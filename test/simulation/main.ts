@@ -4,7 +4,7 @@ import { reportViolation } from "../support/safety.ts";
 import { Coverage } from "./coverage.ts";
 import { KINDS } from "./kind.ts";
 import type { Kind } from "./kind.ts";
-import { play } from "./kinds.ts";
+import { simulate } from "./kinds.ts";
 import { printCoverage } from "./report.ts";
 
 const USAGE = `Simulates whole clusters under seeded faults and checks the invariants after every step.
@@ -32,11 +32,11 @@ type Message = {
 };
 
 if (isMainThread) await main();
-else playShare(workerData as Share);
+else runShare(workerData as Share);
 
-function playShare(share: Share): void {
+function runShare(share: Share): void {
   for (const seed of share.seeds) {
-    const { error, acknowledged, virtualMs, coverage } = play(share.kind, seed, false);
+    const { error, acknowledged, virtualMs, coverage } = simulate(share.kind, seed, false);
     parentPort!.postMessage({
       seed,
       error: error === null ? null : error.message,
@@ -69,8 +69,8 @@ async function main(): Promise<void> {
     process.exitCode = values.help ? 0 : 2;
     return;
   }
-  if (one !== undefined) playOne(kind, one, values.trace ?? false);
-  else await playMany(kind, from, count, Math.max(1, Math.min(jobs, 16)));
+  if (one !== undefined) runOne(kind, one, values.trace ?? false);
+  else await runMany(kind, from, count, Math.max(1, Math.min(jobs, 16)));
 }
 
 function wholeNumber(text: string | undefined): number | undefined {
@@ -78,14 +78,14 @@ function wholeNumber(text: string | undefined): number | undefined {
   return /^\d+$/.test(text) ? Number(text) : Number.NaN;
 }
 
-function playOne(kind: Kind, seed: number, trace: boolean): void {
-  const result = play(kind, seed, trace);
+function runOne(kind: Kind, seed: number, trace: boolean): void {
+  const result = simulate(kind, seed, trace);
   if (trace) process.stdout.write(`      time who what         detail\n${result.trace}\n`);
   if (result.error !== null) reportFailure(kind, seed, result.error.message);
   report(kind, [{ ...result, error: result.error === null ? null : result.error.message }], 0);
 }
 
-async function playMany(kind: Kind, from: number, count: number, jobs: number): Promise<void> {
+async function runMany(kind: Kind, from: number, count: number, jobs: number): Promise<void> {
   const startedMs = performance.now();
   const seeds = Array.from({ length: count }, (_, position) => from + position);
   const messages: Message[] = [];

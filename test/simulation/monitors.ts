@@ -2,13 +2,13 @@ import type { LedgerAnswer } from "../../src/model/disk-ledger.ts";
 import type { Member } from "../../src/model/identifiers.ts";
 import { compareOrdinalIds, generationOfEffect } from "../../src/model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../../src/model/inputs.ts";
-import { isMachine } from "../../src/model/machines.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
+import { isVm } from "../../src/model/vms.ts";
 import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../../src/monitor/contract.ts";
-import { MachineDeadlines } from "../../src/monitor/runtime/machine-deadlines.ts";
+import { VmDeadlines } from "../../src/monitor/runtime/vm-deadlines.ts";
 import { BrokenInvariant } from "./checker.ts";
-import type { DriverWay } from "./disk-start.ts";
+import type { DriverOptions } from "./disk-start.ts";
 import { Guests } from "./guests.ts";
 import type { Installations } from "./installations.ts";
 import type { IsolationChecks } from "./isolation.ts";
@@ -47,7 +47,7 @@ interface Copy {
  * the new owner kills it first. The lock makes two copies impossible, so what is checked is that it is only ever
  * *needed* against nodes that are out of the view.
  */
-export class Machine {
+export class SimulatedHost {
   readonly #world: World;
   readonly #copies = new Map<string, Copy>();
   /** The other side of migrations: copies that wait on a target, or that a source has not stopped yet. */
@@ -72,7 +72,7 @@ export class Machine {
 
   running(): readonly { readonly resource: string; readonly node: number; readonly generation: number }[] {
     // The source of a migration keeps its Volume Access when the target has resumed one and was then lost.
-    const kept = [...this.#spares].filter(({ resource }) => !isMachine(resource) && !this.#copies.has(resource.id));
+    const kept = [...this.#spares].filter(({ resource }) => !isVm(resource) && !this.#copies.has(resource.id));
     return [...this.#copies.values(), ...kept].map((copy) => ({
       resource: copy.resource.name,
       node: copy.owner.node,
@@ -103,7 +103,7 @@ export class Machine {
     this.#mustBeAlone(copy);
     this.#copies.set(copy.resource.id, copy);
     this.volumes?.onStart(copy);
-    if (isMachine(copy.resource)) this.guests.boot(copy);
+    if (isVm(copy.resource)) this.guests.boot(copy);
     return true;
   }
 
@@ -125,7 +125,7 @@ export class Machine {
   /** On the target of a migration. @returns what the source needs to reach it */
   receive(copy: Copy): ReportedStatus {
     this.#spares.add(copy);
-    if (isMachine(copy.resource)) return { ticket: this.guests.receive(copy) };
+    if (isVm(copy.resource)) return { ticket: this.guests.receive(copy) };
     this.volumes?.onStart(copy);
     return {};
   }
@@ -136,7 +136,7 @@ export class Machine {
     if (source !== undefined) this.#spares.add(source);
     this.#spares.delete(copy);
     this.#copies.set(copy.resource.id, copy);
-    if (!isMachine(copy.resource)) return;
+    if (!isVm(copy.resource)) return;
     this.guests.run(copy);
     this.volumes?.onStart(copy);
   }
@@ -200,7 +200,7 @@ type Level = { -readonly [Key in keyof InventoryItem]: InventoryItem[Key] } & {
 };
 
 /** What a type reports for a resource that is healthy. */
-const WELL: ReportedStatus = {
+const HEALTHY: ReportedStatus = {
   locked: false,
   embeddedFailure: false,
   osHeartbeat: true,
@@ -212,7 +212,7 @@ const WELL: ReportedStatus = {
 /** A resource monitor with resources that start, stop and fail as the seed wants. */
 export class SimulatedMonitor {
   readonly #world: World;
-  readonly #machine: Machine;
+  readonly #host: SimulatedHost;
   readonly #slot: Slot;
   #member: Member;
   #report: (report: MonitorReport) => void;
@@ -222,17 +222,17 @@ export class SimulatedMonitor {
   readonly #ledgerRequests = new Map<string, (answer: LedgerAnswer | string) => void>();
   #ledgerNumber = 0;
   #permitUntilMs = 0;
-  readonly #deadlines = new MachineDeadlines();
+  readonly #deadlines = new VmDeadlines();
   #ended = false;
 
-  constructor(world: World, machine: Machine, slot: Slot, member: Member, report: (report: MonitorReport) => void) {
+  constructor(world: World, host: SimulatedHost, slot: Slot, member: Member, report: (report: MonitorReport) => void) {
     this.#world = world;
-    this.#machine = machine;
+    this.#host = host;
     this.#slot = slot;
     this.#member = member;
     this.#report = report;
-    machine.disks.unmountAll(slot.node);
-    machine.volumes?.clear(slot.node);
+    host.disks.unmountAll(slot.node);
+    host.volumes?.clear(slot.node);
     this.#watchPermit();
   }
 
@@ -301,28 +301,28 @@ export class SimulatedMonitor {
       "busy",
     ] as const);
     level.status = { ...level.status, [flag]: level.status?.[flag] !== true };
-    this.#tell(level, "");
+    this.#notify(level, "");
     for (const one of online.filter(({ copy }) => copy?.resource.properties["ScoreCommand"] !== undefined)) {
       one.status = {
         ...one.status,
         score: { value: random.pick([1, 5, 9, "no", "no", "unknown"] as const), reason: "" },
       };
-      this.#tell(one, "");
+      this.#notify(one, "");
     }
   }
 
   /** Nothing is locked, nothing is wrong inside. */
-  becomeWell(): void {
+  becomeHealthy(): void {
     for (const level of this.#levels.values()) {
       if (level.state !== "online") continue;
-      level.status = WELL;
-      this.#tell(level, "");
+      level.status = HEALTHY;
+      this.#notify(level, "");
     }
   }
 
   /** The monitor is killed, and what it runs with it; its successor knows of nothing. */
   die(): void {
-    for (const level of this.#levels.values()) if (level.copy !== null) this.#machine.end(level.copy);
+    for (const level of this.#levels.values()) if (level.copy !== null) this.#host.end(level.copy);
     for (const resource of this.#acquiring.keys()) this.#giveUp(resource);
     this.#levels.clear();
   }
@@ -331,13 +331,13 @@ export class SimulatedMonitor {
   keepMachines(): boolean {
     this.#deadlines.endPermit(this.#world.clockOf(this.#slot).nowMs);
     if (![...this.#levels.values()].some((level) => this.#outlasts(level))) return false;
-    this.#machine.disks.writeLate(this.#slot.node);
-    this.#machine.volumes?.writeLate(this.#slot.node);
+    this.#host.disks.writeLate(this.#slot.node);
+    this.#host.volumes?.writeLate(this.#slot.node);
     this.#permitUntilMs = 0;
     this.#report = () => undefined;
     for (const level of this.#levels.values()) {
       if (this.#outlasts(level)) continue;
-      if (level.copy !== null) this.#machine.end(level.copy);
+      if (level.copy !== null) this.#host.end(level.copy);
       this.#giveUp(level.resource);
       this.#levels.delete(level.resource);
     }
@@ -352,10 +352,10 @@ export class SimulatedMonitor {
   /** The service is gone: everything is killed, at once or a little later. */
   end(lateMs: number): void {
     this.#ended = true;
-    this.#machine.disks.writeLate(this.#slot.node);
-    this.#machine.volumes?.writeLate(this.#slot.node);
+    this.#host.disks.writeLate(this.#slot.node);
+    this.#host.volumes?.writeLate(this.#slot.node);
     const kill = (): void => {
-      for (const level of this.#levels.values()) if (level.copy !== null) this.#machine.end(level.copy);
+      for (const level of this.#levels.values()) if (level.copy !== null) this.#host.end(level.copy);
     };
     if (lateMs === 0) kill();
     else this.#world.scheduler.after(lateMs, kill);
@@ -365,13 +365,13 @@ export class SimulatedMonitor {
     const { resource, generation, effect } = order;
     const known = this.#levels.get(resource.id);
     // Seen before, or overtaken: it is answered with how it stands.
-    if (known?.effect != null && compareOrdinalIds(effect, known.effect) <= 0) return this.#tell(known, "");
+    if (known?.effect != null && compareOrdinalIds(effect, known.effect) <= 0) return this.#notify(known, "");
     if (this.#world.clockOf(this.#slot).nowMs > order.startBeforeMs)
-      return this.#tell(
+      return this.#notify(
         { resource: resource.id, generation, state: "offline", effect, processId: null, copy: null },
         "the order is too old",
       );
-    if (known?.copy != null) this.#machine.end(known.copy);
+    if (known?.copy != null) this.#host.end(known.copy);
     this.#giveUp(resource.id);
     const level: Level = {
       resource: resource.id,
@@ -382,10 +382,10 @@ export class SimulatedMonitor {
       copy: null,
     };
     this.#levels.set(resource.id, level);
-    this.#tell(level, "");
+    this.#notify(level, "");
     this.#later(2 + this.#world.random.next() * 80, () => {
       if (this.#levels.get(resource.id) !== level || level.effect !== effect || level.state !== "onlinePending") return;
-      if (this.#machine.installations.lacks(this.#slot.node, resource))
+      if (this.#host.installations.lacks(this.#slot.node, resource))
         return this.#set(level, "failed", "it is not installed");
       if (this.#world.random.chance(this.#world.isCalm ? 0 : 0.05))
         return this.#set(level, "failed", "it did not start");
@@ -400,17 +400,17 @@ export class SimulatedMonitor {
         ended: () => this.#set(level, "failed", "ended by the new owner"),
       };
       if (order.incoming === undefined) return this.#acquire(level, copy, order.diskConsent ?? {});
-      const refusal = this.#machine.volumes?.whyNotStarted(copy) ?? null;
+      const refusal = this.#host.volumes?.whyNotStarted(copy) ?? null;
       if (refusal !== null) return this.#set(level, "failed", refusal);
       level.copy = copy;
-      level.status = this.#machine.receive(copy);
+      level.status = this.#host.receive(copy);
       this.#set(level, "incoming", "");
     });
   }
 
   #resume({ resource, generation, effect }: Extract<MonitorOrder, { kind: "resume" }>): void {
     const level = this.#levels.get(resource);
-    if (level?.effect != null && compareOrdinalIds(effect, level.effect) <= 0) return this.#tell(level, "");
+    if (level?.effect != null && compareOrdinalIds(effect, level.effect) <= 0) return this.#notify(level, "");
     if (level?.state !== "incoming" || level.generation !== generation) {
       const failed: Level = {
         resource,
@@ -425,22 +425,22 @@ export class SimulatedMonitor {
     }
     level.effect = effect;
     delete level.status;
-    const refusal = this.#machine.volumes?.whyNotStarted(level.copy!) ?? null;
+    const refusal = this.#host.volumes?.whyNotStarted(level.copy!) ?? null;
     if (refusal !== null) return this.#set(level, "failed", refusal);
-    this.#machine.resume(level.copy!);
+    this.#host.resume(level.copy!);
     this.#set(level, "online", "");
   }
 
   #migrate(order: MigrateOrder): void {
     const level = this.#levels.get(order.resource);
     if (level?.state !== "online" || level.generation !== order.generation) return;
-    const { guests, volumes } = this.#machine;
+    const { guests, volumes } = this.#host;
     const copy = level.copy!;
     guests.migrate(copy, order, {
       later: (delayMs, action) => this.#later(delayMs, () => level.state === "online" && action()),
       report: (sending) => {
         level.status = { ...level.status, sending };
-        this.#tell(level, "");
+        this.#notify(level, "");
       },
       pause: () => {
         if (volumes?.isLost(copy) === true || volumes?.flushAll(this.#slot.node) === false) return false;
@@ -451,38 +451,38 @@ export class SimulatedMonitor {
     });
   }
 
-  #acquire(level: Level, copy: Copy, consent: DriverWay["consent"]): void {
+  #acquire(level: Level, copy: Copy, consent: DriverOptions["consent"]): void {
     const isWanted = (): boolean => !this.#ended && this.#acquiring.get(level.resource) === copy;
-    const ledger: DriverWay["ledger"] = (change, done) => {
+    const ledger: DriverOptions["ledger"] = (change, done) => {
       const id = String(++this.#ledgerNumber);
       this.#ledgerRequests.set(id, (answer) => isWanted() && done(answer));
       this.#report({ kind: "ledger", id, disk: String(copy.resource.privateProperties["DiskId"]), change });
     };
     this.#acquiring.set(level.resource, copy);
-    this.#machine.disks.acquire(copy, { consent, ledger }, (problem) => {
+    this.#host.disks.acquire(copy, { consent, ledger }, (problem) => {
       if (!isWanted()) return;
       const refusal =
-        problem ?? this.#machine.volumes?.whyNotStarted(copy) ?? (this.#machine.start(copy) ? null : "superseded");
+        problem ?? this.#host.volumes?.whyNotStarted(copy) ?? (this.#host.start(copy) ? null : "superseded");
       if (refusal !== null) return this.#set(level, "failed", refusal);
       this.#acquiring.delete(level.resource);
       level.copy = copy;
       level.processId = 1_000 + this.#world.random.integer(0, 999);
-      if (this.#world.isCalm || this.#world.random.chance(0.5)) level.status = WELL;
+      if (this.#world.isCalm || this.#world.random.chance(0.5)) level.status = HEALTHY;
       this.#set(level, "online", "");
     });
   }
 
   #giveUp(resource: string): void {
     const copy = this.#acquiring.get(resource);
-    if (copy !== undefined) this.#machine.disks.release(copy);
+    if (copy !== undefined) this.#host.disks.release(copy);
     this.#acquiring.delete(resource);
   }
 
   #offline(resource: string, generation: number, effect: string, delayMs: number): void {
     const level = this.#levels.get(resource);
-    if (level?.effect != null && compareOrdinalIds(effect, level.effect) < 0) return this.#tell(level, "");
+    if (level?.effect != null && compareOrdinalIds(effect, level.effect) < 0) return this.#notify(level, "");
     if (level === undefined || level.generation > generation)
-      return this.#tell({ resource, generation, state: "offline", effect, processId: null, copy: null }, "");
+      return this.#notify({ resource, generation, state: "offline", effect, processId: null, copy: null }, "");
     level.effect = effect;
     if (level.copy === null) return this.#set(level, "offline", "");
     if (delayMs > 0) this.#set(level, "offlinePending", "");
@@ -495,7 +495,7 @@ export class SimulatedMonitor {
   #set(level: Level, state: ReportedState, reason: string, end: End = {}): void {
     if (this.#ended || this.#levels.get(level.resource) !== level) return;
     const { copy } = level;
-    if ((state === "failed" || state === "offline") && copy !== null && this.#machine.volumes?.isFlushing(copy)) {
+    if ((state === "failed" || state === "offline") && copy !== null && this.#host.volumes?.isFlushing(copy)) {
       level.state = "offlinePending";
       return this.#later(FLUSH_AGAIN_MS, () => level.copy === copy && this.#set(level, state, reason, end));
     }
@@ -504,15 +504,15 @@ export class SimulatedMonitor {
     else delete level.permitEnded;
     if (state === "failed" || state === "offline") {
       this.#giveUp(level.resource);
-      if (level.copy !== null) this.#machine.end(level.copy);
+      if (level.copy !== null) this.#host.end(level.copy);
       level.copy = null;
       level.processId = null;
       delete level.status;
     }
-    this.#tell(level, reason, end.exceeded);
+    this.#notify(level, reason, end.exceeded);
   }
 
-  #tell(level: Level, reason: string, exceeded?: ExceededLimit): void {
+  #notify(level: Level, reason: string, exceeded?: ExceededLimit): void {
     const { copy: _copy, ...item } = level;
     this.#report({ kind: "state", ...item, reason, ...(exceeded === undefined ? {} : { exceeded }) });
   }
@@ -532,7 +532,7 @@ export class SimulatedMonitor {
             this.#set(level, "offline", "the permit ran out", { permitEnded: true });
       }
       for (const level of this.#levels.values())
-        if (/^(online|incoming)$/.test(level.state) && this.#machine.isLost(level.copy!))
+        if (/^(online|incoming)$/.test(level.state) && this.#host.isLost(level.copy!))
           this.#set(level, "failed", "it is lost");
       this.#watchPermit();
     });

@@ -175,9 +175,9 @@ export class SimulatedNetwork {
       if (lost !== undefined && this.#random.chance(lost)) return;
       const sender = this.#attached.get(from.node);
       const gone = sender === undefined || !sameMember(sender.station.member, from) || this.#cuts.has(pair);
-      const told = attached.known === null || !attached.known.some((member) => sameMember(member, from));
+      const reported = attached.known === null || !attached.known.some((member) => sameMember(member, from));
       // Cut off but not yet notified: a hole here, a message there.
-      if (gone && (told || this.#random.chance(0.5))) return;
+      if (gone && (reported || this.#random.chance(0.5))) return;
     }
     station.run(() => station.onMessage(from, payload));
   }

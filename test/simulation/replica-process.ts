@@ -3,11 +3,11 @@ import type { Voter, Weights } from "../../src/model/votes.ts";
 import type { Replica } from "../../src/node/replica.ts";
 import { isAdmitted } from "../../src/quorum/weights.ts";
 
-type Looks = "status" | "committed" | "requestsWaiting" | "weights" | "lineage" | "tag" | "serveFetch" | "onDatagram";
+type Readers = "status" | "committed" | "requestsWaiting" | "weights" | "lineage" | "tag" | "serveFetch" | "onDatagram";
 
 /** What the world sees of a process is what its replica reports, whatever runs on it. */
 export abstract class ReplicaProcess {
-  protected abstract readonly replica: Pick<Replica<unknown>, Looks>;
+  protected abstract readonly replica: Pick<Replica<unknown>, Readers>;
   readonly #voter: Voter;
 
   constructor(voter: Voter) {

@@ -4,7 +4,7 @@ import { copyOn } from "../../src/model/disk-ledger.ts";
 import type { CopyChange, DiskLedger } from "../../src/model/disk-ledger.ts";
 import { hasData, isDisconnected } from "../../src/model/drbd.ts";
 import type { ClusterNode } from "../../src/node/node.ts";
-import type { DriverWay, Started } from "./disk-start.ts";
+import type { DriverOptions, Started } from "./disk-start.ts";
 import { Drbd, GARBAGE } from "./drbd.ts";
 import type { DrbdSide } from "./drbd.ts";
 import type { World } from "./world.ts";
@@ -12,7 +12,7 @@ import type { World } from "./world.ts";
 /** The one replicated disk of a simulated cluster: what its driver and the services do around the model of DRBD. */
 
 export const COPIES = ["n1:device", "n2:device"];
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const PROMOTE_ATTEMPTS = 12;
 const RETRY_MS = 1_000;
 
@@ -28,7 +28,7 @@ export class ReplicatedDisk {
     const run = (): void => {
       this.drbd.write();
       if (world.random.chance(0.5)) this.drbd.tryToConnect();
-      world.scheduler.after(world.random.integer(1, 2 * LOOK_MS), run);
+      world.scheduler.after(world.random.integer(1, 2 * POLL_MS), run);
     };
     run();
   }
@@ -41,12 +41,12 @@ export class ReplicatedDisk {
   keep(self: number, node: ClusterNode, inside: (action: () => void) => void): void {
     const side = this.sideOf(self);
     const keeper = { isBusy: false, hasFailed: false, attachAtMs: 0, hadDisk: false, wasDisconnected: false };
-    const look = (): void => {
-      this.#world.scheduler.after(LOOK_MS, () => inside(look));
+    const check = (): void => {
+      this.#world.scheduler.after(POLL_MS, () => inside(check));
       if (node.replica.status.phase !== "active" || keeper.isBusy) return;
       if (node.replica.isOrderer && node.commandsWaiting === 0)
-        for (const command of operationDuties(node.machine.state)) node.command(command, () => undefined);
-      const [disk] = replicatedDisks(node.machine.state);
+        for (const command of operationDuties(node.stateMachine.state)) node.command(command, () => undefined);
+      const [disk] = replicatedDisks(node.stateMachine.state);
       if (side === undefined || disk === undefined) return;
       const { nowMs } = this.#world.scheduler;
       if (keeper.hadDisk && !side.hasDisk) Object.assign(keeper, { hasFailed: true, attachAtMs: nowMs + RETRY_MS });
@@ -54,7 +54,7 @@ export class ReplicatedDisk {
       const wasDisconnected = (keeper.wasDisconnected ||= isDisconnected(side.status));
       const own = copyOn(COPIES, `n${self}`)!;
       const [peer, { lineage }] = [COPIES.find((copy) => copy !== own)!, node.replica];
-      const seen = { status: side.status, isAsked: side.question !== null, hasFailed: keeper.hasFailed };
+      const seen = { status: side.status, isAsked: side.request !== null, hasFailed: keeper.hasFailed };
       const holdsCopy = side.data !== GARBAGE;
       const step = nextCopyStep({ ledger: disk.ledger, lineage, own, peer, holdsCopy, wasDisconnected, ...seen });
       const commit = (change: CopyChange, done: (isAccepted: boolean) => void = () => undefined): void => {
@@ -67,7 +67,7 @@ export class ReplicatedDisk {
       if (step?.kind !== "attach") this.#carryOut(side, step, commit);
       else if (nowMs >= keeper.attachAtMs) keeper.hasFailed = !this.drbd.attach(side);
     };
-    this.#world.scheduler.after(LOOK_MS, () => inside(look));
+    this.#world.scheduler.after(POLL_MS, () => inside(check));
   }
 
   #carryOut(
@@ -83,12 +83,12 @@ export class ReplicatedDisk {
       commit({ kind: "initialized", version: step.fresh.version });
     }
     if (step?.kind !== "answer") return;
-    const { question } = side;
+    const { request } = side;
     const answer = (isGranted: boolean): void => {
       // DRBD ignores a handler that was called before the last connection.
-      if (side.question !== question) return;
-      side.question = null;
-      question!(isGranted);
+      if (side.request !== request) return;
+      side.request = null;
+      request!(isGranted);
       if (!isGranted && side.status?.isSuspended === true) this.#failHeldWrites(side);
     };
     if (step.change === null) answer(false);
@@ -103,15 +103,15 @@ export class ReplicatedDisk {
   }
 
   /** The driver's part, after the log has accepted the start. @param done gets why it has failed */
-  acquire(start: Started, { copies }: DiskLedger, way: DriverWay, done: (why: string | null) => void): void {
+  acquire(start: Started, { copies }: DiskLedger, options: DriverOptions, done: (why: string | null) => void): void {
     const { node } = start.owner;
     const side = this.sideOf(node)!;
-    const isForced = way.consent.takeOver === true && copies!.chosen === copyOn(COPIES, `n${node}`);
+    const isForced = options.consent.takeOver === true && copies!.chosen === copyOn(COPIES, `n${node}`);
     this.#starts.set(node, start);
     side.isWithheld = isForced;
     const handOver = (): void => {
       if (!isForced) return done(null);
-      way.ledger({ kind: "take", generation: start.startGeneration, isPromoted: true }, (answer) => {
+      options.ledger({ kind: "take", generation: start.startGeneration, isPromoted: true }, (answer) => {
         if (this.#starts.get(node) !== start) return;
         if (typeof answer === "string" || answer.refusal !== null) return done("the log has refused it");
         side.isWithheld = false;

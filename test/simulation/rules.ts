@@ -162,10 +162,12 @@ export function mayHost(state: ClusterState, group: GroupRecord, node: NodeId): 
  * Whether an address that the role needs is in a subnet in which the node has reported no adapter. All have 24 bits.
  */
 export function lacksAdapter(state: ClusterState, group: GroupRecord, node: NodeId): boolean {
-  const told = interfacesOf(state, node);
+  const reported = interfacesOf(state, node);
   return (
-    told.length > 0 &&
-    addressesOf(state, group).some((address) => !told.some((one) => subnetOf(one.addresses[0]!) === subnetOf(address)))
+    reported.length > 0 &&
+    addressesOf(state, group).some(
+      (address) => !reported.some((one) => subnetOf(one.addresses[0]!) === subnetOf(address)),
+    )
   );
 }
 

@@ -17,7 +17,7 @@ export interface RunResult {
 const RECOVERY_MS = 20_000;
 /** Longer than any step of a membership is on its way. */
 const QUIET_MS = 400;
-const LOOKS_IN_THE_END = 6;
+const FINAL_CHECKS = 6;
 
 /** Longest silence that is noticed only after the faults have stopped. */
 const SILENCE_MS = 1_500;
@@ -192,12 +192,12 @@ function mustAnswer(world: World, sinceMs: number, isRepeated = false): number {
 
 /** A recent update may still be in flight, so several moments are checked. */
 function mustBeEqual(world: World): void {
-  for (let look = 1; ; look++) {
+  for (let attempt = 1; ; attempt++) {
     world.runUntil(world.scheduler.nowMs + 500);
     const texts = new Set(world.slots.map((slot) => slot.process!.stateText()));
     const disks = new Set(world.slots.map((slot) => slot.disk.rowsText()));
     if (texts.size === 1 && disks.size === 1) return;
-    if (look < LOOKS_IN_THE_END) continue;
+    if (attempt < FINAL_CHECKS) continue;
     if (texts.size > 1)
       throw new BrokenInvariant(`copies differ in the end: ${[...texts].join(" / ").slice(0, 2_000)}`);
     throw new BrokenInvariant(`disks differ in the end: ${[...disks].join(" / ").slice(0, 2_000)}`);

@@ -4,8 +4,8 @@ import { LINEAGE_KEY } from "../../src/node/recovery.ts";
 import { checkSafety } from "../support/safety.ts";
 import { createAddress, createProgram, FENCED } from "./administrator.ts";
 import { loseCopy, restoreOld } from "./copies.ts";
-import { crashAndRestart, forceQuorum, pauseMachine } from "./faults.ts";
-import { playScenario } from "./kinds.ts";
+import { crashAndRestart, forceQuorum, pauseHost } from "./faults.ts";
+import { simulateScenario } from "./kinds.ts";
 import type { FixedScenario } from "./kinds.ts";
 import type { Bug } from "./nlb/bugs.ts";
 import { runNlbScenario } from "./nlb/run.ts";
@@ -124,24 +124,24 @@ const BALANCING: Readonly<Record<string, NlbScenario & { readonly finds: Bug }>>
     rules: [web("none", 0)],
     finds: "no hold for a lost member",
     script(world) {
-      const { scheduler, machines, cuts } = world;
+      const { scheduler, computers: hosts, cuts } = world;
       scheduler.after(3_000, () => isolate(world, 1));
-      scheduler.after(3_550, () => (machines[1]!.agent!.pausedUntilMs = 3_950));
+      scheduler.after(3_550, () => (hosts[1]!.agent!.pausedUntilMs = 3_950));
       scheduler.after(3_800, () => cuts.clear());
       scheduler.after(3_920, () => isolate(world, 2));
     },
   },
 };
 
-function isolate({ cuts, machines }: NlbWorld, host: number): void {
-  for (const { id } of machines) if (id !== host) cuts.add(`${id}>${host}`).add(`${host}>${id}`);
+function isolate({ cuts, computers: hosts }: NlbWorld, host: number): void {
+  for (const { id } of hosts) if (id !== host) cuts.add(`${id}>${host}`).add(`${host}>${id}`);
 }
 
 for (const [name, scenario] of Object.entries(CLUSTER))
   for (const kind of ["cluster", "log"] as const)
     test(`${kind}: ${name}`, () => {
       for (const seed of SEEDS) {
-        const { error, coverage } = playScenario(kind, scenario, seed);
+        const { error, coverage } = simulateScenario(kind, scenario, seed);
         checkSafety("simulation", () => assert.equal(error, null, `${name}, seed ${seed}: ${error?.message}`));
         assert.ok(scenario.reaches in coverage, `seed ${seed} did not reach '${scenario.reaches}'`);
       }
@@ -177,7 +177,7 @@ test("cluster: a role that kept running during a hold does not wait for its star
         }
       });
       scheduler.after(11_900, () => {
-        const { groupRuntime, resourceRuntime, resources } = cluster!.nodes.get(1)!.machine.state.tables;
+        const { groupRuntime, resourceRuntime, resources } = cluster!.nodes.get(1)!.stateMachine.state.tables;
         const ids = resources.keys();
         const online = ids.filter((id) => resourceRuntime.get(id)?.state === "Online");
         const isWaiting = online.some((id) => groupRuntime.get(resources.get(id)!.group)?.startGate === "waiting");
@@ -186,7 +186,7 @@ test("cluster: a role that kept running during a hold does not wait for its star
     },
   };
   for (const seed of SEEDS) {
-    const { error } = playScenario("cluster", scenario, seed);
+    const { error } = simulateScenario("cluster", scenario, seed);
     checkSafety("simulation", () => assert.equal(error, null, `seed ${seed}: ${error?.message}`));
   }
   assert.ok(isReached, "no seed left the role partly online behind a closed start gate");
@@ -203,9 +203,9 @@ for (const areOthersRestarted of [false, true])
       ],
       script(world, cluster) {
         world.scheduler.after(3_000, () => {
-          const owner = world.slots.find(({ node }) => node === cluster!.machine.running()[0]?.node);
+          const owner = world.slots.find(({ node }) => node === cluster!.host.running()[0]?.node);
           if (owner === undefined) return;
-          pauseMachine(world, owner, 8_500);
+          pauseHost(world, owner, 8_500);
           const others = world.slots.filter((slot) => slot !== owner);
           if (areOthersRestarted)
             world.scheduler.after(100, () => others.forEach((slot) => crashAndRestart(world, slot)));
@@ -213,12 +213,12 @@ for (const areOthersRestarted of [false, true])
       },
     });
     for (const seed of SEEDS) {
-      const { error, coverage } = playScenario("cluster", pausedOwner(FENCED), seed);
+      const { error, coverage } = simulateScenario("cluster", pausedOwner(FENCED), seed);
       checkSafety("simulation", () => assert.equal(error, null, `seed ${seed}: ${error?.message}`));
       assert.ok("machine paused" in coverage, `seed ${seed} paused no owner`);
     }
     const overlaps = (seed: number): boolean =>
-      "second copy beside a paused machine" in playScenario("cluster", pausedOwner({}), seed).coverage;
+      "second copy beside a paused machine" in simulateScenario("cluster", pausedOwner({}), seed).coverage;
     assert.ok(SEEDS.some(overlaps), "the scenario no longer makes two copies of a role without the setting");
   });
 

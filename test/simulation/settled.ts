@@ -22,7 +22,7 @@ import type { World } from "./world.ts";
  * Every role that is set to online is online on one node, and runs there and nowhere else; or a rule explains why not.
  */
 export function mustServe(world: World, cluster: SimulatedCluster): void {
-  const { state } = cluster.nodes.get(1)!.machine;
+  const { state } = cluster.nodes.get(1)!.stateMachine;
   for (const view of describeGroups(state)) {
     const wanted = view.wantedState === "Online" ? "Online" : "Offline";
     if (view.state === wanted) continue;
@@ -34,7 +34,7 @@ export function mustServe(world: World, cluster: SimulatedCluster): void {
           `${view.reason.rule}: ${view.reason.text}`,
       );
   }
-  runsAsItSays(state, cluster);
+  runsAsReported(state, cluster);
 }
 
 /** null = it is rightly not online. */
@@ -79,8 +79,8 @@ function waitsRightly(state: ClusterState, group: GroupRecord): boolean {
   return providers.some((id) => groups.has(id) && groupRuntime.get(id)?.announced !== "Online");
 }
 
-function runsAsItSays(state: ClusterState, cluster: SimulatedCluster): void {
-  const running = cluster.machine.running();
+function runsAsReported(state: ClusterState, cluster: SimulatedCluster): void {
+  const running = cluster.host.running();
   const owners = new Map(
     describeGroups(state).flatMap((group) => group.resources.map((resource) => [resource, group] as const)),
   );
@@ -102,7 +102,7 @@ function runsAsItSays(state: ClusterState, cluster: SimulatedCluster): void {
 export function lossIsAsForetold(world: World, cluster: SimulatedCluster): void {
   const lost = world.random.pick(world.slots);
   const witness = world.slots.find((slot) => slot !== lost)!;
-  const stateNow = (): ClusterState => cluster.nodes.get(witness.node)!.machine.state;
+  const stateNow = (): ClusterState => cluster.nodes.get(witness.node)!.stateMachine.state;
   // The random choice is made again in every view.
   const before = describeRoles(stateNow());
   const plan = whatIf(stateNow(), [{ what: "nodeDown", node: `n${lost.node}` }]);
@@ -155,7 +155,7 @@ function hasAddressOfNoNetwork(state: ClusterState, { id }: GroupView): boolean 
 
 /** The adapter of an owner fails: its role goes where clients reach it, or a rule explains why not. */
 export function failedAdapterIsLeft(world: World, cluster: SimulatedCluster): void {
-  const stateNow = (): ClusterState => cluster.nodes.get(1)!.machine.state;
+  const stateNow = (): ClusterState => cluster.nodes.get(1)!.stateMachine.state;
   const found = describeGroups(stateNow()).find(
     (view) =>
       view.state === "Online" &&

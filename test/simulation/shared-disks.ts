@@ -5,7 +5,7 @@ import type { NodeId } from "../../src/model/identifiers.ts";
 import type { Command } from "../../src/model/inputs.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import { BrokenInvariant } from "./checker.ts";
-import type { DriverWay, Started } from "./disk-start.ts";
+import type { DriverOptions, Started } from "./disk-start.ts";
 import type { Random } from "./random.ts";
 import { ReplicatedDisk } from "./replicated-disk.ts";
 import type { World } from "./world.ts";
@@ -49,24 +49,29 @@ export class SharedDisks {
   }
 
   /** @param done gets why the driver refuses the disk; null = it is mounted, or the resource is no disk */
-  acquire(started: Started, way: DriverWay, done: (refusal: string | null) => void): void {
+  acquire(started: Started, options: DriverOptions, done: (refusal: string | null) => void): void {
     const driver = driverOf(started.resource);
     if (driver === null) return done(null);
     if (driver === "plain") return done(this.#mountWithoutFence(started));
     if (driver === "scsi" || driver === "nvme")
       return done(this.withoutPaths.has(started.owner.node) ? "it has no path" : this.#preempt(started));
-    way.ledger({ kind: "take", generation: started.startGeneration }, (answer) => {
+    options.ledger({ kind: "take", generation: started.startGeneration }, (answer) => {
       if (typeof answer === "string" || answer.refusal !== null) done("the log has refused it");
-      else if (driver === "rbd") this.#mapImage(started, answer.ledger.clients, way, done);
-      else this.replicated!.acquire(started, answer.ledger, way, done);
+      else if (driver === "rbd") this.#mapImage(started, answer.ledger.clients, options, done);
+      else this.replicated!.acquire(started, answer.ledger, options, done);
     });
   }
 
   /** Ceph bars only the clients that it is asked to, and one that is not barred may write at any later time. */
-  #mapImage(started: Started, fenced: readonly string[], way: DriverWay, done: (refusal: string | null) => void): void {
+  #mapImage(
+    started: Started,
+    fenced: readonly string[],
+    options: DriverOptions,
+    done: (refusal: string | null) => void,
+  ): void {
     for (const client of fenced) if (this.#clients.delete(client)) this.#world.coverage.count("disk: blocklisted");
     const client = `n${started.owner.node}/${started.startGeneration}`;
-    way.ledger({ kind: "client", generation: started.startGeneration, client, fenced }, (answer) => {
+    options.ledger({ kind: "client", generation: started.startGeneration, client, fenced }, (answer) => {
       if (typeof answer === "string" || answer.refusal !== null) return done("the log has refused it");
       // A newer start may have barred it already.
       if (this.#barred.has(client)) return done("it is blocklisted");

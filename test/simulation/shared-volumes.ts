@@ -86,7 +86,7 @@ export class SharedVolumes {
       scheduler.after(random.integer(10, 90), () => run(tick));
       for (const keeper of keepers) keeper.poll();
       if (node.replica.status.phase !== "active") return;
-      const { state } = node.machine;
+      const { state } = node.stateMachine;
       if (read?.state !== state || read.revision !== state.revision)
         read = { state, revision: state.revision, duties: volumeDuties(state, self) };
       const { duties } = read;
@@ -104,8 +104,8 @@ export class SharedVolumes {
     scheduler.after(0, () => run(tick));
   }
 
-  #living({ machine }: ClusterNode): NodeId[] {
-    const { members } = machine.state.tables.view.get(ONLY)!;
+  #living({ stateMachine }: ClusterNode): NodeId[] {
+    const { members } = stateMachine.state.tables.view.get(ONLY)!;
     return this.#world.slots
       .filter(
         ({ node, member }) => this.#isHeld(node) || members.some((one) => member !== null && sameMember(one, member)),

@@ -5,13 +5,13 @@ import type { PropertyBag } from "../../src/model/property-definition.ts";
 import type { UpdateRunView } from "../../src/model/updates.ts";
 import { createAddress, createProgram } from "./administrator.ts";
 import { BrokenInvariant } from "./checker.ts";
-import { askAnybody, shutDown } from "./cluster-hooks.ts";
+import { askAnyNode, shutDown } from "./cluster-hooks.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
 import { COPIES } from "./replicated-disk.ts";
 import type { RunHooks } from "./run.ts";
 import { mustServe } from "./settled.ts";
 import { giveDisk } from "./shared-disks.ts";
-import { UpdatedMachines } from "./updated-machines.ts";
+import { UpdatedHosts } from "./updated-hosts.ts";
 import type { World } from "./world.ts";
 
 /**
@@ -55,15 +55,15 @@ function options({ random }: World): PropertyBag {
   ]);
 }
 
-function disturb(world: World, cluster: SimulatedCluster, machines: UpdatedMachines): void {
+function disturb(world: World, cluster: SimulatedCluster, hosts: UpdatedHosts): void {
   const { random, scheduler } = world;
   const [slot, draw] = [random.pick(world.slots), random.next()];
   const ask = (command: Command): void => cluster.command(slot.node, command);
-  const state = cluster.nodes.get(slot.node)?.machine.state;
+  const state = cluster.nodes.get(slot.node)?.stateMachine.state;
   const paused = draw < 0.16 && state && describeNodes(state).find((node) => node.state === "Paused");
   if (draw < 0.1) ask({ verb: random.chance(0.9) ? "update.run" : "update.scan", properties: options(world) });
   else if (draw < 0.102) ask({ verb: "update.stop" });
-  else if (draw < 0.11) machines.available++;
+  else if (draw < 0.11) hosts.available++;
   else if (draw < 0.112) cluster.monitors.get(slot.node)?.failOne();
   else if (draw < 0.114) shutDown(world, cluster, slot);
   else if (draw < 0.116) ask({ verb: "node.pause", node: BY_HAND, drain: true });
@@ -71,7 +71,7 @@ function disturb(world: World, cluster: SimulatedCluster, machines: UpdatedMachi
   else if (draw < 0.14) ask({ verb: "group.move", group: random.pick(ROLES), node: `n${slot.node}` });
   else if (draw < 0.142) {
     ask({ verb: "cluster.hold" });
-    scheduler.after(random.integer(200, 2_000), () => askAnybody(world, cluster, [{ verb: "cluster.release" }]));
+    scheduler.after(random.integer(200, 2_000), () => askAnyNode(world, cluster, [{ verb: "cluster.release" }]));
   } else if (draw < 0.16 && paused) {
     // Random faults seldom hit the node that has its turn.
     const busy = world.slots[paused.id - 1]!;
@@ -83,16 +83,16 @@ function disturb(world: World, cluster: SimulatedCluster, machines: UpdatedMachi
 /** After each look, on every node: a run pauses one node at most, and none when it is over. */
 function watchPauses(world: World, cluster: SimulatedCluster): void {
   world.scheduler.after(100, () => watchPauses(world, cluster));
-  for (const { machine } of cluster.nodes.values()) {
-    const { nodes, nodeUpdates } = machine.state.tables;
+  for (const { stateMachine } of cluster.nodes.values()) {
+    const { nodes, nodeUpdates } = stateMachine.state.tables;
     const paused = nodes.keys().filter((key) => nodes.get(key)!.paused && nodes.get(key)!.name !== BY_HAND);
-    if (paused.length > (runningUpdate(machine.state) === null ? 0 : 1))
+    if (paused.length > (runningUpdate(stateMachine.state) === null ? 0 : 1))
       throw new BrokenInvariant(`the nodes ${paused.join(", ")} are paused, and no run accounts for that`);
     for (const key of nodeUpdates.keys()) world.coverage.count(`update: phase ${nodeUpdates.get(key)!.phase}`);
   }
 }
 
-const stateOf = (cluster: SimulatedCluster): ClusterState => cluster.nodes.get(1)!.machine.state;
+const stateOf = (cluster: SimulatedCluster): ClusterState => cluster.nodes.get(1)!.stateMachine.state;
 
 /** Until no run is in progress and all nodes are back. @param watch sees the state of a node that is in a view */
 function finishRun(
@@ -104,7 +104,7 @@ function finishRun(
   world.runUntil(world.scheduler.nowMs + 1_000);
   for (;;) {
     const active = world.slots.filter(({ process }) => process?.status.phase === "active");
-    const states = active.map(({ node }) => cluster.nodes.get(node)!.machine.state);
+    const states = active.map(({ node }) => cluster.nodes.get(node)!.stateMachine.state);
     if (watch !== undefined) states.forEach(watch);
     const run = (): UpdateRunView | null => describeLatestUpdate(stateOf(cluster), 0);
     if (active.length === world.slots.length && states.every((state) => runningUpdate(state) === null)) return run();
@@ -119,15 +119,15 @@ function summary(run: UpdateRunView | null): string {
 }
 
 function heal(world: World, cluster: SimulatedCluster): void {
-  for (const monitor of cluster.monitors.values()) monitor.becomeWell();
+  for (const monitor of cluster.monitors.values()) monitor.becomeHealthy();
   const online = ROLES.map((group): Command => ({ verb: "group.online", group }));
   // A hold may have refused this at first. A disk that is never started is never synchronized.
   const move = { verb: "resource.move", resource: "drbd disk", group: "store" } as const;
-  askAnybody(world, cluster, [{ verb: "cluster.release" }, move, ...online]);
+  askAnyNode(world, cluster, [{ verb: "cluster.release" }, move, ...online]);
 }
 
 /** Without faults, a run updates every node, each role always has a node that is up, and none moves more than twice. */
-function mustUpdateAll(world: World, cluster: SimulatedCluster, machines: UpdatedMachines): void {
+function mustUpdateAll(world: World, cluster: SimulatedCluster, hosts: UpdatedHosts): void {
   const owners = new Map<string, string[]>();
   const watch = (state: ClusterState): void => {
     if (state !== stateOf(cluster)) return;
@@ -140,35 +140,35 @@ function mustUpdateAll(world: World, cluster: SimulatedCluster, machines: Update
       if (owners.get(name)!.length > 3) throw new BrokenInvariant(`${name} moved too often: ${owners.get(name)}`);
     }
   };
-  machines.available++;
+  hosts.available++;
   const properties = { MaxRetriesPerNode: 64 };
-  askAnybody(world, cluster, [{ verb: "update.run", properties }]);
+  askAnyNode(world, cluster, [{ verb: "update.run", properties }]);
   let run = finishRun(world, cluster, watch);
   if (run?.options["MaxRetriesPerNode"] !== 64) throw new BrokenInvariant(`the last run was refused: ${summary(run)}`);
   if (run?.nodes.some(({ note }) => note.includes("would lose its quorum")) === true) {
     // Only a fixed number of votes can depend on one node.
     if (world.mode.dynamicQuorum) throw new BrokenInvariant(`a run fears for the quorum: ${summary(run)}`);
     world.coverage.count("update: refused for the quorum");
-    askAnybody(world, cluster, [{ verb: "update.run", properties: { ...properties, AllowDowntime: 1 } }]);
+    askAnyNode(world, cluster, [{ verb: "update.run", properties: { ...properties, AllowDowntime: 1 } }]);
     run = finishRun(world, cluster);
   }
   if (run?.status !== "succeeded") throw new BrokenInvariant(`a run without faults has failed: ${summary(run)}`);
-  if (machines.machines.some(({ installed, needs }) => installed !== machines.available || needs !== null))
+  if (hosts.hosts.some(({ installed, needs }) => installed !== hosts.available || needs !== null))
     throw new BrokenInvariant("a run has succeeded, and a machine is not up to date");
   world.coverage.count("update: all nodes are up to date in the end");
 }
 
 export function updateHooks(clusterOf: (world: World) => SimulatedCluster): RunHooks {
-  let machines: UpdatedMachines;
+  let hosts: UpdatedHosts;
   return {
     begin: (world) => {
       const cluster = clusterOf(world);
-      machines = new UpdatedMachines(world, cluster);
-      machines.errorChance = world.random.pick([0, 0, 0.03, 0.2]);
+      hosts = new UpdatedHosts(world, cluster);
+      hosts.errorChance = world.random.pick([0, 0, 0.03, 0.2]);
       const hasDisk = world.random.chance(0.4);
-      if (hasDisk) cluster.machine.disks.replicate();
+      if (hasDisk) cluster.host.disks.replicate();
       const ask = (): void => {
-        if (!world.isCalm && !askAnybody(world, cluster, firstCommands(world, hasDisk)))
+        if (!world.isCalm && !askAnyNode(world, cluster, firstCommands(world, hasDisk)))
           world.scheduler.after(200, ask);
       };
       world.scheduler.after(400, ask);
@@ -177,27 +177,27 @@ export function updateHooks(clusterOf: (world: World) => SimulatedCluster): RunH
     isLoadLight: true,
     faultPacesMs: [1_500, 4_000, 12_000],
     settleMs: 5_000,
-    disturb: (world) => disturb(world, clusterOf(world), machines),
+    disturb: (world) => disturb(world, clusterOf(world), hosts),
     calm: (world) => {
-      [machines.isIdle, machines.errorChance] = [true, 0];
+      [hosts.isIdle, hosts.errorChance] = [true, 0];
       for (const atMs of [3_000, 6_000]) world.scheduler.after(atMs, () => heal(world, clusterOf(world)));
     },
     settled: (world) => {
       const cluster = clusterOf(world);
       heal(world, cluster);
-      if (cluster.machine.disks.mayNeedHelp) return;
-      machines.isIdle = false;
+      if (cluster.host.disks.mayNeedHelp) return;
+      hosts.isIdle = false;
       // Time limits follow the wall clock, and validation fails with clocks that are hours apart.
       for (const slot of world.slots) slot.wallOffsetMs %= 5_000;
       world.network.hasPartialMemberships = false;
       const run = finishRun(world, cluster);
       if (run !== null) world.coverage.count(`update: a disturbed run has ${run.status}`);
-      askAnybody(world, cluster, [{ verb: "node.resume", node: BY_HAND }]);
+      askAnyNode(world, cluster, [{ verb: "node.resume", node: BY_HAND }]);
       heal(world, cluster);
       world.runUntil(world.scheduler.nowMs + 4_000);
       // Fetches that take seconds are a fault too: two in a row outlast a permit, which stops the node's roles.
       world.network.fetchDelayMaxMs = 20;
-      mustUpdateAll(world, cluster, machines);
+      mustUpdateAll(world, cluster, hosts);
       mustServe(world, cluster);
     },
   };

@@ -3,7 +3,7 @@ import type { Command } from "../../src/model/inputs.ts";
 import { newRole } from "../../src/model/new-role.ts";
 import { volumePath } from "../../src/model/volumes.ts";
 import { BrokenInvariant } from "./checker.ts";
-import { askAnybody, loseOwnerOfDisk, replaceSwitch, shutDown } from "./cluster-hooks.ts";
+import { askAnyNode, loseOwnerOfDisk, replaceSwitch, shutDown } from "./cluster-hooks.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
 import type { RunHooks } from "./run.ts";
 import { mustServe } from "./settled.ts";
@@ -93,7 +93,7 @@ function loseWriter(world: World, { frozen }: SharedVolumes, slot: Slot): void {
 
 function disturb(world: World, cluster: SimulatedCluster): void {
   const { random, scheduler } = world;
-  const volumes = cluster.machine.volumes!;
+  const volumes = cluster.host.volumes!;
   const [slot, draw] = [random.pick(world.slots), random.next()];
   const forAWhile = (nodes: Set<number>, what: string): void => {
     world.trace.add(scheduler.nowMs, slot.node, "volume", what);
@@ -102,7 +102,7 @@ function disturb(world: World, cluster: SimulatedCluster): void {
   };
   if (draw < 0.003) loseOwnerOfDisk(world, cluster, slot);
   else if (draw < 0.018) {
-    const state = cluster.nodes.get(slot.node)?.machine.state;
+    const state = cluster.nodes.get(slot.node)?.stateMachine.state;
     const running = state === undefined ? [] : describeGroups(state).filter((role) => role.state === "Online");
     const owner = running.find(({ name }) => ROLES.includes(name))?.ownerNode;
     const writer = world.slots.find(({ node }) => `n${node}` === owner);
@@ -117,7 +117,7 @@ function disturb(world: World, cluster: SimulatedCluster): void {
   else if (draw < 0.12) {
     const [command, undo] = anAct(world);
     cluster.command(slot.node, command);
-    if (undo !== undefined) scheduler.after(random.integer(100, 2_500), () => askAnybody(world, cluster, [undo]));
+    if (undo !== undefined) scheduler.after(random.integer(100, 2_500), () => askAnyNode(world, cluster, [undo]));
   } else if (draw < 0.14 && slot.process === null && !cluster.kept.has(slot.node)) cluster.powerOff(slot);
 }
 
@@ -136,12 +136,12 @@ function healingCommands(world: World): Command[] {
 }
 
 function mustBeActive(world: World, cluster: SimulatedCluster): void {
-  const { state } = cluster.nodes.get(1)!.machine;
+  const { state } = cluster.nodes.get(1)!.stateMachine;
   for (const { name, nodes, reason } of describeVolumes(state)) {
     const other = nodes.find((one) => one.state !== "Active");
     if (other !== undefined)
       throw new BrokenInvariant(`${name} is ${other.state} on ${other.node} in the end: ${other.reason} ${reason}`);
-    const nfs = cluster.machine.volumes!.all.find((one) => one.name === name)!;
+    const nfs = cluster.host.volumes!.all.find((one) => one.name === name)!;
     if (nfs.servers.get(nfs.holder!)?.isInGrace !== false)
       throw new BrokenInvariant(`the grace period of ${name} has not ended in the end`);
     if (nfs.clients.size !== nodes.length || ![...nfs.clients.values()].every((client) => nfs.ask(client)))
@@ -159,9 +159,9 @@ export function volumeHooks(clusterOf: (world: World) => SimulatedCluster): RunH
     begin: (world) => {
       const cluster = clusterOf(world);
       const isHeld = (node: number): boolean => cluster.kept.has(node) || cluster.nodes.get(node)?.heldUntilMs != null;
-      cluster.machine.volumes = new SharedVolumes(world, isHeld);
+      cluster.host.volumes = new SharedVolumes(world, isHeld);
       const ask = (): void => {
-        if (!world.isCalm && !askAnybody(world, cluster, firstCommands(world))) world.scheduler.after(200, ask);
+        if (!world.isCalm && !askAnyNode(world, cluster, firstCommands(world))) world.scheduler.after(200, ask);
       };
       world.scheduler.after(400, ask);
     },
@@ -171,10 +171,10 @@ export function volumeHooks(clusterOf: (world: World) => SimulatedCluster): RunH
     disturb: (world) => disturb(world, clusterOf(world)),
     calm: (world) => {
       const cluster = clusterOf(world);
-      const { blocked, unableToMount, unheard } = cluster.machine.volumes!;
+      const { blocked, unableToMount, unheard } = cluster.host.volumes!;
       for (const nodes of [blocked, unableToMount, unheard]) nodes.clear();
       for (const atMs of [4_000, 8_000, 12_000])
-        world.scheduler.after(atMs, () => askAnybody(world, cluster, healingCommands(world)));
+        world.scheduler.after(atMs, () => askAnyNode(world, cluster, healingCommands(world)));
     },
     settled: (world) => mustBeActive(world, clusterOf(world)),
   };

@@ -140,14 +140,14 @@ export class SimulatedWitness {
     act: () => Result,
   ): void {
     const { scheduler, random } = this.#world;
-    const wayMs = (): number => 0.5 + random.next() * this.delayMaxMs;
-    scheduler.after(wayMs(), () => {
+    const transitMs = (): number => 0.5 + random.next() * this.delayMaxMs;
+    scheduler.after(transitMs(), () => {
       if (this.cutFrom.has(node)) return scheduler.after(50, () => done(failed("it cannot be reached")));
       // What is asked of a daemon that is down, or of something that hangs, gets no answer at all.
       if (this.isDown || this.hangsUntilMs > scheduler.nowMs) return;
       if (this.kind === "daemon" && !this.#world.isCalm && random.chance(0.05)) return;
       const result = act();
-      scheduler.after(wayMs(), () => {
+      scheduler.after(transitMs(), () => {
         if (this.kind === "cloud" && !this.#world.isCalm && random.chance(0.15))
           return done(failed("its answer was lost"));
         if (this.kind === "daemon" && !this.#world.isCalm && random.chance(0.05)) return;

@@ -41,7 +41,7 @@ export async function runInKernel(
     ...native,
   });
   const pattern = process.env["STORAGE_TESTS"] ?? (IS_SAMPLE ? sample?.source : undefined);
-  const words = [
+  const args = [
     "--test-reporter=spec",
     "--test-force-exit",
     ...(pattern === undefined ? [] : [`--test-name-pattern=${pattern}`]),
@@ -49,7 +49,7 @@ export async function runInKernel(
   await withKernel(options, async (host) => {
     await host.run(["sh", "-c", `cat > ${BUNDLE}`], { input: outputFiles[0]!.text });
     const env = ["env", ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];
-    const child = host.spawn([...env, process.execPath, ...words, BUNDLE], {
+    const child = host.spawn([...env, process.execPath, ...args, BUNDLE], {
       detached: true,
       stdio: ["ignore", "pipe", "pipe"],
     });

@@ -1,8 +1,8 @@
 import { assumedEvents, inTodaysOrder, splitSteps } from "../../src/cli/hypotheses.ts";
 import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
-import { NO_TYPES, readCommands } from "../../src/model/commands/words.ts";
-import type { KnownTypes } from "../../src/model/commands/words.ts";
+import { NO_TYPES, readCommands } from "../../src/model/commands/syntax.ts";
+import type { KnownTypes } from "../../src/model/commands/syntax.ts";
 import type { DiskDriverName } from "../../src/model/disks.ts";
 import type { Hypothesis } from "../../src/model/explanations.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
@@ -12,8 +12,8 @@ import type { ProtectionClass, WitnessKind } from "../../src/model/states.ts";
 import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
 
 /** An administrator's commands in a story, in the words of the command line; and some that only programs send. */
-export function parseCommand(words: readonly string[], state: ClusterState): Command {
-  const [noun, verb, name = "", ...rest] = words;
+export function parseCommand(args: readonly string[], state: ClusterState): Command {
+  const [noun, verb, name = "", ...rest] = args;
   switch (`${noun} ${verb}`) {
     case "quorum set":
       return {
@@ -33,8 +33,8 @@ export function parseCommand(words: readonly string[], state: ClusterState): Com
     case "network discover":
       return discovery(name, pairsOf(rest));
     default: {
-      const isPlain = noun === "resource" && verb === "create" && !words.includes("--type");
-      const whole = isPlain ? [...words, "--type", "Generic Application"] : words;
+      const isPlain = noun === "resource" && verb === "create" && !args.includes("--type");
+      const whole = isPlain ? [...args, "--type", "Generic Application"] : args;
       const [command] = readCommands(whole, typesOf(state));
       return command!.verb === "resource.create" ? withDefaults(command as CommandOf<"resource.create">) : command!;
     }
@@ -42,21 +42,21 @@ export function parseCommand(words: readonly string[], state: ClusterState): Com
 }
 
 /** The steps of a what-if. The command line needs a cluster to read commands, so they are read as in stories. */
-export function parseHypotheses(words: readonly string[]): Hypothesis[] {
-  return splitSteps(words).flatMap(
+export function parseHypotheses(args: readonly string[]): Hypothesis[] {
+  return splitSteps(args).flatMap(
     (step) =>
       assumedEvents(step) ??
       readCommands(inTodaysOrder(step), NO_TYPES).map((command): Hypothesis => ({ what: "command", command })),
   );
 }
 
-function pairsOf(words: readonly string[]): (readonly [string, string])[] {
-  return words.map((word) => [word.slice(0, word.indexOf("=")), word.slice(word.indexOf("=") + 1)]);
+function pairsOf(args: readonly string[]): (readonly [string, string])[] {
+  return args.map((word) => [word.slice(0, word.indexOf("=")), word.slice(word.indexOf("=") + 1)]);
 }
 
 /** `eth0=10.0.0.1/24,fd00::1/64 docker0=172.17.0.1/16 gateway=eth0 local=docker0` */
 function discovery(node: string, pairs: readonly (readonly [string, string])[]): Command {
-  const words = new Map(pairs);
+  const args = new Map(pairs);
   return {
     verb: "network.discover",
     node,
@@ -66,8 +66,8 @@ function discovery(node: string, pairs: readonly (readonly [string, string])[]):
         adapter,
         hardwareAddress: "",
         addresses: addresses.split(","),
-        defaultGateway: words.get("gateway") === adapter,
-        ...(words.get("local") === adapter ? { isLocal: true } : {}),
+        defaultGateway: args.get("gateway") === adapter,
+        ...(args.get("local") === adapter ? { isLocal: true } : {}),
       })),
   };
 }

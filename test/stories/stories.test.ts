@@ -4,7 +4,7 @@ import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { PROTOCOL_VERSION } from "../../src/model/version.ts";
-import { playStory } from "./story.ts";
+import { runStory } from "./story.ts";
 
 /**
  * Each story is a directory TOPIC/NN-name with README.md, story.txt and golden.txt. UPDATE_GOLDEN=1 writes the golden
@@ -29,7 +29,7 @@ const decided = new Map<string, string>();
 for (const story of stories) {
   test(`story ${story}`, () => {
     const text = readFileSync(join(directory, story, "story.txt"), "utf8");
-    const { log, decisions } = playStory(text);
+    const { log, decisions } = runStory(text);
     decided.set(`${story}@${hash("sha256", text.replaceAll(/^#.*\n/gm, "")).slice(0, 8)}`, decisions);
     const golden = join(directory, story, "golden.txt");
     if (isUpdating) writeFileSync(golden, log);

@@ -26,13 +26,13 @@ import type { UpdateKind } from "./update-hosts.ts";
  * Runs a story: lines of inputs in, a golden log out. The nodes are simulated here, with what each of them runs; the
  * decisions are the core's. The language is described in README.md.
  */
-export function playStory(text: string): PlayedStory {
+export function runStory(text: string): StoryRun {
   const story = new Story();
-  for (const line of text.split("\n")) story.play(line);
+  for (const line of text.split("\n")) story.run(line);
   return story.result();
 }
 
-export interface PlayedStory {
+export interface StoryRun {
   readonly log: string;
   /** A digest of the state hash and the orders after every entry: what all nodes of a cluster must agree on. */
   readonly decisions: string;
@@ -44,7 +44,7 @@ const OFFLINE_MS = 20;
 const MIGRATION_STEPS: readonly Effect["action"][] = ["receive", "send", "cancel", "resume", "takeBack"];
 const FIRST_WALL_MS = 1_800_000_000_000;
 
-interface PlayedNode {
+interface StoryNode {
   readonly id: number;
   readonly name: string;
   incarnation: number;
@@ -60,7 +60,7 @@ interface Answer {
 
 class Story {
   #state: ClusterState | null = null;
-  readonly #nodes: PlayedNode[] = [];
+  readonly #nodes: StoryNode[] = [];
   readonly #learners = new Set<number>();
   readonly #lines: string[] = [];
   readonly #shown = new Map<string, string>();
@@ -109,31 +109,31 @@ class Story {
       this.#leave([this.#nodeName(id)]);
     },
     boot: (id) => this.#arrive([this.#nodeName(id)], false),
-    log: (id, text) => this.#say("host", `${this.#nodeName(id)}: ${text}`),
+    log: (id, text) => this.#print("host", `${this.#nodeName(id)}: ${text}`),
   });
 
-  result(): PlayedStory {
+  result(): StoryRun {
     return { log: `${this.#lines.join("\n")}\n`, decisions: this.#decisions.digest("hex").slice(0, 16) };
   }
 
-  play(line: string): void {
-    const words = splitWords(line);
-    if (words.length === 0) {
+  run(line: string): void {
+    const args = splitArgs(line);
+    if (args.length === 0) {
       if (line.startsWith("#")) this.#lines.push("", `${line}`);
       return;
     }
     this.#lines.push("", `> ${line.trim()}`);
-    this.#perform(words);
+    this.#perform(args);
     this.#settle();
     this.#followVotes();
   }
 
-  #perform(words: readonly string[]): void {
-    const [verb = "", first = "", ...rest] = words;
+  #perform(args: readonly string[]): void {
+    const [verb = "", first = "", ...rest] = args;
     // A story begins with `cluster NODE…`; after that the word belongs to commands.
     const isSetting = (verb === "cluster" && this.#state !== null) || (first === "set" && verb === "quorum");
     const act = isSetting ? undefined : this.#verbs[verb];
-    if (act === undefined) this.#command(parseCommand(words, this.#cluster), false);
+    if (act === undefined) this.#command(parseCommand(args, this.#cluster), false);
     else act(first, rest);
   }
 
@@ -152,7 +152,7 @@ class Story {
     down: (first, rest) => this.#leave([first, ...rest]),
     away: (first, rest) => this.#goAway([first, ...rest]),
     restart: (first) => {
-      this.#newLife(this.#node(first));
+      this.#newIncarnation(this.#node(first));
       this.#view();
     },
     view: () => this.#view(),
@@ -190,25 +190,25 @@ class Story {
     },
     bits: () => {
       for (const group of core.describeGroups(this.#cluster))
-        this.#say(
+        this.#print(
           "bits",
           `${group.name}: ${group.state}, StatusInformation ${String(group.properties["StatusInformation"])}`,
         );
     },
     roles: () => {
       for (const role of core.describeRoles(this.#cluster)) {
-        this.#say("role", `${role.name}: ${role.state} on ${role.ownerNode}. ${role.reason.text}`);
+        this.#print("role", `${role.name}: ${role.state} on ${role.ownerNode}. ${role.reason.text}`);
       }
     },
     rules: () => {
       for (const rule of core.describeAffinityRules(this.#cluster))
-        this.#say(
+        this.#print(
           "rule",
           `${rule.name}: ${rule.type} of ${rule.groups.join(", ")}: ` +
             `${rule.violations.length === 0 ? "kept" : rule.violations.join(" ")}`,
         );
     },
-    owners: (first) => this.#sayOwners(first === "stored"),
+    owners: (first) => this.#printOwners(first === "stored"),
     zone: (first) => {
       this.#zoneMinutes = Number(first);
     },
@@ -217,38 +217,38 @@ class Story {
     },
     unplug: (first, rest) => {
       this.#unplugged.add(this.#interface(first, rest[0]));
-      this.#tellConnectivity();
+      this.#reportConnectivity();
     },
     plug: (first, rest) => {
       this.#unplugged.delete(this.#interface(first, rest[0]));
-      this.#tellConnectivity();
+      this.#reportConnectivity();
     },
     cut: (first, rest) => {
       this.#cut.set(
         this.#interface(first, rest[0]),
         new Set((rest[1] ?? "").split(",").map((name) => this.#node(name).id)),
       );
-      this.#tellConnectivity();
+      this.#reportConnectivity();
     },
     mend: (first, rest) => {
       this.#cut.delete(this.#interface(first, rest[0]));
-      this.#tellConnectivity();
+      this.#reportConnectivity();
     },
     gateway: (first, rest) => {
       this.#gateways.set(this.#interface(first, rest[0]), {
         isAnswering: rest[1] === "answers",
         isAlways: rest[2] === "always",
       });
-      this.#tellConnectivity();
+      this.#reportConnectivity();
     },
     connected: (first) => this.#connectivity(this.#node(first)),
-    networks: () => this.#sayNetworks(),
+    networks: () => this.#printNetworks(),
     plant: (first, rest) => this.#plant(first, rest[0] ?? "", rest[1]),
     unmanaged: (first, [name = "", what = ""]) => this.#unmanagedCopy(this.#node(first), name, what),
     unready: (first, [name = "", ...why]) => this.#readiness(this.#node(first), name, why.join(" ")),
     ready: (first, [name = ""]) => this.#readiness(this.#node(first), name, null),
     checking: (first) => this.#reportReadiness(this.#node(first), null),
-    risks: () => this.#sayRisks(),
+    risks: () => this.#printRisks(),
     checks: (first) => {
       this.#checksManual = first === "manual";
     },
@@ -259,8 +259,8 @@ class Story {
     inventory: (first) => this.#inventory(this.#node(first)),
     status: (first, rest) => this.#status(first, rest),
     score: (first, [value = "", ...reason]) => this.#score(first, value, reason.join(" ")),
-    nodes: () => this.#sayNodes(),
-    sets: () => this.#saySets(),
+    nodes: () => this.#printNodes(),
+    sets: () => this.#printSets(),
     report: (first, rest) => this.#report(this.#node(first), rest[0] ?? "", (rest[1] ?? "online") as ReportedState),
     wait: (first) => this.#wait(milliseconds(first)),
     again: (first, rest) => this.#command(parseCommand([first, ...rest], this.#cluster), true),
@@ -273,13 +273,13 @@ class Story {
     mounted: (first) => void this.#reportVolumes(this.#node(first)),
     volumes: () => {
       for (const { name, state, coordinator, nodes } of core.describeVolumes(this.#cluster)) {
-        this.#say("volume", `${name}: ${state}, coordinator ${coordinator ?? "none"}`);
-        for (const one of nodes) this.#say("volume", `  ${one.node}: ${one.state}. ${one.reason}`.trimEnd());
+        this.#print("volume", `${name}: ${state}, coordinator ${coordinator ?? "none"}`);
+        for (const one of nodes) this.#print("volume", `  ${one.node}: ${one.state}. ${one.reason}`.trimEnd());
       }
     },
     operations: () => {
       for (const { id, status, result } of core.describeOperations(this.#cluster))
-        this.#say("work", `operation ${id}: ${status}. ${result}`.trimEnd());
+        this.#print("work", `operation ${id}: ${status}. ${result}`.trimEnd());
     },
     outdated: (first, [kind = "works"]) => {
       for (const name of first.split(",")) this.#updateHosts.pending.set(this.#node(name).id, kind as UpdateKind);
@@ -309,13 +309,13 @@ class Story {
     return this.#state;
   }
 
-  #node(name: string): PlayedNode {
+  #node(name: string): StoryNode {
     const node = this.#nodes.find((candidate) => candidate.name === name);
     if (node === undefined) throw new Error(`the story has no node ${name}`);
     return node;
   }
 
-  #newLife(node: PlayedNode): void {
+  #newIncarnation(node: StoryNode): void {
     node.runs.clear();
     node.incarnation += 1;
     this.#answers = this.#answers.filter(({ effect }) => effect.node !== node.id);
@@ -336,7 +336,7 @@ class Story {
     for (const name of names) {
       const node = this.#node(name);
       node.up = false;
-      this.#newLife(node);
+      this.#newIncarnation(node);
     }
     this.#view();
   }
@@ -360,7 +360,7 @@ class Story {
     this.#nextView = {};
     this.#step({ kind: "view", members, learners: [...this.#learners], orderer: present[0]?.id ?? 1, ...remarks });
     if (!this.#inventoriesManual) for (const node of present) this.#inventory(node);
-    this.#tellConnectivity();
+    this.#reportConnectivity();
   }
 
   /** All copies of the run-time state are gone; the roles keep running. */
@@ -371,7 +371,7 @@ class Story {
     this.#open = [];
   }
 
-  #inventory(node: PlayedNode): void {
+  #inventory(node: StoryNode): void {
     const over = core.holdThatIsOver(this.#cluster);
     this.#step({
       kind: "inventory",
@@ -387,12 +387,12 @@ class Story {
     return core.interfaceId(this.#node(node).id, adapter);
   }
 
-  #tellConnectivity(): void {
+  #reportConnectivity(): void {
     if (!this.#connectivityManual) for (const node of this.#nodes) if (node.up) this.#connectivity(node);
   }
 
   /** Whom a node hears follows from the cables: both ends have a link, and the path between them is not cut. */
-  #connectivity(node: PlayedNode): void {
+  #connectivity(node: StoryNode): void {
     const all = core.describeNetworkInterfaces(this.#cluster);
     const mine = all.filter((one) => one.node === node.name);
     if (mine.length === 0) return;
@@ -422,15 +422,15 @@ class Story {
     });
   }
 
-  #sayNetworks(): void {
+  #printNetworks(): void {
     for (const one of core.describeNetworks(this.#cluster))
-      this.#say(
+      this.#print(
         "network",
         `${one.name}: ${one.state}, ${one.prefixes.join(", ")}, role ${one.properties["Role"]}, metric ` +
           `${one.properties["Metric"]}${one.properties["AutoMetric"] === 1 ? "" : " (set)"}. ${one.reason.text}`,
       );
     for (const one of core.describeNetworkInterfaces(this.#cluster))
-      this.#say("network", `  ${one.name} (${one.network}): ${one.state}. ${one.reason.text}`);
+      this.#print("network", `  ${one.name} (${one.network}): ${one.state}. ${one.reason.text}`);
   }
 
   // ---- resources ------------------------------------------------------------------
@@ -450,7 +450,7 @@ class Story {
     }
   }
 
-  #unmanagedCopy(node: PlayedNode, name: string, what: string): void {
+  #unmanagedCopy(node: StoryNode, name: string, what: string): void {
     const resource = this.#id(name);
     if (what === "process") return this.#fails(name, "address in use", { copy: { processId: 7, startTicks: 1 } });
     this.#unmanaged = this.#unmanaged.filter((one) => one.node !== node.id || one.resource !== resource);
@@ -459,9 +459,9 @@ class Story {
     if (what !== "unnoticed") this.#reportCopies(node, what === "gone" ? [7] : []);
   }
 
-  #reportCopies(node: PlayedNode, exited: readonly number[] = []): void {
+  #reportCopies(node: StoryNode, exited: readonly number[] = []): void {
     const units = this.#unmanaged.filter((one) => one.node === node.id);
-    this.#say(
+    this.#print(
       "report",
       `${node.name}: without the cluster runs ${units.map(({ name }) => name).join(", ") || "nothing"}`,
     );
@@ -470,7 +470,7 @@ class Story {
   }
 
   /** The resource cannot come online on the node, or can again, and the node reports that. */
-  #readiness(node: PlayedNode, name: string, text: string | null): void {
+  #readiness(node: StoryNode, name: string, text: string | null): void {
     if (name !== "") {
       const record = this.#cluster.tables.resources.get(this.#id(name))!;
       const broken = this.#broken.get(name) ?? new Set();
@@ -485,18 +485,18 @@ class Story {
     this.#reportReadiness(node, this.#cluster.readinessDigest);
   }
 
-  #reportReadiness(node: PlayedNode, checked: string | null): void {
+  #reportReadiness(node: StoryNode, checked: string | null): void {
     this.#step({ kind: "readiness", from: this.#memberOf(node), checked, problems: [...node.problems.values()] });
   }
 
-  #sayRisks(): void {
+  #printRisks(): void {
     const state = this.#cluster;
     const { risks } = core.risksOf(
       state,
       core.lossesOf(state).map((loss) => core.checkLoss(state, loss)),
     );
-    for (const { text, command } of risks) this.#say("risk", `${text} Next: ${command}`);
-    if (risks.length === 0) this.#say("risk", "none");
+    for (const { text, command } of risks) this.#print("risk", `${text} Next: ${command}`);
+    if (risks.length === 0) this.#print("risk", "none");
   }
 
   #answerChecks(): void {
@@ -507,14 +507,14 @@ class Story {
   }
 
   /** The node has done what the state wants of it: mount, unmount, admit or fence clients. @returns false = nothing */
-  #reportVolumes(node: PlayedNode): boolean {
+  #reportVolumes(node: StoryNode): boolean {
     const report = core.expectedVolumesReport(this.#cluster, node.id);
     if (core.hasVolumesReport(this.#cluster, node.id, report)) return false;
     const parts = [
       ...report.mounts.map(({ volume, isMounted }) => `${volume} is ${isMounted ? "mounted" : "not mounted yet"}`),
       ...report.servers.map(({ volume, admitted }) => `serves ${volume} to the clients [${admitted.join(", ")}]`),
     ];
-    this.#say("report", `${node.name}: ${parts.join("; ") || "no volume is mounted"}`);
+    this.#print("report", `${node.name}: ${parts.join("; ") || "no volume is mounted"}`);
     this.#step({ kind: "volumes", from: this.#memberOf(node), ...report });
     return true;
   }
@@ -538,9 +538,9 @@ class Story {
   }
 
   /** What a running resource's type reports beside its state: `locked`, `!locked`, `embeddedFailure`… */
-  #status(name: string, words: readonly string[]): void {
-    const bits = words.map((word) => [word.replace("!", ""), !word.startsWith("!")]);
-    this.#reportStatus(name, Object.fromEntries(bits), words.join(", "));
+  #status(name: string, args: readonly string[]): void {
+    const bits = args.map((word) => [word.replace("!", ""), !word.startsWith("!")]);
+    this.#reportStatus(name, Object.fromEntries(bits), args.join(", "));
   }
 
   /** What the ScoreCommand of a resource answers, now if it runs, and whenever it comes online. */
@@ -550,12 +550,12 @@ class Story {
     if (this.#nodes.some(({ runs }) => runs.has(this.#id(name)))) this.#reportStatus(name, { score }, `score ${word}`);
   }
 
-  #reportStatus(name: string, status: ReportedStatus, words: string): void {
+  #reportStatus(name: string, status: ReportedStatus, text: string): void {
     const id = this.#id(name);
     const node = this.#nodes.find((candidate) => candidate.runs.has(id));
     const item = node?.runs.get(id);
     if (node === undefined || item === undefined) throw new Error(`${name} runs nowhere`);
-    this.#say("report", `${node.name}: ${name} says ${words}`);
+    this.#print("report", `${node.name}: ${name} says ${text}`);
     node.runs.set(id, { ...item, status: { ...item.status, ...status } });
     this.#step({
       kind: "report",
@@ -570,32 +570,32 @@ class Story {
     });
   }
 
-  #sayNodes(): void {
+  #printNodes(): void {
     for (const node of core.describeNodes(this.#cluster)) {
       const failback = node.failbackStatus === "NotInitiated" ? "" : `, failback ${node.failbackStatus}`;
       const stopping = node.stopping ? `, stopping (may stop: ${node.mayStop})` : "";
       const status = `status ${node.properties["StatusInformation"]}`;
-      this.#say("node", `${node.name}: ${node.state}, ${status}${stopping}${failback}. ${node.reason.text}`);
+      this.#print("node", `${node.name}: ${node.state}, ${status}${stopping}${failback}. ${node.reason.text}`);
     }
   }
 
-  #saySets(): void {
+  #printSets(): void {
     for (const set of core.describeGroupSets(this.#cluster))
-      this.#say(
+      this.#print(
         "set",
         `${set.name}: ${set.isReady ? "ready" : "not ready"}, status ${set.properties["StatusInformation"]}, ` +
           `waiting for it: ${set.waiting.join(", ") || "nobody"}. ${set.reason}`,
       );
   }
 
-  #report(node: PlayedNode, name: string, state: ReportedState): void {
+  #report(node: StoryNode, name: string, state: ReportedState): void {
     const id = this.#id(name);
     const item = node.runs.get(id) ?? { resource: id, generation: 1, state, effect: null, processId: null };
     this.#send(node, item, state, null, "");
   }
 
   #send(
-    node: PlayedNode,
+    node: StoryNode,
     item: InventoryItem,
     state: ReportedState,
     effect: string | null,
@@ -604,7 +604,7 @@ class Story {
   ): void {
     const name = this.#names.get(item.resource) ?? item.resource;
     const details = [reason, more.waits ?? "", more.exceeded ?? ""].filter((text) => text !== "").join(", ");
-    this.#say("report", `${node.name}: ${name} is ${state}${details === "" ? "" : ` (${details})`}`);
+    this.#print("report", `${node.name}: ${name} is ${state}${details === "" ? "" : ` (${details})`}`);
     this.#step({
       kind: "report",
       from: { node: node.id, incarnation: node.incarnation },
@@ -680,7 +680,7 @@ class Story {
   }
 
   /** One step of a live migration. Only `send` can fail in a story. */
-  #migrate(node: PlayedNode, effect: Effect, problem: string | null): void {
+  #migrate(node: StoryNode, effect: Effect, problem: string | null): void {
     const answer = core.expectedAnswer(effect);
     const sending = answer.status?.sending;
     const outcome = sending && problem !== null ? ({ ...sending, phase: "failed", text: problem } as const) : sending;
@@ -768,7 +768,7 @@ class Story {
     }
   }
 
-  #memberOf(node: PlayedNode): Member {
+  #memberOf(node: StoryNode): Member {
     return { node: node.id, incarnation: node.incarnation };
   }
 
@@ -782,25 +782,25 @@ class Story {
 
   #quorum(): void {
     const view = core.describeQuorum(this.#cluster);
-    this.#say(
+    this.#print(
       "quorum",
       `${view.votes} votes, ${view.needed} needed, ${view.held} ` +
         `here${view.claimed ? ", on a claim" : ""}${view.forced ? ", forced" : ""}`,
     );
-    for (const node of view.nodes) this.#say("quorum", `  ${node.node}: ${node.vote}. ${node.reason}`);
+    for (const node of view.nodes) this.#print("quorum", `  ${node.node}: ${node.vote}. ${node.reason}`);
     if (view.witness !== null)
-      this.#say(
+      this.#print(
         "quorum",
         `  witness ${view.witness.kind} ${view.witness.state}: ${view.witness.vote}. ${view.witness.reason}`,
       );
-    for (const sentence of view.sentences) this.#say("quorum", `  ${sentence}`);
+    for (const sentence of view.sentences) this.#print("quorum", `  ${sentence}`);
   }
 
   #whyQuorum(): void {
     const why = core.explainQuorum(this.#cluster);
-    this.#say("quorum", `${why.summary} (${why.rule})`);
-    for (const sentence of why.whatWouldChangeIt) this.#say("quorum", `  ${sentence}`);
-    if (why.command !== null) this.#say("quorum", `  try: ${why.command}`);
+    this.#print("quorum", `${why.summary} (${why.rule})`);
+    for (const sentence of why.whatWouldChangeIt) this.#print("quorum", `  ${sentence}`);
+    if (why.command !== null) this.#print("quorum", `  try: ${why.command}`);
   }
 
   /** What the log does with the votes: one change after the other, until they are as the state wants them. */
@@ -831,68 +831,68 @@ class Story {
       command,
     });
     if (outcome === null) return;
-    if (outcome.duplicate) this.#say("answer", "this request was handled before");
+    if (outcome.duplicate) this.#print("answer", "this request was handled before");
     if (outcome.error !== null)
-      this.#say("answer", `${outcome.error.code}: ${outcome.error.message} ${outcome.error.next}`);
-    else if (outcome.note !== null) this.#say("answer", outcome.note);
+      this.#print("answer", `${outcome.error.code}: ${outcome.error.message} ${outcome.error.next}`);
+    else if (outcome.note !== null) this.#print("answer", outcome.note);
     // Each node reports when it no longer runs anything under the hold.
     if (command.verb === "cluster.release" && outcome.error === null)
       for (const node of this.#nodes) if (node.up) this.#inventory(node);
     // A service reports its adapters as soon as the configuration knows them.
-    if (changes.some((change) => change.table === "networkInterfaces")) this.#tellConnectivity();
+    if (changes.some((change) => change.table === "networkInterfaces")) this.#reportConnectivity();
   }
 
-  #whatIf(words: readonly string[]): void {
+  #whatIf(args: readonly string[]): void {
     try {
-      this.#sayPlan(core.whatIf(this.#cluster, parseHypotheses(words)));
+      this.#printPlan(core.whatIf(this.#cluster, parseHypotheses(args)));
     } catch (error) {
-      this.#say("plan", `refused: ${MusterError.from(error).message}`);
+      this.#print("plan", `refused: ${MusterError.from(error).message}`);
     }
   }
 
   #dryRun(command: Command): void {
     const { plan, error } = core.dryRun(this.#cluster, command);
-    if (error !== null) this.#say("plan", `refused: ${error.message} ${error.next}`);
-    else this.#sayPlan(plan);
+    if (error !== null) this.#print("plan", `refused: ${error.message} ${error.next}`);
+    else this.#printPlan(plan);
   }
 
   /** A state that is rebuilt from the configuration shows what that alone remembers. */
-  #sayOwners(stored: boolean): void {
+  #printOwners(stored: boolean): void {
     const state = stored ? core.loadState(core.durableRows(this.#cluster)) : this.#cluster;
     for (const group of core.describeGroups(state))
-      this.#say("owners", `${group.name}: ${group.defaultOwner ?? "nobody"}`);
+      this.#print("owners", `${group.name}: ${group.defaultOwner ?? "nobody"}`);
   }
 
-  #sayPlan(plan: ReturnType<typeof core.whatIf>): void {
+  #printPlan(plan: ReturnType<typeof core.whatIf>): void {
     for (const move of plan.moves)
-      this.#say("plan", `${move.group}: ${move.from ?? "nobody"} -> ${move.to ?? "nobody"}: ${move.reason}`);
+      this.#print("plan", `${move.group}: ${move.from ?? "nobody"} -> ${move.to ?? "nobody"}: ${move.reason}`);
     for (const group of plan.groups)
-      this.#say(
+      this.#print(
         "plan",
         `${group.group}: ${group.before ?? "(new)"} -> ${group.after ?? "(gone)"}, owner ` +
           `${group.ownerNode ?? "nobody"}`,
       );
-    for (const note of plan.notes) this.#say("plan", note);
-    if (plan.stopped) this.#say("plan", "the cluster would stop");
-    if (plan.moves.length === 0 && plan.groups.length === 0) this.#say("plan", "no role would change");
+    for (const note of plan.notes) this.#print("plan", note);
+    if (plan.stopped) this.#print("plan", "the cluster would stop");
+    if (plan.moves.length === 0 && plan.groups.length === 0) this.#print("plan", "no role would change");
   }
 
   #why(group: string): void {
     const why = core.explainRole(this.#cluster, group);
-    this.#say("why", why.summary);
-    for (const node of why.nodes) this.#say("why", `  ${node.node}${node.isOwner ? " (owner)" : ""}: ${node.reason}`);
+    this.#print("why", why.summary);
+    for (const node of why.nodes) this.#print("why", `  ${node.node}${node.isOwner ? " (owner)" : ""}: ${node.reason}`);
     for (const resource of why.resources)
-      this.#say(
+      this.#print(
         "why",
         `  ${resource.resource} is ${resource.state}: ${resource.reason} Failures ${resource.failures.count}, ` +
           `restarts allowed ${resource.failures.threshold}.`,
       );
-    this.#say(
+    this.#print(
       "why",
       `  failovers ${why.failovers.count} of ${why.failovers.threshold} in ${why.failovers.periodHours} h`,
     );
-    for (const sentence of why.whatWouldChangeIt) this.#say("why", `  ${sentence}`);
-    if (why.command !== null) this.#say("why", `  try: ${why.command}`);
+    for (const sentence of why.whatWouldChangeIt) this.#print("why", `  ${sentence}`);
+    if (why.command !== null) this.#print("why", `  try: ${why.command}`);
   }
 
   // ---- the log --------------------------------------------------------------------
@@ -908,12 +908,12 @@ class Story {
     this.#decisions.update(core.stateHash(this.#cluster)).update(JSON.stringify(result.effects));
     for (const resource of core.describeResources(this.#cluster)) this.#names.set(resource.id, resource.name);
     for (const event of result.events)
-      this.#say(
+      this.#print(
         event.level === "information" ? "event" : event.level,
         `${String(event.code).padStart(5)} ${event.text}${event.next === null ? "" : ` [${event.next}]`}`,
       );
     for (const effect of result.effects) this.#order(effect);
-    this.#sayStates();
+    this.#printStates();
     for (const request of result.requests) if (this.#recording) this.#record(request);
     return result;
   }
@@ -926,7 +926,7 @@ class Story {
         ({ node, untilWallMs }) =>
           `${this.#nodeName(node)} is quarantined ${untilWallMs === null ? "until it is cleared" : "for a while"}`,
       ) ?? [];
-    for (const text of quarantines) this.#say("record", text);
+    for (const text of quarantines) this.#print("record", text);
     this.#command(request, false);
   }
 
@@ -934,7 +934,7 @@ class Story {
     const lost = this.#losing;
     const again = this.#given.has(effect.id);
     this.#given.add(effect.id);
-    this.#say(
+    this.#print(
       "order",
       `${this.#nodeName(effect.node)}: ${effect.action} ` +
         `${effect.resource.name}${again ? " (the same order again)" : ""}${lost ? " (lost on the way)" : ""}`,
@@ -950,14 +950,14 @@ class Story {
     else this.#answers.push({ at: this.#now + (effect.action === "online" ? ONLINE_MS : OFFLINE_MS), effect });
   }
 
-  #sayStates(): void {
+  #printStates(): void {
     for (const node of core.describeNodes(this.#cluster)) {
       const drain = node.drainStatus === "NotInitiated" ? "" : `, drain ${node.drainStatus}`;
       const quarantine = node.quarantinedUntil === null ? "" : ", quarantined";
       // A member is Joining until its inventory. That is shown only where the story delays inventories.
       const isBrief = node.state === "Joining" && !this.#learners.has(node.id) && !this.#inventoriesManual;
       const soon = this.#cluster.tables.nodes.get(String(node.id))?.paused === true ? "Paused" : "Up";
-      this.#sayIfNew(`node ${node.name}`, `node ${node.name}: ${isBrief ? soon : node.state}${drain}${quarantine}`);
+      this.#printIfNew(`node ${node.name}`, `node ${node.name}: ${isBrief ? soon : node.state}${drain}${quarantine}`);
     }
     const resources = core.describeResources(this.#cluster);
     const alive = new Set<string>();
@@ -973,18 +973,18 @@ class Story {
         group.state === "Offline" && group.wantedState === "Online" ? `: ${group.reason.text}` : "",
         parts.length === 0 ? "" : ` (${parts.join(", ")})`,
       ];
-      this.#sayIfNew(group.id, text.join(""));
+      this.#printIfNew(group.id, text.join(""));
     }
     for (const key of this.#shown.keys()) if (key.startsWith("g") && !alive.has(key)) this.#shown.delete(key);
   }
 
-  #sayIfNew(key: string, text: string): void {
+  #printIfNew(key: string, text: string): void {
     if (this.#shown.get(key) === text) return;
     this.#shown.set(key, text);
-    this.#say("state", text);
+    this.#print("state", text);
   }
 
-  #say(kind: string, text: string): void {
+  #print(kind: string, text: string): void {
     const shortKinds: Readonly<Record<string, string>> = { information: "event" };
     this.#lines.push(
       `${String(this.#now).padStart(9)}  ${`${this.#epoch}.${Math.max(0, this.#index)}`.padEnd(6)} ` +
@@ -1005,7 +1005,7 @@ function statusText(bits: PropertyValue | undefined): string {
 // ---- the line language ----------------------------------------------------------------
 
 /** Words, with "…" keeping blanks together, also after a `=`. A `#` at the beginning makes a comment. */
-function splitWords(line: string): string[] {
+function splitArgs(line: string): string[] {
   if (line.trimStart().startsWith("#")) return [];
   return [...line.matchAll(/(?:[^\s"]|"[^"]*")+/g)].map(([word]) => word.replaceAll('"', ""));
 }

@@ -46,7 +46,7 @@ export class UpdateHosts {
     for (let steps = 0; core.runningUpdate(cluster.state()) !== null; steps++) {
       if (steps > STEPS_MAX) throw new Error("the update run does not finish");
       cluster.wait(STEP_MS);
-      for (const node of cluster.members()) this.#driverOf(node).look(cluster.nowWallMs());
+      for (const node of cluster.members()) this.#driverOf(node).check(cluster.nowWallMs());
       for (const action of this.#later.splice(0)) action();
     }
   }

@@ -5,8 +5,8 @@ import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { parseCommandLine } from "../../src/model/command-line.ts";
 import { apiName } from "../../src/model/commands/nouns.ts";
-import { namedCommands } from "../../src/model/commands/words.ts";
-import type { KnownTypes } from "../../src/model/commands/words.ts";
+import { namedCommands } from "../../src/model/commands/syntax.ts";
+import type { KnownTypes } from "../../src/model/commands/syntax.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
 
 /** Every command that Muster advises must run as it is pasted: the real parser reads it, and nothing is carried out. */
@@ -24,7 +24,7 @@ const types: KnownTypes = {
   typeOf: () => "any",
 };
 /** Commands that accept more arguments than they declare. */
-const OWN_WORDS = new Set(["role create", "alert add", "node add", "volume add"]);
+const OWN_ARGS = new Set(["role create", "alert add", "node add", "volume add"]);
 
 class Parsed extends Error {}
 
@@ -35,7 +35,7 @@ function parse(typed: readonly string[]): void {
   const program = createProgram().hook("preAction", (_program, command) => {
     const name = `${command.parent?.name()} ${command.name()}`;
     const declared =
-      command.parent?.parent === program && !OWN_WORDS.has(name) ? namedCommands.get(apiName(name)) : undefined;
+      command.parent?.parent === program && !OWN_ARGS.has(name) ? namedCommands.get(apiName(name)) : undefined;
     if (declared !== undefined) commandsFor(declared, command.args, command.opts(), types);
     throw new Parsed();
   });

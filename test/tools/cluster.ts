@@ -71,11 +71,11 @@ export class ClusterForTools {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  run(program: string, words: readonly string[], more: Readonly<Record<string, string>> = {}): Promise<Ran> {
+  run(program: string, args: readonly string[], more: Readonly<Record<string, string>> = {}): Promise<Ran> {
     return new Promise((resolve) => {
       const env = { ...process.env, HOME: this.directory, ...more };
       const options = { env, cwd: this.directory, timeout: LIMIT_MS, killSignal: "SIGKILL" } as const;
-      const child = execFile(program, words, options, (_, out, error) => resolve({ code: child.exitCode, out, error }));
+      const child = execFile(program, args, options, (_, out, error) => resolve({ code: child.exitCode, out, error }));
       child.stdin?.end();
     });
   }

@@ -11,20 +11,20 @@ describe("wbemcli", () => {
   before(() => cluster.start());
   after(() => cluster.stop());
 
-  function call(operation: string, path: string, ...words: string[]) {
+  function call(operation: string, path: string, ...args: string[]) {
     const namespace = path.startsWith("CIM_") ? "root/interop" : "root/MSCluster";
     const url = `https://ada:${cluster.token}@127.0.0.1:${cluster.port}/${namespace}:${path}`;
-    return cluster.run("wbemcli", ["-nl", "-cacert", cluster.authority, operation, url, ...words]);
+    return cluster.run("wbemcli", ["-nl", "-cacert", cluster.authority, operation, url, ...args]);
   }
 
-  async function works(operation: string, path: string, ...words: string[]): Promise<string> {
-    const { code, out, error } = await call(operation, path, ...words);
+  async function works(operation: string, path: string, ...args: string[]): Promise<string> {
+    const { code, out, error } = await call(operation, path, ...args);
     assert.equal(code, 0, `${operation} ${path}: ${error}`);
     return out;
   }
 
-  async function fails(operation: string, path: string, ...words: string[]): Promise<string> {
-    const { code, out, error } = await call(operation, path, ...words);
+  async function fails(operation: string, path: string, ...args: string[]): Promise<string> {
+    const { code, out, error } = await call(operation, path, ...args);
     assert.equal(code, FAILED, `${operation} ${path}: ${out}`);
     return error;
   }

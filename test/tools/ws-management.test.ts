@@ -24,9 +24,9 @@ describe("clients of WS-Management", () => {
   before(() => cluster.start());
   after(() => cluster.stop());
 
-  async function wsl(program: string, ...words: string[]): Promise<string> {
+  async function wsl(program: string, ...args: string[]): Promise<string> {
     const settings = { WSENDPOINT: `127.0.0.1:${cluster.port}`, WSUSER: "ada", WSPASS: cluster.token, WSDONTASK: "y" };
-    const { out, error } = await cluster.run(program, words, { ...settings, KEEPHISTORY: "0" });
+    const { out, error } = await cluster.run(program, args, { ...settings, KEEPHISTORY: "0" });
     assert.equal(error, "");
     return out;
   }

@@ -16,7 +16,7 @@ import type { Shell } from "./examples.ts";
 
 const FIRST_CLUSTER = "docs/tutorials/first-cluster.md";
 const POSTGRESQL = "docs/tutorials/postgresql.md";
-const THREE_MACHINES = "docs/tutorials/three-machines.md";
+const THREE_HOSTS = "docs/tutorials/three-machines.md";
 /** Not the default, so that a developer's own demo cluster can keep running. */
 const DEMO_ADDRESS = "127.0.138.1";
 
@@ -33,7 +33,7 @@ function shellOf(lab: Lab): Shell {
 }
 
 test("every tutorial is tested", () => {
-  assert.deepEqual(globSync("docs/tutorials/*.md", { cwd: ROOT }).sort(), [FIRST_CLUSTER, POSTGRESQL, THREE_MACHINES]);
+  assert.deepEqual(globSync("docs/tutorials/*.md", { cwd: ROOT }).sort(), [FIRST_CLUSTER, POSTGRESQL, THREE_HOSTS]);
 });
 
 for (const page of ["README.md", FIRST_CLUSTER])
@@ -52,10 +52,10 @@ for (const page of ["README.md", FIRST_CLUSTER])
     await demo.interrupt();
   });
 
-test(THREE_MACHINES, () =>
+test(THREE_HOSTS, () =>
   withLab({ hosts: 3, hasSystemd: true }, (lab) => {
     for (const host of lab.hosts) installUnit(host);
-    return runExamples(THREE_MACHINES, shellOf(lab));
+    return runExamples(THREE_HOSTS, shellOf(lab));
   }),
 );
 

@@ -14,7 +14,7 @@ import { PATH, untilActive, VOLUME } from "./rig.ts";
 
 /** Ceph alone takes 60 s to evict a client, and 45 s to give it up after the failover of an MDS. */
 const SOONER_THAN_CEPH_MS = 40_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 /** @returns the coordinator, then the other hosts */
 async function hostsOf({ lab }: LabCluster): Promise<[LabHost, LabHost, LabHost]> {
@@ -39,7 +39,7 @@ async function losesLock(name: string, victim: LabHost, survivor: LabHost, fault
   assert.equal(await old(`${LOCKS.fcntl}, os.write(f, b'unsynced')`), "(None, 8)");
   const faultMs = performance.now();
   await fault();
-  await until("its lock is free", async () => (await next(LOCKS.fcntl)) === "None", { everyMs: LOOK_MS });
+  await until("its lock is free", async () => (await next(LOCKS.fcntl)) === "None", { everyMs: POLL_MS });
   const found = await next("os.pread(f, 9, 0)");
   checkSafety("lost write", () => assert.equal(found, "b'unsynced'"));
   assert.equal(await next("os.pwrite(f, b'survivor', 0), os.fsync(f)"), "(8, None)");
@@ -74,7 +74,7 @@ export async function frozenCoordinator(cluster: LabCluster): Promise<void> {
   assert.equal(await bystander("os.write(f, b'!'), os.fsync(f)"), "(1, None)");
   await sh(frozen, "echo outside > /run/by-hand/outside; sync /run/by-hand/outside; umount /run/by-hand");
   signal("SIGCONT");
-  await until("its mount is discarded", async () => (await old("1")) === "undefined", { everyMs: LOOK_MS });
+  await until("its mount is discarded", async () => (await old("1")) === "undefined", { everyMs: POLL_MS });
   await bringBack(cluster, frozen);
   assert.equal(await sh(frozen, `cat ${PATH}/frozen ${PATH}/outside`), "survivoroutside\n");
 }
@@ -91,7 +91,7 @@ export async function evictedMount(cluster: LabCluster): Promise<void> {
   const restarts = async (): Promise<boolean> =>
     (await host.run(["test", "-s", `${PATH}/pid`])).code === 0 &&
     (await ask<GroupView>(host, "/v1/groups/app"))?.state === "Online";
-  await until("the role runs again, and there is a new mount", restarts, { everyMs: LOOK_MS });
+  await until("the role runs again, and there is a new mount", restarts, { everyMs: POLL_MS });
   assert.ok(await isFencedForYears(cluster, client));
   await cluster.muster("n1", "role", "delete", "app", "--force");
 }
@@ -123,7 +123,7 @@ export async function lostMds(cluster: LabCluster): Promise<void> {
   const activeMds = (): Promise<string> => sh(lab.client, `ceph fs get ${FILE_SYSTEM} | grep '^up'`);
   const [before, client] = [await activeMds(), await clientOn(lost)];
   lost.kill("muster-cephfs", "SIGKILL");
-  await until("its mount is fenced", () => isFencedForYears(cluster, client), { everyMs: LOOK_MS });
+  await until("its mount is fenced", () => isFencedForYears(cluster, client), { everyMs: POLL_MS });
   await untilActive(survivor);
   assert.equal(await activeMds(), before);
   await losesLock("mds", lost, survivor, () => lab.powerOff(lost.name));
@@ -146,8 +146,8 @@ export async function coordinatorWithoutCeph(cluster: LabCluster): Promise<void>
 export async function mistakesAndRemoval(cluster: LabCluster): Promise<void> {
   const { lab } = cluster;
   // A slow Ceph is not waited for before the volume is added.
-  const failureOf = async (...words: string[]): Promise<string> => {
-    const { code, stderr } = await cluster.try("n1", "volume", "add", "--name", "other", "--cephfs", ...words);
+  const failureOf = async (...args: string[]): Promise<string> => {
+    const { code, stderr } = await cluster.try("n1", "volume", "add", "--name", "other", "--cephfs", ...args);
     assert.notEqual(code, 0);
     await cluster.try("n1", "volume", "remove", "other");
     return stderr;
@@ -160,5 +160,5 @@ export async function mistakesAndRemoval(cluster: LabCluster): Promise<void> {
   await cluster.muster("n1", "volume", "remove", VOLUME);
   const isClean = async (host: LabHost): Promise<boolean> =>
     host.processId("ceph-fuse") === null && (await sh(host, "ls /ClusterStorage")) === "";
-  for (const host of lab.hosts) await until("nothing is left", () => isClean(host), { everyMs: LOOK_MS });
+  for (const host of lab.hosts) await until("nothing is left", () => isClean(host), { everyMs: POLL_MS });
 }

@@ -30,8 +30,8 @@ export class Workload {
   /** Replaces the one that runs on the host. */
   start(host: LabHost): void {
     this.stop(host.name);
-    const words = ["python3", PROGRAM, "run", this.#path, `${host.name}-${++this.#runs}`];
-    const child = host.spawn(words, { stdio: ["ignore", "pipe", "inherit"] });
+    const args = ["python3", PROGRAM, "run", this.#path, `${host.name}-${++this.#runs}`];
+    const child = host.spawn(args, { stdio: ["ignore", "pipe", "inherit"] });
     this.#children.set(host.name, child);
     createInterface({ input: child.stdout! }).on("line", (line) => {
       const [kind = "", ...rest] = line.split(" ");

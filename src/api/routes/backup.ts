@@ -8,7 +8,7 @@ import { runnerOf } from "../callers.ts";
 import { responses } from "../schemas/common.ts";
 import { ClusterBackupSchema } from "../schemas/document.ts";
 import { beforeReading } from "./answers.ts";
-import { ChangesQuerySchema, DOCUMENT_BYTES_MAX, inWords } from "./document.ts";
+import { ChangesQuerySchema, DOCUMENT_BYTES_MAX, asText } from "./document.ts";
 
 const CHECK_LIMIT_MS = 10_000;
 
@@ -57,7 +57,7 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       const backup = { ...body, document: resealed(body.document, facade.secrets) };
       const wanted = changesBackTo(state, backup, query.delete === "true");
       const { commands, obstacles } = await facade.planRestore(state, wanted.commands);
-      return { ...(await runnerOf(request)(inWords(state, { ...wanted, commands }))), obstacles };
+      return { ...(await runnerOf(request)(asText(state, { ...wanted, commands }))), obstacles };
     },
   );
 }

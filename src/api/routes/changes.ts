@@ -7,10 +7,8 @@ import type { ChangeFilter, ChangeKind, ChangeObject } from "../../model/changes
 import type { ServiceFacade } from "../../service/facade.ts";
 import { ChangeStream } from "../change-stream.ts";
 
-const Several = (words: readonly string[], description: string) =>
-  Type.Optional(
-    Type.String({ pattern: `^(${words.join("|")})(,(${words.join("|")}))*$`, maxLength: 200, description }),
-  );
+const Several = (args: readonly string[], description: string) =>
+  Type.Optional(Type.String({ pattern: `^(${args.join("|")})(,(${args.join("|")}))*$`, maxLength: 200, description }));
 /** The position of an entry in the log. */
 export const PLACE = "^[0-9]{1,16}\\.[0-9]{1,16}$";
 

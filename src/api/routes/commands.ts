@@ -63,7 +63,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
     server.route({
       method: route.method,
       url: route.url,
-      config: { needs: declaration.isOperation === true ? "Operate" : "Full" },
+      config: { needs: declaration.isOpenToOperators === true ? "Operate" : "Full" },
       // Without a body all its fields are left out.
       preValidation: (request, _reply, done) => {
         if (hasBody) request.body ??= {};
@@ -72,7 +72,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
       schema: {
         operationId: route.operationId,
         tags: [route.tag],
-        summary: declaration.words,
+        summary: declaration.description,
         ...(route.inPath.length === 0 ? {} : { params: schemaOf(declaration, route.inPath) }),
         ...(hasBody ? { body: { $ref: `${bodyName(route)}#` } } : {}),
         querystring: ChangeQuerySchema,

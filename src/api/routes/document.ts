@@ -76,21 +76,21 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
         const role = state.tables.groups.get(state.groupIdNamed(name) ?? "");
         return role === undefined ? [] : (pendingOfRole(state, role).restartPending ?? []);
       });
-      return { ...(await run(inWords(state, { commands: needed, others }))), restartPending, warnings };
+      return { ...(await run(asText(state, { commands: needed, others }))), restartPending, warnings };
     },
   );
 }
 
 /** Each command also as it is typed. */
-export function* inWords(
+export function* asText(
   state: ClusterState,
   { commands, others }: { readonly commands: readonly Command[]; readonly others: readonly string[] },
 ): Sliced<DocumentChanges> {
-  const typed = (command: Command): string => shownLine(state, command) ?? wordsOf(command);
+  const typed = (command: Command): string => shownLine(state, command) ?? textOf(command);
   return { commands: yield* flatMapSliced(commands, (command) => [{ command, words: typed(command) }]), others };
 }
 
-function wordsOf(command: Command): string {
+function textOf(command: Command): string {
   if (command.verb === "disk.await") return `let disks without a fence wait for ${command.nodes.join(", ")}`;
   return command.verb === "database.batch" ? `set ${command.operations.length} keys of the database` : command.verb;
 }

@@ -98,27 +98,27 @@ function stream({ history }: ServiceFacade, request: EventRequest, response: Ser
     const { after, before: _, ...filter } = request;
     /** Events that arrive while the backlog is being sent; null = the backlog is done. */
     let waiting: ClusterEvent[] | null = after === undefined ? null : [];
-    const tell = (event: ClusterEvent): void => send(event.id, event.level, event);
+    const post = (event: ClusterEvent): void => send(event.id, event.level, event);
     const stop = history.events.listen((event) => {
       if (!fits(event, filter) || isKnown(event.id, after)) return;
-      if (waiting === null) tell(event);
+      if (waiting === null) post(event);
       else waiting.push(event);
     });
-    const tellPast = async (): Promise<void> => {
-      const told = new Set<string>();
+    const sendPast = async (): Promise<void> => {
+      const reported = new Set<string>();
       for (let last = after, isWhole = false; !isWhole && !response.destroyed;) {
         const { events } = await history.events.list({ ...filter, after: last });
         for (const event of events) {
-          told.add(event.id);
-          tell(event);
+          reported.add(event.id);
+          post(event);
         }
         last = events.at(-1)?.id;
         isWhole = events.length < filter.limit;
       }
-      for (const event of waiting ?? []) if (!told.has(event.id)) tell(event);
+      for (const event of waiting ?? []) if (!reported.has(event.id)) post(event);
       waiting = null;
     };
-    if (after !== undefined) tellPast().catch((error: unknown) => response.destroy(error as Error));
+    if (after !== undefined) sendPast().catch((error: unknown) => response.destroy(error as Error));
     return stop;
   });
 }

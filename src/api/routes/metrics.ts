@@ -13,7 +13,7 @@ import {
   describeRoleResources,
   describeRoles,
   describeIscsiTargets,
-  describeMachines,
+  describeVms,
   describeUpdateRuns,
   describeVolumes,
 } from "../../core/index.ts";
@@ -105,7 +105,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       interfaces: describeNetworkInterfaces(state),
       quorum: describeQuorum(state),
       disks: describeDisks(state),
-      machines: describeMachines(state),
+      vms: describeVms(state),
       iscsiTargets: describeIscsiTargets(state),
       volumes: describeVolumes(state),
       fileServers: describeFileServers(state),

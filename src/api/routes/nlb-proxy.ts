@@ -13,27 +13,27 @@ import type { ServiceFacade } from "../../service/facade.ts";
  * one origin only: what people ask of the other process is passed on, after the same check of who asks.
  */
 
-const LOOKING = ["status", "why", "who", "connections", "configuration", "events", "affinity/list"] as const;
+const QUERIES = ["status", "why", "who", "connections", "configuration", "events", "affinity/list"] as const;
 const CHANGING = { POST: ["command", "changes", "sync", "dismissal", "tokens"], PATCH: ["host"] } as const;
 const ANSWER_LIMIT_MS = 20_000;
 
 export function nlbProxyRoutes(server: ApiServer, facade: Pick<ServiceFacade, "directory">): void {
   const add = (method: "GET" | "POST" | "PATCH", path: string): void => {
-    const words = path.replaceAll("/", " ");
+    const text = path.replaceAll("/", " ");
     server.route({
       method,
       url: `/nlb/${path}`,
       config: { passesDryRun: true },
       schema: {
-        operationId: `balancing${words.replaceAll(/(?:^| )(.)/g, (_, letter: string) => letter.toUpperCase())}`,
+        operationId: `balancing${text.replaceAll(/(?:^| )(.)/g, (_, letter: string) => letter.toUpperCase())}`,
         tags: ["balancing"],
-        summary: `Forwarded to this machine's load balancing host: ${words}`,
+        summary: `Forwarded to this machine's load balancing host: ${text}`,
         response: { 200: Type.Unknown(), ...failures },
       },
       handler: (request, reply) => passOn(join(facade.directory, "nlb", "api.sock"), request, reply),
     });
   };
-  for (const path of LOOKING) add("GET", path);
+  for (const path of QUERIES) add("GET", path);
   for (const path of CHANGING.POST) add("POST", path);
   for (const path of CHANGING.PATCH) add("PATCH", path);
 }

@@ -3,7 +3,7 @@ import { checkPart } from "../../http/validation.ts";
 import { schemaOf } from "../../model/commands/declaration.ts";
 import type { Field, JsonSchema } from "../../model/commands/field.ts";
 import { commands } from "../../model/commands/index.ts";
-import { namedCommands } from "../../model/commands/words.ts";
+import { namedCommands } from "../../model/commands/syntax.ts";
 import { routeOf } from "../../model/procedures/declaration.ts";
 import type { Procedure } from "../../model/procedures/declaration.ts";
 import { PROCEDURE_NAMES, procedures } from "../../model/procedures/index.ts";

@@ -19,8 +19,8 @@ import {
   describeFaultDomains,
   describeGroupSet,
   describeGroupSets,
-  describeMachine,
-  describeMachines,
+  describeVm,
+  describeVms,
   describeNetwork,
   describeNetworkInterfaces,
   describeNetworks,
@@ -93,8 +93,8 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "disk list": fromState(describeDisks),
   "share list": fromState(describeFileServers),
   "iscsi list": fromState(describeIscsiTargets),
-  "vm list": fromState(describeMachines),
-  "vm show": fromState(describeMachine),
+  "vm list": fromState(describeVms),
+  "vm show": fromState(describeVm),
   "volume list": fromState(describeVolumes),
   "operation list": (facade) => withProgress(facade, describeOperations(facade.state())),
   "operation show": async (facade, id) => (await withProgress(facade, [describeOperation(facade.state(), id)]))[0]!,
@@ -142,19 +142,19 @@ export function answerQuery<Name extends QueryName>(
 
 /** A route for every query that is declared. */
 export function queryRoutes(server: ApiServer, facade: ServiceFacade): void {
-  for (const [question, { path, words }] of Object.entries(queries)) {
-    const answer = readings[question as QueryName];
+  for (const [queryName, { path, description }] of Object.entries(queries)) {
+    const answer = readings[queryName as QueryName];
     const name = /:(\w+)/.exec(path)?.[1];
     server.get(
       path,
       {
         schema: {
-          operationId: question.replace(/ (\w)/, (_, letter: string) => letter.toUpperCase()),
-          tags: [question.split(" ")[0]!],
-          summary: words,
+          operationId: queryName.replace(/ (\w)/, (_, letter: string) => letter.toUpperCase()),
+          tags: [queryName.split(" ")[0]!],
+          summary: description,
           ...(name === undefined ? {} : { params: Type.Object({ [name]: NameSchema }) }),
           querystring: ReadQuerySchema,
-          response: responses(question as QueryName),
+          response: responses(queryName as QueryName),
         },
       },
       async (request) => {

@@ -15,7 +15,11 @@ const RequestSchema = Type.Object(
 /** Validation runs programs on every node, and its reports list their weaknesses. All routes need full access. */
 export function validationRoutes(server: ApiServer, facade: ServiceFacade): void {
   const config = { needs: "Full" } as const;
-  const about = (operationId: string, words: string) => ({ operationId, tags: ["validation"], summary: words });
+  const about = (operationId: string, description: string) => ({
+    operationId,
+    tags: ["validation"],
+    summary: description,
+  });
   server.post(
     "/validations",
     {

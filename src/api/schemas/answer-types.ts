@@ -12,12 +12,12 @@ import type { ShareSession } from "../../model/file-servers.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, OutputLine, PastView } from "../../model/history.ts";
 import type { KeysView } from "../../model/keys.ts";
-import type { MachineSnapshot } from "../../model/machine-requests.ts";
 import type { OverviewView } from "../../model/overview.ts";
 import type { OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
 import type { ImageAnswer } from "../../model/rbd.ts";
 import type { ValidationReport, ValidationSummary } from "../../model/validation.ts";
 import type { NodeTypes } from "../../model/views.ts";
+import type { VmSnapshot } from "../../model/vm-requests.ts";
 import type { JoinAnswer } from "../../service/peers/joining.ts";
 
 /** The answers of the routes that are not declared as queries or procedures. */
@@ -46,7 +46,7 @@ interface OtherAnswers {
   rbdImages: readonly ImageOfNode[];
   shareSessions: readonly ShareSession[];
   domainOutcome: DomainOutcome;
-  vmSnapshots: readonly MachineSnapshot[];
+  vmSnapshots: readonly VmSnapshot[];
 }
 
 interface ImageOfNode extends ImageAnswer {

@@ -5,13 +5,13 @@ import type { AlertTrial } from "../../model/alerts.ts";
 import { parseCommandLine, quoteCommandLine } from "../../model/command-line.ts";
 import { NAME_LENGTH_MAX } from "../../model/commands/field.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { namedCommands, readField } from "../../model/commands/words.ts";
+import { namedCommands, readField } from "../../model/commands/syntax.ts";
 import { MusterError } from "../../model/errors.ts";
 import { asking, changing, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands, runCommands } from "../declared.ts";
-import { listCommand, showCommand } from "../looking.ts";
+import { listCommand, showCommand } from "../list-show.ts";
 import { table } from "../output.ts";
 import { readSecret } from "../secrets.ts";
 
@@ -41,7 +41,7 @@ export function alertCommands(program: Program): void {
       .command("add")
       .argument("<where...>", "a URL, or a program with its arguments; - reads it from standard input")
       .usage("<address> [options]\n       muster alert add [options] -- PROGRAM ARGUMENT...")
-      .description(create.declaration.words),
+      .description(create.declaration.description),
   )
     .option("--level <word>", "events of this level and worse: critical, error, warning (default), information, audit")
     .option("--name <name>", "its name; default: the host or the program")
@@ -53,10 +53,10 @@ export function alertCommands(program: Program): void {
     .action(test);
 }
 
-async function add(words: readonly string[], options: AddOptions): Promise<void> {
-  const { to = targetOf(words), level } = options;
+async function add(args: readonly string[], options: AddOptions): Promise<void> {
+  const { to = targetOf(args), level } = options;
   const client = await connect(options);
-  const name = options.to === undefined ? (options.name ?? (await freeName(client, to))) : words.join(" ");
+  const name = options.to === undefined ? (options.name ?? (await freeName(client, to))) : args.join(" ");
   const command = {
     verb: "alert.create",
     name,
@@ -66,9 +66,9 @@ async function add(words: readonly string[], options: AddOptions): Promise<void>
   await runCommands(client, create, [command], options);
 }
 
-function targetOf(words: readonly string[]): string {
-  const [first = ""] = words;
-  if (words.length > 1) return quoteCommandLine(words);
+function targetOf(args: readonly string[]): string {
+  const [first = ""] = args;
+  if (args.length > 1) return quoteCommandLine(args);
   return first === "-" ? readSecret("-", "where") : first;
 }
 

@@ -4,7 +4,7 @@ import type { AuditEntry } from "../../model/audit.ts";
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { data, json, moment, table, talk } from "../output.ts";
+import { data, json, moment, table, printNote } from "../output.ts";
 import { countOption, timeOption } from "../times.ts";
 
 interface AuditOptions extends CommonOptions {
@@ -37,7 +37,7 @@ async function showAudit(options: AuditOptions): Promise<void> {
   };
   const entries = await (await connect(options)).get<readonly AuditEntry[]>("/v1/audit", { query });
   if (options.json === true) return json(entries);
-  if (entries.length === 0) return talk("No entries match.");
+  if (entries.length === 0) return printNote("No entries match.");
   const rows = entries.map(({ atMs, who, from, what, refusal, count }) => [
     moment(atMs, options.utc === true),
     who,

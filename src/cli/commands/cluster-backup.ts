@@ -7,9 +7,9 @@ import { holdsSecrets, openBackup } from "../backup-secrets.ts";
 import { asking, changing, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { data, json, talk } from "../output.ts";
-import { runRestore, sayObstacles } from "../restore.ts";
-import { readInput, talkOfOthers } from "./cluster-document.ts";
+import { data, json, printNote } from "../output.ts";
+import { runRestore, printObstacles } from "../restore.ts";
+import { readInput, printOthers } from "./cluster-document.ts";
 import type { DeleteOptions } from "./cluster-document.ts";
 
 /** The nodes examine every resource of the backup first. */
@@ -36,9 +36,9 @@ async function backup(file: string, options: CommonOptions): Promise<void> {
   writeWhole(file, text);
   const count = Object.keys(made.document.roles ?? {}).length;
   if (options.json === true) return json({ file, clusterId: made.clusterId, madeAt: made.madeAt, roles: count });
-  talk(`Wrote ${file}: ${count} roles. To see what has changed since: muster cluster restore ${file} --dry-run`);
+  printNote(`Wrote ${file}: ${count} roles. To see what has changed since: muster cluster restore ${file} --dry-run`);
   if (holdsSecrets(made))
-    talk("Its secrets need the key of this cluster: keep the file 'key' of a node's directory, in another place.");
+    printNote("Its secrets need the key of this cluster: keep the file 'key' of a node's directory, in another place.");
 }
 
 interface RestoreOptions extends ChangeOptions, DeleteOptions {
@@ -59,16 +59,16 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
     query: { delete: options.delete === true ? "true" : undefined },
     timeoutMs: PLAN_LIMIT_MS,
   });
-  sayObstacles(plan.obstacles);
-  talkOfOthers(plan, options);
+  printObstacles(plan.obstacles);
+  printOthers(plan, options);
   if (options.dryRun !== true) {
     const roles = Object.keys(backup.document.roles ?? {});
     return runRestore(client, plan, { roles, limitMs, isJson: options.json === true });
   }
   if (options.json === true) json(plan);
-  else for (const { words } of plan.commands) data(words);
+  else for (const { words: text } of plan.commands) data(text);
   const isSame = plan.commands.length + plan.obstacles.length === 0;
-  talk(isSame ? "The cluster matches the backup." : "Nothing was changed.");
+  printNote(isSame ? "The cluster matches the backup." : "Nothing was changed.");
 }
 
 async function readWitness(disk: string): Promise<string> {
@@ -76,7 +76,7 @@ async function readWitness(disk: string): Promise<string> {
   const copy = await readDatabaseCopy(disk).catch((error: Error) => {
     throw invalid("--from-witness", error.message);
   });
-  talk(`The witness has a copy of the database of cluster '${copy.document.name}', made at ${copy.madeAt}.`);
+  printNote(`The witness has a copy of the database of cluster '${copy.document.name}', made at ${copy.madeAt}.`);
   return JSON.stringify(copy);
 }
 

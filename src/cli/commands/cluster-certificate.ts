@@ -6,7 +6,7 @@ import type { ApiCertificate } from "../../security/api-certificate.ts";
 import { changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { json, talk } from "../output.ts";
+import { json, printNote } from "../output.ts";
 import { readInput } from "./cluster-document.ts";
 
 interface CertificateOptions extends ChangeOptions {
@@ -35,7 +35,7 @@ async function setCertificate(files: readonly string[], options: CertificateOpti
   if (done.plan !== null) return printPlan(options, done.plan);
   const until = certificate === null ? null : new Date(certificate.untilMs).toISOString();
   if (options.json === true) return json({ names: certificate?.names ?? null, until });
-  talk(
+  printNote(
     certificate === null
       ? "The nodes use the cluster's own certificate again."
       : `All nodes use it from now on: ${certificate.names}, until ${until!.slice(0, 10)}.`,

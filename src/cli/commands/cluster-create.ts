@@ -10,11 +10,11 @@ import type { Profile } from "../../model/heartbeat.ts";
 import { validateProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import { connect } from "../connect.ts";
-import { addressesOf, becomingMember, leftOutNotes } from "../machine-options.ts";
-import type { MemberOptions } from "../machine-options.ts";
-import { showMachinePlan } from "../machine-plan.ts";
-import { json, talk } from "../output.ts";
-import { directoryOf, requireRoot } from "../own-machine.ts";
+import { addressesOf, becomingMember, leftOutNotes } from "../host-options.ts";
+import type { MemberOptions } from "../host-options.ts";
+import { showHostPlan } from "../host-plan.ts";
+import { directoryOf, requireRoot } from "../local-host.ts";
+import { json, printNote } from "../output.ts";
 import { coreGroupOf, createCoreGroup } from "./core-group.ts";
 import type { CoreGroup } from "./core-group.ts";
 import { planCreate } from "./host-plans.ts";
@@ -84,11 +84,11 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
   };
   if (options.dryRun === true) {
     const also = { start: options.start, core, witness: witness?.kind ?? null, notes };
-    return showMachinePlan(planCreate(created, also), options);
+    return showHostPlan(planCreate(created, also), options);
   }
-  for (const note of notes) talk(note);
+  for (const note of notes) printNote(note);
   const configuration = await createHostCluster(created);
-  talk(`Created cluster ${configuration.clusterName}. ${configuration.host?.node} is its only node.`);
+  printNote(`Created cluster ${configuration.clusterName}. ${configuration.host?.node} is its only node.`);
   if (options.start) await startAndConfigure(directory, core, witness);
   if (options.json)
     json({
@@ -97,11 +97,11 @@ async function create(clusterName: string, options: CreateOptions): Promise<void
       node: configuration.host?.node,
       addresses: configuration.nodes[0]?.addresses,
     });
-  talk(
+  printNote(
     "Add other nodes, so that roles can fail over: run 'muster node token' here, and 'muster node join TOKEN' there.",
   );
   if (witness === null)
-    talk(
+    printNote(
       "With an even number of nodes, configure a witness: muster witness set --help. Without one, if two nodes " +
         "lose each other, only the node with the vote continues ('muster quorum show' names it).",
     );
@@ -122,7 +122,7 @@ async function startAndConfigure(directory: string, core: CoreGroup | null, witn
     if (witness !== null) await (await connect({ directory })).command({ verb: "quorum.set", witness });
   } catch (error) {
     if (core !== null || witness !== null)
-      talk("The cluster exists, but its address, name or witness is not configured.");
+      printNote("The cluster exists, but its address, name or witness is not configured.");
     throw error;
   }
 }

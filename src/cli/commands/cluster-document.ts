@@ -10,7 +10,7 @@ import { asking, changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { REHEARSED_MAX } from "../declared.ts";
-import { data, json, talk } from "../output.ts";
+import { data, json, printNote } from "../output.ts";
 import { restartPending } from "../restart-pending.ts";
 
 /** The same as in `diff`. */
@@ -41,7 +41,7 @@ async function exportTo(file: string | undefined, options: CommonOptions): Promi
   const text = writeYaml(document, before);
   if (file === undefined) return data(text);
   writeWhole(file, text);
-  talk(`Wrote ${file}. To see later what has changed since: muster cluster diff ${file}`);
+  printNote(`Wrote ${file}. To see later what has changed since: muster cluster diff ${file}`);
 }
 
 export interface DeleteOptions {
@@ -71,7 +71,7 @@ function changesOf(
 }
 
 function warn({ warnings = [] }: DocumentChanges): void {
-  for (const warning of warnings) talk(`Warning: ${warning}`);
+  for (const warning of warnings) printNote(`Warning: ${warning}`);
 }
 
 /** @param file "-" is the standard input @throws MusterError MUSTER_INVALID_ARGUMENT */
@@ -91,20 +91,20 @@ async function diff(file: string, options: DiffOptions): Promise<void> {
   const changes = await changesOf(await connect(options), readInput(file), options);
   warn(changes);
   if (options.json === true) json(changes);
-  else for (const { words } of changes.commands) data(words);
-  talkOfOthers(changes, options);
-  for (const line of pendingLines(changes.restartPending)) talk(line);
+  else for (const { words: text } of changes.commands) data(text);
+  printOthers(changes, options);
+  for (const line of pendingLines(changes.restartPending)) printNote(line);
   if (changes.commands.length > 0) process.exitCode = DIFFERS_EXIT_CODE;
-  else talk(unchangedText(changes));
+  else printNote(unchangedText(changes));
 }
 
 function unchangedText({ restartPending: pending = [] }: DocumentChanges): string {
   return pending.length === 0 ? "The cluster matches the file." : "The configuration matches the file.";
 }
 
-export function talkOfOthers({ others }: DocumentChanges, { delete: deletes }: DeleteOptions): void {
+export function printOthers({ others }: DocumentChanges, { delete: deletes }: DeleteOptions): void {
   if (others.length > 0 && deletes !== true)
-    talk(`Not in the file, and left alone: ${others.join(", ")}. To delete them, add --delete.`);
+    printNote(`Not in the file, and left alone: ${others.join(", ")}. To delete them, add --delete.`);
 }
 
 async function apply(
@@ -123,8 +123,9 @@ async function apply(
   const { restartPending: pending = [] } =
     options.dryRun === true || commands.length === 0 ? changes : await changesOf(client, text, options);
   if (options.restart === true && options.dryRun !== true) return restartPending(client, pending, limitMs);
-  for (const line of pendingLines(pending)) talk(line);
-  if (pending.length > 0 && options.restart !== true) talk("To restart them all, repeat the command with --restart.");
+  for (const line of pendingLines(pending)) printNote(line);
+  if (pending.length > 0 && options.restart !== true)
+    printNote("To restart them all, repeat the command with --restart.");
 }
 
 function isWitness({ command }: DocumentChanges["commands"][number]): boolean {
@@ -138,26 +139,26 @@ async function carryOut(
   options: ChangeOptions & DeleteOptions & { readonly limitMs: number },
 ): Promise<void> {
   const { commands } = changes;
-  talkOfOthers(changes, options);
+  printOthers(changes, options);
   // Check all commands before changing anything.
   const plan =
     commands.length === 0 || commands.length > REHEARSED_MAX
       ? null
       : await client.whatIf(commands.map(({ command }) => ({ what: "command", command })));
   if (options.dryRun === true) {
-    for (const { words } of commands) talk(words);
+    for (const { words: text } of commands) printNote(text);
     if (plan !== null) return printPlan(options, plan);
-    return talk(
+    return printNote(
       commands.length === 0
         ? "The cluster matches the file."
         : `Nothing was changed. The effect of more than ${REHEARSED_MAX} commands is not simulated.`,
     );
   }
-  for (const { command, words } of commands) {
-    talk(words);
+  for (const { command, words: text } of commands) {
+    printNote(text);
     const done = await client.command(command, { timeoutMs: options.limitMs });
-    for (const change of done.changes ?? []) talk(`  ${changeText(change)}`);
+    for (const change of done.changes ?? []) printNote(`  ${changeText(change)}`);
   }
   if (options.json === true) json(changes);
-  talk(commands.length === 0 ? unchangedText(changes) : "Done. Check the result: muster status");
+  printNote(commands.length === 0 ? unchangedText(changes) : "Done. Check the result: muster status");
 }

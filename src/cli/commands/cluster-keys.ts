@@ -1,12 +1,12 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { MusterError } from "../../model/errors.ts";
-import { KEY_PHASE_WORDS } from "../../model/keys.ts";
+import { KEY_PHASE_LABELS } from "../../model/keys.ts";
 import type { KeysView } from "../../model/keys.ts";
 import { printPlan, timeoutMs, until, waiting } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { json, talk } from "../output.ts";
+import { json, printNote } from "../output.ts";
 
 /** The administrator's next steps after a rotation. */
 export const AFTER_ROTATION = [
@@ -36,29 +36,29 @@ async function rotateKeys(options: ChangeOptions): Promise<void> {
     { timeoutMs: limitMs, dryRun: options.dryRun === true },
   );
   if (plan !== null) {
-    talk(AFTER_ROTATION);
+    printNote(AFTER_ROTATION);
     return printPlan(options, plan);
   }
-  if (note !== null) talk(note);
+  if (note !== null) printNote(note);
   const view = await followRotation(client, options.wait === false ? null : limitMs, "See: muster status");
   if (options.json === true) json(view);
-  if (view.phase !== "done") talk("The rotation continues by itself. See: muster status");
-  else if (view.behind.length > 0) talk(`Down, and fetching them at the next start: ${view.behind.join(", ")}.`);
-  talk(AFTER_ROTATION);
+  if (view.phase !== "done") printNote("The rotation continues by itself. See: muster status");
+  else if (view.behind.length > 0) printNote(`Down, and fetching them at the next start: ${view.behind.join(", ")}.`);
+  printNote(AFTER_ROTATION);
 }
 
 /** Prints each phase. @param limitMs null = it only looks once @param advice the last sentence of an error */
 export async function followRotation(client: ClusterClient, limitMs: number | null, advice: string): Promise<KeysView> {
   let printed = "";
-  const look = async (): Promise<KeysView> => {
+  const check = async (): Promise<KeysView> => {
     const view = await client.get<KeysView>("/v1/cluster/keys");
-    const words = KEY_PHASE_WORDS[view.phase];
-    if (words !== printed) talk(`${words.charAt(0).toUpperCase()}${words.slice(1)}.`);
-    printed = words;
+    const text = KEY_PHASE_LABELS[view.phase];
+    if (text !== printed) printNote(`${text.charAt(0).toUpperCase()}${text.slice(1)}.`);
+    printed = text;
     return view;
   };
   try {
-    return limitMs === null ? await look() : await until(look, ({ phase }) => phase === "done", limitMs);
+    return limitMs === null ? await check() : await until(check, ({ phase }) => phase === "done", limitMs);
   } catch (error) {
     const { code, details } = MusterError.from(error);
     const access = LOCKED_OUT.includes(code) ? "This client now needs the new token and authority.pem of a node. " : "";

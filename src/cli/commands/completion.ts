@@ -3,7 +3,7 @@ import type { Command as Program, Option } from "commander";
 import { queries } from "../../client/queries.ts";
 import type { QueryName } from "../../client/queries.ts";
 import { apiName } from "../../model/commands/nouns.ts";
-import { bagsOf, namedCommands } from "../../model/commands/words.ts";
+import { bagsOf, namedCommands } from "../../model/commands/syntax.ts";
 import { commonProperties } from "../../model/properties.ts";
 import { resolveNoun } from "../aliases.ts";
 import { completionScripts } from "../completion-scripts.ts";
@@ -105,8 +105,8 @@ function valuesOf({ long, argChoices, flags }: Option, path: readonly string[]):
   const field = Object.entries(namedCommands.get(path.join(" "))?.declaration.fields ?? {}).find(
     ([name, { option }]) => `--${option ?? name}` === long,
   )?.[1];
-  if (typeof field?.written === "object" && "words" in field.written)
-    return { words: Object.keys(field.written.words), nouns: [] };
+  if (typeof field?.written === "object" && "choices" in field.written)
+    return { words: Object.keys(field.written.choices), nouns: [] };
   const noun = /<(text|time)>/.test(flags) ? undefined : OPTION_NOUNS[long ?? ""];
   return { words: [], nouns: noun === undefined ? [] : [noun] };
 }
@@ -130,10 +130,10 @@ function argumentsOf(command: Program, path: readonly string[], plain: number): 
 }
 
 async function namesOf(nouns: readonly string[]): Promise<string[]> {
-  const asked = nouns.map((noun) => `${noun} list`).filter((question) => question in queries) as QueryName[];
+  const asked = nouns.map((noun) => `${noun} list`).filter((query) => query in queries) as QueryName[];
   const client = await connect({});
   const limit = { timeoutMs: NAMES_LIMIT_MS };
-  const lists = await Promise.all(asked.map((question) => client.ask(question, undefined, limit)));
+  const lists = await Promise.all(asked.map((query) => client.ask(query, undefined, limit)));
   return lists.flatMap((all) => (all as readonly { readonly name: string }[]).map(({ name }) => name));
 }
 

@@ -3,7 +3,7 @@ import type { ConsoleLink } from "../../model/session.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { moment, talk } from "../output.ts";
+import { moment, printNote } from "../output.ts";
 
 /** `muster console`: the pages in a browser, without typing a token there. */
 export function consoleCommand(program: Program): void {
@@ -17,5 +17,5 @@ export function consoleCommand(program: Program): void {
 
 export function printLink(options: CommonOptions, link: ConsoleLink): void {
   print(options, link, () => link.url);
-  talk(`The link logs you in once, and is valid until ${moment(link.untilWallMs, false)}.`);
+  printNote(`The link logs you in once, and is valid until ${moment(link.untilWallMs, false)}.`);
 }

@@ -1,5 +1,5 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { readProperties } from "../../model/commands/property-words.ts";
+import { readProperties } from "../../model/commands/property-syntax.ts";
 import { MusterError } from "../../model/errors.ts";
 import { requireProperties, validateProperties } from "../../model/properties.ts";
 import { networkNameProperties } from "../../model/properties/network-name.ts";

@@ -11,7 +11,7 @@ import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect, connectBeside } from "../connect.ts";
 import { isAnswering, watchAnswers } from "../outage.ts";
-import { json, talk } from "../output.ts";
+import { json, printNote } from "../output.ts";
 
 interface CrashOptions extends CommonOptions {
   readonly url?: string;
@@ -43,7 +43,7 @@ async function crashTest(name: string, options: CrashOptions): Promise<void> {
     throw invalid("--url", `${target.href} does not answer from here, although '${role.name}' is online`);
   if (options.yes !== true && options.byHand !== true)
     throw invalid("--yes", `${owner} will crash, and '${role.name}' will be interrupted. To confirm, add --yes`);
-  if (options.byHand === true) talk(`Probing ${target.href}. Take ${owner} down now.`);
+  if (options.byHand === true) printNote(`Probing ${target.href}. Take ${owner} down now.`);
   else await client.send("POST", `/v1/nodes/${encodeURIComponent(owner)}/crash`);
   const moved = untilElsewhere(client, role, owner);
   const { longestMs, attempts, failed } = await watchAnswers(target, moved, LIMIT_MS);
@@ -54,7 +54,7 @@ async function crashTest(name: string, options: CrashOptions): Promise<void> {
       name: role.name,
       reason: `it is on no node ${duration(LIMIT_MS)} later`,
     });
-  talk(
+  printNote(
     longestMs === null
       ? `'${role.name}' went from ${owner} to ${node}. All ${attempts} clients were answered.`
       : `'${role.name}' went from ${owner} to ${node}. Clients had no answer for ${duration(longestMs)} ` +

@@ -4,7 +4,7 @@ import type { DatabaseValue } from "../../model/objects.ts";
 import { asking, changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { data, json, talk } from "../output.ts";
+import { data, json, printNote } from "../output.ts";
 
 interface SetOptions extends ChangeOptions {
   readonly ifEqual?: string;
@@ -82,11 +82,15 @@ export function databaseCommands(program: Program): void {
 }
 
 /** All of it takes effect, or nothing. */
-async function runBatch(operations: readonly DatabaseOperation[], said: string, options: ChangeOptions): Promise<void> {
+async function runBatch(
+  operations: readonly DatabaseOperation[],
+  doneMessage: string,
+  options: ChangeOptions,
+): Promise<void> {
   const client = await connect(options);
   const limits = { dryRun: options.dryRun === true, timeoutMs: timeoutMs(options) };
   const done = await client.command({ verb: "database.batch", operations }, limits);
   if (done.plan !== null) return printPlan(options, done.plan);
   if (options.json === true) json(done);
-  else talk(said);
+  else printNote(doneMessage);
 }

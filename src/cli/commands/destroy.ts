@@ -5,8 +5,8 @@ import { ownMembership, stopService } from "../../host/service-control.ts";
 import { MusterError } from "../../model/errors.ts";
 import { until } from "../common.ts";
 import { connect } from "../connect.ts";
-import { data, json, list, talk } from "../output.ts";
-import { requireRoot, directoryOf } from "../own-machine.ts";
+import { requireRoot, directoryOf } from "../local-host.ts";
+import { data, json, list, printNote } from "../output.ts";
 import { CORE_GROUP } from "./core-group.ts";
 
 const OFFLINE_LIMIT_MS = 120_000;
@@ -63,11 +63,11 @@ export function destroyCommand(cluster: Program): void {
       for (const node of others) await client.run("node remove", { node: node.name, force: true });
       await untilGone(client, others.filter((node) => node.state !== "Down").length, others.length);
       await stopService(directory, STOP_LIMIT_MS);
-      await forgetOwnMembership(directory, talk);
+      await forgetOwnMembership(directory, printNote);
       if (options.json === true) json(plan);
-      talk(`Cluster ${clusterName} has been deleted.`);
+      printNote(`Cluster ${clusterName} has been deleted.`);
       if (down.length > 0)
-        talk(
+        printNote(
           `These nodes were down and still have the old configuration: ${list(down)}. On each, run: muster node ` +
             `reset --force`,
         );

@@ -8,7 +8,7 @@ import { asking, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
-import { data, json, list, table, talk } from "../output.ts";
+import { data, json, list, table, printNote } from "../output.ts";
 import { procedureCommands } from "../procedures.ts";
 import { scan, showDisk } from "./disk-copies.ts";
 
@@ -65,7 +65,7 @@ async function listAvailable(options: CommonOptions): Promise<void> {
     () => table(["ID", "SIZE", "HOLDS", "DRIVER", "SEEN BY", "NOT USABLE"], rows),
     () => disks.map(({ id }) => id),
   );
-  for (const { node } of nodes.filter((one) => one.disks === null)) talk(`${node} does not answer.`);
+  for (const { node } of nodes.filter((one) => one.disks === null)) printNote(`${node} does not answer.`);
 }
 
 /** Exits with 1 unless the fence is proven. */

@@ -7,7 +7,7 @@ import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { follow } from "../follow.ts";
-import { data, json, moment, talk, talkOfMissing } from "../output.ts";
+import { data, json, moment, printNote, printMissing } from "../output.ts";
 import { countOption, timeOption } from "../times.ts";
 
 interface EventOptions extends CommonOptions {
@@ -63,27 +63,27 @@ async function showEvents(options: EventOptions): Promise<void> {
   // If the filter matches nothing yet, this is the only position to resume from when the node fails.
   const newest = options.follow === true ? (await ask({ limit: "1" })).answer : [];
   const { answer: past, missing } = await ask({ ...filter, after, before: options.before, limit });
-  talkOfMissing(missing, "its own events");
-  if (options.follow !== true) talkOfMore(past, limit, options);
+  printMissing(missing, "its own events");
+  if (options.follow !== true) printMoreNote(past, limit, options);
   if (options.follow !== true && options.json === true) return json(past);
   for (const event of past) print(event, options);
   if (options.follow !== true) return;
-  const told = new Told([...past, ...newest]);
+  const reported = new PrintedEvents([...past, ...newest]);
   await follow(
     client,
     options,
-    (one) => one.events({ ...filter, after: told.place ?? after }),
+    (one) => one.events({ ...filter, after: reported.place ?? after }),
     (event) => {
-      if (told.isNew(event)) print(event, options);
+      if (reported.isNew(event)) print(event, options);
     },
   );
 }
 
 /** A user who asks for a period would assume that the output covers all of it. */
-function talkOfMore(events: readonly ClusterEvent[], limit: string, { after, before, since }: EventOptions): void {
+function printMoreNote(events: readonly ClusterEvent[], limit: string, { after, before, since }: EventOptions): void {
   if (events.length < Number(limit) || (after ?? before ?? since) === undefined) return;
   const next = after === undefined ? `--before ${events[0]!.id}` : `--after ${events.at(-1)!.id}`;
-  talk(`There are more: add ${next}, or a larger --lines.`);
+  printNote(`There are more: add ${next}, or a larger --lines.`);
 }
 
 /** Local events of other nodes arrive up to this late, because they are polled. */
@@ -91,7 +91,7 @@ const LATE_MS = 15_000;
 const REMEMBERED_MAX = 1_000;
 
 /** Tracks the printed events, so that the stream can resume on another node. */
-class Told {
+class PrintedEvents {
   /** The newest of the log, the oldest first: all nodes know their places. */
   readonly #recent: ClusterEvent[] = [];
   readonly #own = new Set<string>();

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { MusterError } from "../../model/errors.ts";
-import { asking, planText, print, wordsAfterDashes } from "../common.ts";
+import { asking, planText, print, argsAfterDashes } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { HYPOTHESES, parseHypotheses } from "../hypotheses.ts";
@@ -42,8 +42,8 @@ export function explainingCommands(program: Program, create: () => Program): voi
       "after",
       `\nScenarios:\n${HYPOTHESES.map(([form, meaning]) => `  ${form}\n      ${meaning}`).join("\n")}`,
     )
-    .action(async (words: string[], options: CommonOptions, command: Program) => {
-      const steps = await parseHypotheses(withDashes(words, wordsAfterDashes(command)), { create, options });
+    .action(async (args: string[], options: CommonOptions, command: Program) => {
+      const steps = await parseHypotheses(withDashes(args, argsAfterDashes(command)), { create, options });
       if (steps === null) return;
       const plan = await (await connect(options)).whatIf(steps);
       print(options, plan, () => planText(plan));
@@ -51,9 +51,9 @@ export function explainingCommands(program: Program, create: () => Program): voi
 }
 
 /** Commander drops the "--" before a program, unless an unknown option precedes it. */
-function withDashes(words: readonly string[], program: readonly string[] | null): readonly string[] {
-  const at = words.length - (program?.length ?? 0);
-  return program === null || words[at - 1] === "--" ? words : words.toSpliced(at, 0, "--");
+function withDashes(args: readonly string[], program: readonly string[] | null): readonly string[] {
+  const at = args.length - (program?.length ?? 0);
+  return program === null || args[at - 1] === "--" ? args : args.toSpliced(at, 0, "--");
 }
 
 /** The kinds of things that have a name, in the order in which a name is looked for. */

@@ -16,13 +16,13 @@ export function helpCommand(program: Program): void {
     .argument("[words...]", "a command of Muster, or one of PowerShell, cluster.exe, pcs or crm")
     .description("show help, or the equivalent of a Windows or Pacemaker command")
     .option("--all", "list all commands, not only the everyday ones")
-    .action((words: readonly string[], { all }: { readonly all?: true }) => {
-      const own = commandNamed(program, words);
+    .action((args: readonly string[], { all }: { readonly all?: true }) => {
+      const own = commandNamed(program, args);
       if (own !== null) return all ? outputFullHelp(own) : own.outputHelp();
-      const known = findElsewhere(words.join(" "));
+      const known = findElsewhere(args.join(" "));
       if (known.length === 0)
         throw new MusterError("MUSTER_INVALID_ARGUMENT", {
-          field: words.join(" "),
+          field: args.join(" "),
           problem: "there is no such command in Muster, and no known equivalent",
           next: "All commands: muster help --all",
         });
@@ -31,9 +31,9 @@ export function helpCommand(program: Program): void {
 }
 
 /** null = not all words are commands. */
-function commandNamed(program: Program, words: readonly string[]): Program | null {
+function commandNamed(program: Program, args: readonly string[]): Program | null {
   let found = program;
-  for (const word of words) {
+  for (const word of args) {
     const name = found === program ? resolveNoun(word) : word;
     const next = found.commands.find((one) => one.name() === name);
     if (next === undefined) return null;
@@ -42,10 +42,10 @@ function commandNamed(program: Program, words: readonly string[]): Program | nul
   return found;
 }
 
-function textOf({ words, commands, note }: Known): string {
+function textOf({ foreign: text, commands, note }: Known): string {
   const lines = commands.map((command) => `  ${command}`);
   return [
-    `${words}${commands.length === 0 ? `: ${note}` : ""}`,
+    `${text}${commands.length === 0 ? `: ${note}` : ""}`,
     ...lines,
     ...(commands.length > 0 && note !== "" ? [`  ${note}`] : []),
   ].join("\n");

@@ -8,7 +8,7 @@ import type { HistoryEntry, HistoryLine, PastView } from "../../model/history.ts
 import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { data, json, list, moment, table, talk, talkOfMissing } from "../output.ts";
+import { data, json, list, moment, table, printNote, printMissing } from "../output.ts";
 import { countOption, parseTime, timeOption } from "../times.ts";
 import { failoversText, waterfallText } from "../waterfall-text.ts";
 import { pastWhyText } from "../why-text.ts";
@@ -120,8 +120,8 @@ async function listFailovers(id: string | undefined, options: FailoverOptions): 
   else
     data(id === undefined ? failoversText(answer, options.utc === true) : waterfallText(first, options.utc === true));
   if (first !== undefined && id === undefined && options.json !== true)
-    talk(`Show the steps of one: muster history failovers ${answer.at(-1)!.id}`);
-  talkOfMissing(missing, "its own measurements");
+    printNote(`Show the steps of one: muster history failovers ${answer.at(-1)!.id}`);
+  printMissing(missing, "its own measurements");
 }
 
 /** The cluster at a moment of the past, and why something was as it was. */

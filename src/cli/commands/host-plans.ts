@@ -11,7 +11,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { Plan } from "../../model/explanations.ts";
 import { planText } from "../common.ts";
 import { connect } from "../connect.ts";
-import type { MachinePlan } from "../machine-plan.ts";
+import type { HostPlan } from "../host-plan.ts";
 import { list } from "../output.ts";
 import { CORE_GROUP } from "./core-group.ts";
 import type { CoreGroup } from "./core-group.ts";
@@ -30,7 +30,7 @@ export function planCreate(
     readonly witness: string | null;
     readonly notes: readonly string[];
   },
-): MachinePlan {
+): HostPlan {
   checkNewCluster(cluster);
   const { clusterName, node, addresses, profile, directory } = cluster;
   const { start, core, witness, notes } = also;
@@ -68,7 +68,7 @@ export function planCreate(
 }
 
 /** @throws MusterError as joining would, up to where the token is used */
-export async function planJoin(options: JoinOptions, start: boolean, notes: readonly string[]): Promise<MachinePlan> {
+export async function planJoin(options: JoinOptions, start: boolean, notes: readonly string[]): Promise<HostPlan> {
   const { cluster, address } = await tryJoin(options);
   const { node, addresses, directory } = options;
   return {
@@ -87,10 +87,10 @@ export async function planJoin(options: JoinOptions, start: boolean, notes: read
 }
 
 /** @throws MusterError as the start would */
-export async function planStart(directory: string, how: StartHow, clearQuarantine: boolean): Promise<MachinePlan> {
+export async function planStart(directory: string, how: StartHow, clearQuarantine: boolean): Promise<HostPlan> {
   const { node, cluster, unit } = await checkStart(directory);
   const data = how === "force" ? await dataAtHand(directory, ownMembership(directory)) : null;
-  const said = {
+  const reported = {
     force: "It would form the cluster alone, without the votes of others.",
     prevent: "It would join the cluster that runs, and never form one.",
   };
@@ -99,7 +99,7 @@ export async function planStart(directory: string, how: StartHow, clearQuarantin
     steps: [
       `The Cluster Service of ${node} would be started ` +
         `${unit === null ? "as a process of its own" : `by systemd (${unit})`}.`,
-      ...(how === undefined ? [] : [said[how]]),
+      ...(how === undefined ? [] : [reported[how]]),
       ...(clearQuarantine ? [`Any quarantine of ${node} would be cleared.`] : []),
     ],
     notes:
@@ -113,7 +113,7 @@ export async function planStart(directory: string, how: StartHow, clearQuarantin
 }
 
 /** @throws MusterError MUSTER_NOT_MEMBER */
-export async function planStop(directory: string): Promise<MachinePlan> {
+export async function planStop(directory: string): Promise<HostPlan> {
   const { host, clusterName, clusterId } = ownMembership(directory);
   const facts = { cluster: clusterName, clusterId, node: host.node };
   if (!(await isServiceRunning(directory)))
@@ -160,7 +160,7 @@ async function leaving(
 }
 
 /** @throws MusterError MUSTER_NOT_MEMBER */
-export async function planClean(directory: string, isForced: boolean): Promise<MachinePlan> {
+export async function planClean(directory: string, isForced: boolean): Promise<HostPlan> {
   const { host, clusterName } = ownMembership(directory);
   const runs = await isServiceRunning(directory);
   return {

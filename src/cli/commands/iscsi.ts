@@ -16,8 +16,8 @@ export function iscsiCommands(program: Program): void {
   const iscsi = program.command("iscsi").description("iSCSI targets: disks that a role serves to other machines");
   const target = iscsi.command("target").description("targets, and who may log in to them");
   const disk = iscsi.command("disk").description("virtual disks: files on the role's disk, served as LUNs");
-  const listing = (noun: Program, words: string): Program =>
-    asking(noun.command("list").description(words)).option("--role <name>", "only those of this role");
+  const listing = (noun: Program, text: string): Program =>
+    asking(noun.command("list").description(text)).option("--role <name>", "only those of this role");
   listing(target, "list the targets of all roles").action(listTargets);
   listing(disk, "list the virtual disks of all roles").action(listDisks);
   procedureCommands(iscsi, { "iscsi target add": withSecrets, "iscsi target set": withSecrets });

@@ -9,13 +9,13 @@ import { MusterError } from "../../model/errors.ts";
 import { asking, printPlan } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { addressesOf, becomingMember, changingMachine, leftOutNotes } from "../machine-options.ts";
-import type { MachineChangeOptions, MemberOptions } from "../machine-options.ts";
-import { showMachinePlan } from "../machine-plan.ts";
-import { json, talk } from "../output.ts";
+import { addressesOf, becomingMember, changingHost, leftOutNotes } from "../host-options.ts";
+import type { HostChangeOptions, MemberOptions } from "../host-options.ts";
+import { showHostPlan } from "../host-plan.ts";
+import { directoryOf, requireRoot } from "../local-host.ts";
+import { json, printNote } from "../output.ts";
 import { joinOverSsh, reaching } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
-import { directoryOf, requireRoot } from "../own-machine.ts";
 import { procedureCommands } from "../procedures.ts";
 import { readSecret } from "../secrets.ts";
 import { printingToken } from "../tokens.ts";
@@ -55,7 +55,7 @@ export function membershipCommands(node: Program): void {
     .action((name: string, options: AddOptions) =>
       options.configurationOnly === true ? addName(name, options) : add(name, options),
     );
-  changingMachine(node.command("reset").description("delete this machine's membership; its service must be stopped"))
+  changingHost(node.command("reset").description("delete this machine's membership; its service must be stopped"))
     .option("--force", "even if the node has not been removed from the cluster")
     .action(reset);
 }
@@ -70,15 +70,15 @@ async function join(word: string, options: MemberOptions): Promise<void> {
     token: word === "-" ? readSecret("-", "token") : word,
     node: options.node ?? ownName(),
     addresses: links.addresses,
-    onNotice: talk,
+    onNotice: printNote,
   };
-  if (options.dryRun === true) return showMachinePlan(await planJoin(joining, options.start, notes), options);
-  for (const note of notes) talk(note);
+  if (options.dryRun === true) return showHostPlan(await planJoin(joining, options.start, notes), options);
+  for (const note of notes) printNote(note);
   const { clusterName, clusterId, host } = await joinCluster(joining);
   if (options.start) await startService(directory, undefined);
   if (options.json) json({ cluster: clusterName, clusterId, node: host?.node });
   const next = options.start ? "" : " Start its service: muster node start";
-  talk(`This machine is now node ${host?.node} of cluster ${clusterName}.${next}`);
+  printNote(`This machine is now node ${host?.node} of cluster ${clusterName}.${next}`);
 }
 
 async function addName(name: string, options: AddOptions): Promise<void> {
@@ -86,13 +86,13 @@ async function addName(name: string, options: AddOptions): Promise<void> {
   const done = await client.command({ verb: "node.add", name }, { dryRun: options.dryRun === true });
   if (done.plan !== null) return printPlan(options, done.plan);
   if (options.json) json(await client.ask("node show", name));
-  else talk(done.note ?? `Added node ${name}. Start its service to make it a member.`);
+  else printNote(done.note ?? `Added node ${name}. Start its service to make it a member.`);
 }
 
 async function add(host: string, options: AddOptions): Promise<void> {
   if (options.dryRun === true) {
     const { name } = await (await connect(options)).ask("cluster show");
-    return showMachinePlan(
+    return showHostPlan(
       {
         facts: { cluster: name, machine: host },
         steps: [`A token would be created, and ${host} would run this over ssh: muster node join TOKEN`],
@@ -102,13 +102,13 @@ async function add(host: string, options: AddOptions): Promise<void> {
     );
   }
   const { token } = await (await connect(options)).procedure("node token", {});
-  joinOverSsh({ host, token, words: ["node", "join", "-"], byHand: "muster node join TOKEN" }, options);
+  joinOverSsh({ host, token, args: ["node", "join", "-"], byHand: "muster node join TOKEN" }, options);
 }
 
-async function reset(options: MachineChangeOptions & { readonly force?: boolean }): Promise<void> {
+async function reset(options: HostChangeOptions & { readonly force?: boolean }): Promise<void> {
   requireRoot("Resetting a node");
   const directory = directoryOf(options);
-  if (options.dryRun === true) return showMachinePlan(await planClean(directory, options.force === true), options);
+  if (options.dryRun === true) return showHostPlan(await planClean(directory, options.force === true), options);
   const { host, clusterName } = ownMembership(directory);
   if (options.force !== true)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
@@ -118,8 +118,8 @@ async function reset(options: MachineChangeOptions & { readonly force?: boolean 
         "That resets it as well. If it was removed while this machine was off: muster node reset --force",
     });
   await stopService(directory, STOP_LIMIT_MS);
-  await forgetOwnMembership(directory, talk);
+  await forgetOwnMembership(directory, printNote);
   // It was called "clean" in former releases, and scripts read that.
   if (options.json) json({ reset: true, cleaned: true });
-  else talk("This machine is no longer a node.");
+  else printNote("This machine is no longer a node.");
 }

@@ -4,7 +4,7 @@ import { networkProperties } from "../../model/properties.ts";
 import { writeValue } from "../../model/property-text.ts";
 import type { NetworkView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
-import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
+import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
 import { list } from "../output.ts";
 
 /** The networks between the nodes, and the nodes' adapters on them. */

@@ -5,7 +5,7 @@ import type { ReadinessView } from "../../model/readiness.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { table, talk } from "../output.ts";
+import { table, printNote } from "../output.ts";
 
 /** The node waits 30 s for the checks. */
 const CHECK_LIMIT_MS = 40_000;
@@ -43,5 +43,7 @@ function rowsOf({ node, isChecked, ageMs, problems }: ReadinessView): string[][]
 export async function warnOfUnreadyNodes(client: ClusterClient, role: string): Promise<void> {
   for (const { node, problems } of await client.ask("readiness list"))
     for (const { resource, text } of problems.filter((one) => one.role === role && !one.isUnknown))
-      talk(`Warning: ${node} could not start '${resource}': ${text}. Fix that, then run: muster node check ${node}`);
+      printNote(
+        `Warning: ${node} could not start '${resource}': ${text}. Fix that, then run: muster node check ${node}`,
+      );
 }

@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { copyOnNewMachine } from "../../client/copy-choice.ts";
+import { copyOnNewHost } from "../../client/copy-choice.ts";
 import { findDisk } from "../../client/disk-choice.ts";
 import type { NodeAnswer } from "../../client/queries.ts";
 import { quoteWord } from "../../model/command-line.ts";
@@ -11,8 +11,8 @@ import type { OperationView } from "../../model/operations.ts";
 import { changing, timeoutMs, until } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { showMachinePlan } from "../machine-plan.ts";
-import { data, json, talk } from "../output.ts";
+import { showHostPlan } from "../host-plan.ts";
+import { data, json, printNote } from "../output.ts";
 import { askOverSsh, joinOverSsh, reaching, runOverSsh } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
 import { AFTER_ROTATION, followRotation } from "./cluster-keys.ts";
@@ -61,34 +61,34 @@ async function replace(word: string, options: ReplaceOptions): Promise<void> {
   if (joined === null) await client.command({ verb: "node.replace", node: name }, { dryRun: true });
   if (options.dryRun === true) {
     const steps = stepsOf(name, host, joined !== null, rebuilds);
-    return showMachinePlan({ facts: { node: name, machine: host ?? null, copies: rebuilds }, steps, notes }, options);
+    return showHostPlan({ facts: { node: name, machine: host ?? null, copies: rebuilds }, steps, notes }, options);
   }
   const ssh = { sshOption: options.sshOption ?? [] };
   if (joined === null) {
     const token = await vacate(client, name, limitMs);
-    const words = ["--node", name, ...(network.length === 0 ? [] : ["--network", ...network])];
-    const byHand = (given: string): string => `muster node join ${[given, ...words].map(quoteWord).join(" ")}`;
+    const args = ["--node", name, ...(network.length === 0 ? [] : ["--network", ...network])];
+    const byHand = (given: string): string => `muster node join ${[given, ...args].map(quoteWord).join(" ")}`;
     if (host === undefined) {
-      for (const line of [...notes, "Within an hour, run this on the new machine:"]) talk(line);
+      for (const line of [...notes, "Within an hour, run this on the new machine:"]) printNote(line);
       return options.json === true ? json({ node: name, token, command: byHand(token), notes }) : data(byHand(token));
     }
-    joinOverSsh({ host, token, words: ["node", "join", "-", ...words], byHand: byHand("TOKEN") }, ssh);
+    joinOverSsh({ host, token, args: ["node", "join", "-", ...args], byHand: byHand("TOKEN") }, ssh);
   } else {
-    talk(`${host} is already node ${name}.`);
+    printNote(`${host} is already node ${name}.`);
     if (!joined.runs) runOverSsh(host!, ["node", "start"], ssh);
   }
-  const look = (): Promise<NodeAnswer> => client.ask("node show", name);
-  const { addresses } = await until(look, ({ state }) => state === "Up" || state === "Paused", limitMs);
-  talk(`Node ${name} is up at ${addresses.join(", ")}.`);
-  for (const note of notes) talk(note);
+  const check = (): Promise<NodeAnswer> => client.ask("node show", name);
+  const { addresses } = await until(check, ({ state }) => state === "Up" || state === "Paused", limitMs);
+  printNote(`Node ${name} is up at ${addresses.join(", ")}.`);
+  for (const note of notes) printNote(note);
   await rebuildCopies(client, name, rebuilds, options);
   if (options.json === true) json({ node: name, addresses, copies: rebuilds, notes });
 }
 
-function rebuildsOf(disks: readonly DiskView[], node: string, words: readonly string[]): Rebuild[] {
+function rebuildsOf(disks: readonly DiskView[], node: string, args: readonly string[]): Rebuild[] {
   const own = disks.filter(({ copies }) => copies.some((copy) => copy.node === node));
   const devices = new Map<string, string>();
-  for (const word of words) {
+  for (const word of args) {
     const [, name, device] = /^([^=]+)=(.+)$/.exec(word) ?? [];
     if (name === undefined) throw invalid("--copy", `write '${word}' as DISK=DEVICE, such as data=/dev/sdb`);
     const disk = own.find((one) => same(one.name, name));
@@ -148,9 +148,9 @@ function stepsOf(name: string, host: string | undefined, hasJoined: boolean, reb
 /** Locks the old machine out. @returns a join token, which must be newer than the keys */
 async function vacate(client: ClusterClient, node: string, limitMs: number): Promise<string> {
   const { note } = await client.command({ verb: "node.replace", node }, { timeoutMs: limitMs });
-  talk(note ?? `Removed the old machine of ${node} from the cluster.`);
+  printNote(note ?? `Removed the old machine of ${node} from the cluster.`);
   await followRotation(client, limitMs, `Repeat this command to finish the replacement of ${node}.`);
-  talk(AFTER_ROTATION);
+  printNote(AFTER_ROTATION);
   return (await client.procedure("node token", {})).token;
 }
 
@@ -170,15 +170,16 @@ export async function rebuildCopies(
   const seen = await scan(client);
   for (const { disk: resource, device } of named) {
     const disk = await findDisk(client, resource);
-    const copy = copyOnNewMachine(seen, disk, `${node}:${device}`, force === true);
+    const copy = copyOnNewHost(seen, disk, `${node}:${device}`, force === true);
     const present = disk.copies.find((one) => `${one.node}:${one.device}` === copy);
     // A repeated command must not begin a synchronization again.
     if (present !== undefined && (present.isComplete || (await syncOf(resource))?.progress)) continue;
     await client.command({ verb: "disk.replace", resource, node, copy, ...(force && { force }) });
-    talk(`${copy} is being filled from the other copy of disk '${resource}'.`);
+    printNote(`${copy} is being filled from the other copy of disk '${resource}'.`);
   }
   for (const { disk } of wait === false ? [] : named) {
     const sync = await syncOf(disk);
-    if (sync !== undefined) talk((await followOperation(client, String(sync.id), Number.POSITIVE_INFINITY)).result);
+    if (sync !== undefined)
+      printNote((await followOperation(client, String(sync.id), Number.POSITIVE_INFINITY)).result);
   }
 }

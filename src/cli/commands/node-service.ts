@@ -3,48 +3,45 @@ import { cleanAfterService, ownMembership, runService, startService, stopService
 import { readDuration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import { connect } from "../connect.ts";
-import { aboutMachine, changingMachine, howOf, starting } from "../machine-options.ts";
-import type { MachineChangeOptions, MachineOptions, StartOptions } from "../machine-options.ts";
-import { showMachinePlan } from "../machine-plan.ts";
-import { json, talk } from "../output.ts";
+import { aboutHost, changingHost, howOf, starting } from "../host-options.ts";
+import type { HostChangeOptions, HostOptions, StartOptions } from "../host-options.ts";
+import { showHostPlan } from "../host-plan.ts";
+import { directoryOf, requireRoot } from "../local-host.ts";
+import { json, printNote } from "../output.ts";
 import { reaching, runOverSsh } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
-import { directoryOf, requireRoot } from "../own-machine.ts";
 import { planStart, planStop } from "./host-plans.ts";
 
-interface StartNodeOptions extends MachineChangeOptions, StartOptions, SshOptions {
+interface StartNodeOptions extends HostChangeOptions, StartOptions, SshOptions {
   readonly clearQuarantine?: boolean;
 }
 
-interface StopNodeOptions extends MachineChangeOptions, SshOptions {
+interface StopNodeOptions extends HostChangeOptions, SshOptions {
   readonly timeout: string;
 }
 
 const NODES = "[node...]";
-const NODES_WORDS = "default: this machine; others are contacted over ssh";
+const NODES_HELP = "default: this machine; others are contacted over ssh";
 
 /** The Cluster Service, started and stopped: of this machine, or of others. */
 export function nodeServiceCommands(node: Program, program: Program): void {
   reaching(
     starting(
-      changingMachine(node.command("start").argument(NODES, NODES_WORDS).description("start the service of a node")),
+      changingHost(node.command("start").argument(NODES, NODES_HELP).description("start the service of a node")),
     ),
   )
     .option("--clear-quarantine", "let it host roles again if it left the cluster too often")
     .action(async (names: readonly string[], options: StartNodeOptions) => {
-      const words = [
+      const args = [
         ...(options.forceQuorum === true ? ["--force-quorum"] : []),
         ...(options.preventQuorum === true ? ["--prevent-quorum"] : []),
         ...(options.clearQuarantine === true ? ["--clear-quarantine"] : []),
       ];
-      await forNodes(names, options, ["node", "start", ...words], () => startOwn(options));
+      await forNodes(names, options, ["node", "start", ...args], () => startOwn(options));
     });
   reaching(
-    changingMachine(
-      node
-        .command("stop")
-        .argument(NODES, NODES_WORDS)
-        .description("stop the service of a node; its roles leave first"),
+    changingHost(
+      node.command("stop").argument(NODES, NODES_HELP).description("stop the service of a node; its roles leave first"),
     ),
   )
     .option("--timeout <time>", "maximum time to wait: 90s, 25m", "25m")
@@ -55,31 +52,31 @@ export function nodeServiceCommands(node: Program, program: Program): void {
 
   const service = program.command("service", { hidden: true }).description("the Cluster Service as a process");
   starting(
-    aboutMachine(service.command("run").description("Run the service in the foreground (systemd starts it this way)")),
-  ).action(async (options: MachineOptions & StartOptions) => runService(directoryOf(options), howOf(options)));
-  aboutMachine(
+    aboutHost(service.command("run").description("Run the service in the foreground (systemd starts it this way)")),
+  ).action(async (options: HostOptions & StartOptions) => runService(directoryOf(options), howOf(options)));
+  aboutHost(
     service
       .command("clean")
       .description("Kill the processes of roles after a crash of the service (systemd runs this)"),
-  ).action(async (options: MachineOptions) => {
+  ).action(async (options: HostOptions) => {
     const killed = await cleanAfterService(directoryOf(options));
     if (options.json) json({ killed });
-    else if (killed.length > 0) talk(`Killed the processes that the service has left: ${killed.join(", ")}.`);
+    else if (killed.length > 0) printNote(`Killed the processes that the service has left: ${killed.join(", ")}.`);
   });
 }
 
 /** Runs the command directly on this machine, and over ssh on others. */
 async function forNodes(
   names: readonly string[],
-  options: MachineChangeOptions & SshOptions,
-  words: readonly string[],
+  options: HostChangeOptions & SshOptions,
+  args: readonly string[],
   here: () => Promise<void>,
 ): Promise<void> {
   if (names.length === 0) return here();
   const own = ownNode(directoryOf(options));
   for (const name of names) {
     if (own !== null && name.toLowerCase() === own.toLowerCase()) await here();
-    else runOverSsh(name, [...words, ...(options.dryRun === true ? ["--dry-run"] : [])], options);
+    else runOverSsh(name, [...args, ...(options.dryRun === true ? ["--dry-run"] : [])], options);
   }
 }
 
@@ -97,22 +94,22 @@ async function startOwn(options: StartNodeOptions): Promise<void> {
   requireRoot("Starting the Cluster Service");
   const directory = directoryOf(options);
   if (options.dryRun === true)
-    return showMachinePlan(await planStart(directory, howOf(options), options.clearQuarantine === true), options);
+    return showHostPlan(await planStart(directory, howOf(options), options.clearQuarantine === true), options);
   await startService(directory, howOf(options));
   const { host } = ownMembership(directory);
   if (options.clearQuarantine === true)
     await (await connect({ directory })).run("node clear-quarantine", { node: host.node });
   if (options.json) json({ node: host.node, started: true });
-  else talk(`The Cluster Service of ${host.node} is running. See: muster status`);
+  else printNote(`The Cluster Service of ${host.node} is running. See: muster status`);
 }
 
-async function stopOwn(options: MachineChangeOptions, limitMs: number): Promise<void> {
+async function stopOwn(options: HostChangeOptions, limitMs: number): Promise<void> {
   requireRoot("Stopping the Cluster Service");
   const directory = directoryOf(options);
-  if (options.dryRun === true) return showMachinePlan(await planStop(directory), options);
+  if (options.dryRun === true) return showHostPlan(await planStop(directory), options);
   const ran = await stopService(directory, limitMs);
   if (options.json) json({ stopped: true, ran });
-  else talk(ran ? "The Cluster Service has stopped." : "The Cluster Service was not running.");
+  else printNote(ran ? "The Cluster Service has stopped." : "The Cluster Service was not running.");
 }
 
 function limitOf({ timeout }: StopNodeOptions): number {

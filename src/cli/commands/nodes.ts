@@ -2,11 +2,11 @@ import type { Command as Program } from "commander";
 import type { NodeAnswer } from "../../client/queries.ts";
 import { stateWord } from "../../client/where.ts";
 import { duration } from "../../model/durations.ts";
-import { machineKindText, UNKNOWN_HYPERVISOR } from "../../model/hypervisors.ts";
+import { hostKindText, UNKNOWN_HYPERVISOR } from "../../model/hypervisors.ts";
 import type { NodeInformation } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { isAbridged } from "../everyday.ts";
-import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
+import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
 import { list } from "../output.ts";
 import { takingOutText } from "../taking-out.ts";
 import { upgradeLines } from "../upgrade-lines.ts";
@@ -65,7 +65,7 @@ function nodeText(one: NodeAnswer): string {
   if (one.addresses.length > 0)
     lines.push(
       `Reached at: ${one.addresses.join(", ")}`,
-      `Machine: ${machineKindText(String(one.properties["Hypervisor"] ?? UNKNOWN_HYPERVISOR))}`,
+      `Machine: ${hostKindText(String(one.properties["Hypervisor"] ?? UNKNOWN_HYPERVISOR))}`,
     );
   if (one.faultDomain.length > 0) lines.push(`Site: ${one.faultDomain.join(", ")}`);
   if (one.quarantinedUntil !== null) {

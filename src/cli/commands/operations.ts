@@ -9,7 +9,7 @@ import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { progressText } from "../operation-text.ts";
-import { moment, table, talk } from "../output.ts";
+import { moment, table, printNote } from "../output.ts";
 
 const ASK_MS = 500;
 const REPORT_MS = 5_000;
@@ -58,7 +58,7 @@ async function wait(id: string, options: CommonOptions & { readonly timeout?: st
 /** Prints its progress until it has succeeded. @throws MusterError MUSTER_OPERATION_FAILED, MUSTER_TIMEOUT */
 export async function followOperation(client: ClusterClient, id: string, timeoutMs: number): Promise<OperationView> {
   const untilMs = monotonicMs() + timeoutMs;
-  let said = { text: "", atMs: Number.NEGATIVE_INFINITY };
+  let reported = { text: "", atMs: Number.NEGATIVE_INFINITY };
   for (; ; await sleepMs(ASK_MS)) {
     const operation = await client.ask("operation show", id);
     const { status, title, result } = operation;
@@ -66,8 +66,8 @@ export async function followOperation(client: ClusterClient, id: string, timeout
     if (status !== "running") throw new MusterError("MUSTER_OPERATION_FAILED", { id, title, result });
     if (monotonicMs() > untilMs) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
     const text = `${title}: ${progressText(operation)}`;
-    if (text === said.text || monotonicMs() < said.atMs + REPORT_MS) continue;
-    said = { text, atMs: monotonicMs() };
-    talk(text);
+    if (text === reported.text || monotonicMs() < reported.atMs + REPORT_MS) continue;
+    reported = { text, atMs: monotonicMs() };
+    printNote(text);
   }
 }

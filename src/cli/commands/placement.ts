@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import type { AffinityRuleView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
-import { listCommand, showCommand } from "../looking.ts";
+import { listCommand, showCommand } from "../list-show.ts";
 import { list } from "../output.ts";
 
 /** The placement commands: `start-order`, `affinity` and `site`. */

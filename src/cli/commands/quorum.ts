@@ -1,5 +1,5 @@
 import { Command as Program } from "commander";
-import { readProperties } from "../../model/commands/property-words.ts";
+import { readProperties } from "../../model/commands/property-syntax.ts";
 import { duration } from "../../model/durations.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { QuorumExplanation } from "../../model/explanations.ts";
@@ -12,7 +12,7 @@ import type { QuorumView, QuorumWitnessView } from "../../model/views.ts";
 import { asking, changing, print, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { json, table, talk } from "../output.ts";
+import { json, table, printNote } from "../output.ts";
 import { readSecret } from "../secrets.ts";
 import { withDiskId } from "../witness-disk.ts";
 
@@ -49,8 +49,8 @@ export function quorumCommands(program: Program): void {
       .argument("[properties...]", "NAME=VALUE")
       .description("configure the witness; it votes once it has answered")
       .option("--primary-key-file <file>", "PrimaryKey is the first line of this file; - for standard input"),
-  ).action((kind: string, words: string[], options: WitnessOptions) =>
-    setWitness(witnessOf(kind, words, options.primaryKeyFile), options),
+  ).action((kind: string, args: string[], options: WitnessOptions) =>
+    setWitness(witnessOf(kind, args, options.primaryKeyFile), options),
   );
   changing(witness.command("remove").description("remove the witness")).action((options: WitnessOptions) =>
     setWitness(null, options),
@@ -64,12 +64,12 @@ async function setWitness(given: NewWitness | null, options: ChangeOptions): Pro
   const done = await client.command({ verb: "quorum.set", witness }, limit);
   if (done.plan !== null) return printPlan(options, done.plan);
   if (options.json === true) json(await client.ask("quorum show"));
-  talk(
+  printNote(
     witness === null
       ? "Removed the witness. Only the nodes vote."
       : "Configured the witness. It votes once it has answered: muster witness show",
   );
-  if (options.json !== true) for (const change of done.changes ?? []) talk(`  ${changeText(change)}`);
+  if (options.json !== true) for (const change of done.changes ?? []) printNote(`  ${changeText(change)}`);
 }
 
 /**
@@ -77,7 +77,7 @@ async function setWitness(given: NewWitness | null, options: ChangeOptions): Pro
  *
  * @throws MusterError MUSTER_INVALID_ARGUMENT for an unknown kind or property
  */
-export function witnessOf(kind: string, words: readonly string[], primaryKeyFile: string | undefined): NewWitness {
+export function witnessOf(kind: string, args: readonly string[], primaryKeyFile: string | undefined): NewWitness {
   const plain = kind.replaceAll("-", "").toLowerCase();
   const found = WitnessKinds.find((one) => one.toLowerCase() === plain);
   if (found === undefined)
@@ -86,7 +86,7 @@ export function witnessOf(kind: string, words: readonly string[], primaryKeyFile
       problem: `'${kind}' is not one of ${WitnessKinds.join(", ")}`,
     });
   const given =
-    primaryKeyFile === undefined ? words : [...words, `PrimaryKey=${readSecret(primaryKeyFile, "--primary-key-file")}`];
+    primaryKeyFile === undefined ? args : [...args, `PrimaryKey=${readSecret(primaryKeyFile, "--primary-key-file")}`];
   return { kind: found, properties: readProperties(given, witnessProperties[found], `a witness of the kind ${found}`) };
 }
 

@@ -5,7 +5,7 @@ import { RUN_REQUEST } from "../../model/properties/scheduled-task.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { talk } from "../output.ts";
+import { printNote } from "../output.ts";
 
 /** `resource run NAME`: a scheduled task runs now, beside its schedule. */
 export function runCommand(resource: Program): void {
@@ -20,6 +20,6 @@ export function runCommand(resource: Program): void {
       await client.command({ verb: "resource.set", resource: task.id, privateProperties });
       if (options.json === true || options.output === "name") print(options, task, () => task.name);
       const where = task.nodes.join(", ");
-      talk(`'${task.name}' runs on ${where} within seconds. Next: muster role log ${quoteWord(task.group)} -f`);
+      printNote(`'${task.name}' runs on ${where} within seconds. Next: muster role log ${quoteWord(task.group)} -f`);
     });
 }

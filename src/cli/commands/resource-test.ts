@@ -8,7 +8,7 @@ import type { TrialStep } from "../../monitor/supervisor/trial.ts";
 import { asking, print, timeoutMs } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { talk } from "../output.ts";
+import { printNote } from "../output.ts";
 import { loadOwnType, valuesFor } from "../own-type.ts";
 
 interface TestOptions extends CommonOptions {
@@ -35,10 +35,10 @@ export function testCommand(resource: Program): void {
     .action(runTest);
 }
 
-async function runTest(words: readonly string[], options: TestOptions): Promise<void> {
+async function runTest(args: readonly string[], options: TestOptions): Promise<void> {
   const limitMs = timeoutMs(options);
   const { record, module } = await typeOf(options);
-  const { properties = {}, privateProperties = {} } = valuesFor(record, words);
+  const { properties = {}, privateProperties = {} } = valuesFor(record, args);
   const { tryResource } = await import("../../monitor/supervisor/trial.ts");
   const isJson = options.json === true || options.output === "json";
   const steps: TrialStep[] = [];
@@ -56,14 +56,14 @@ async function runTest(words: readonly string[], options: TestOptions): Promise<
     },
     (step) => {
       steps.push(step);
-      if (!isJson) talk(lineOf(step));
+      if (!isJson) printNote(lineOf(step));
     },
     interrupted.signal,
   );
-  const isWell = steps.every(({ problem }) => problem === null);
-  if (isJson) print(options, { isWell, steps, output }, () => "");
-  else if (!isWell && output.length > 0) talk(`The end of its output:\n${output.join("\n")}`);
-  if (!isWell) process.exitCode = 1;
+  const isHealthy = steps.every(({ problem }) => problem === null);
+  if (isJson) print(options, { isWell: isHealthy, steps, output }, () => "");
+  else if (!isHealthy && output.length > 0) printNote(`The end of its output:\n${output.join("\n")}`);
+  if (!isHealthy) process.exitCode = 1;
 }
 
 function lineOf({ step, tookMs, problem }: TrialStep): string {

@@ -14,7 +14,7 @@ import { asking, print, printing } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
-import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
+import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
 import { list, moment, table } from "../output.ts";
 import { propertyTables } from "../property-tables.ts";
 import { runCommand } from "./resource-run.ts";
@@ -38,7 +38,9 @@ export function resourceCommands(program: Program): void {
       WHY: ({ reason, checkpoints }) =>
         checkpoints?.problem == null ? reason.text : `${reason.text} Its files are not saved.`,
     },
-    { role: { words: "only for this role", fits: (one, name) => one.group.toLowerCase() === name.toLowerCase() } },
+    {
+      role: { description: "only for this role", fits: (one, name) => one.group.toLowerCase() === name.toLowerCase() },
+    },
   );
   showCommand(resource, "resource", "a resource, with its properties", async (one, client) =>
     resourceText(one, (await client.ask("type list")).find(({ name }) => name === one.type)?.privateProperties ?? []),

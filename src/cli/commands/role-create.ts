@@ -1,14 +1,14 @@
 import { createInterface } from "node:readline/promises";
 import type { Command as Program } from "commander";
-import { isPair, namedCommands } from "../../model/commands/words.ts";
+import { isPair, namedCommands } from "../../model/commands/syntax.ts";
 import { invalid } from "../../model/errors.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { WORKLOAD_FIELDS, workloadKindOf, workloadOf } from "../../model/role-workloads.ts";
 import type { WorkloadKind } from "../../model/role-workloads.ts";
-import { wordsAfterDashes } from "../common.ts";
+import { argsAfterDashes } from "../common.ts";
 import { connect } from "../connect.ts";
-import { runWords } from "../declared.ts";
+import { runArgs } from "../declared.ts";
 import { defineOptions, printResult, runProcedure } from "../procedures.ts";
 import type { Options } from "../procedures.ts";
 import { warnOfUnreadyNodes } from "./node-check.ts";
@@ -30,9 +30,9 @@ export function createCommand(role: Program): void {
   const readOptions = defineOptions(command, "role create");
   command
     .option("--type <type>", "program, service, agent or script: asks at a terminal for what is missing")
-    .action(async (words: readonly string[], options: Options) => {
-      const program = wordsAfterDashes(command) ?? undefined;
-      const given = words.slice(0, words.length - (program?.length ?? 0));
+    .action(async (args: readonly string[], options: Options) => {
+      const program = argsAfterDashes(command) ?? undefined;
+      const given = args.slice(0, args.length - (program?.length ?? 0));
       const names = given.filter((word) => !isPair(word));
       const file = names.find((word) => word.includes("/"));
       if (file !== undefined)
@@ -43,7 +43,7 @@ export function createCommand(role: Program): void {
         workloadOf(fields) === null &&
         (fields.template ?? fields.address ?? fields.disks ?? fields.volumes) === undefined
       )
-        return runWords(namedCommands.get("role create")!, given, options);
+        return runArgs(namedCommands.get("role create")!, given, options);
       if (names.length !== 1) throw invalid("role", "what runs, and its address, belong to one role: give one name");
       return create({ ...fields, name: names[0]!, settings: given.filter(isPair) }, options);
     });

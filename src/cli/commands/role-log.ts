@@ -5,7 +5,7 @@ import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { follow } from "../follow.ts";
-import { data, json, moment, talkOfMissing } from "../output.ts";
+import { data, json, moment, printMissing } from "../output.ts";
 import { countOption } from "../times.ts";
 
 interface LogOptions extends CommonOptions {
@@ -31,7 +31,7 @@ async function showLog(name: string, options: LogOptions): Promise<void> {
   const what = "the lines it has";
   if (options.follow !== true) {
     const { answer, missing } = await client.getOfAll<readonly OutputLine[]>(path, { query: { lines } });
-    talkOfMissing(missing, what);
+    printMissing(missing, what);
     if (options.json === true) return json({ group: name, lines: answer, missing });
     const printer = new Printer(options, answer);
     for (const line of answer) printer.print(line);
@@ -43,7 +43,7 @@ async function showLog(name: string, options: LogOptions): Promise<void> {
     options,
     (one) => one.stream<OutputLine | { readonly missing: string }>(`${path}/stream`, printer.place(lines)),
     (item) => {
-      if ("missing" in item) talkOfMissing([item.missing], what);
+      if ("missing" in item) printMissing([item.missing], what);
       else printer.print(item);
     },
   );

@@ -8,7 +8,7 @@ import { writeValue } from "../../model/property-text.ts";
 import { pendingLines } from "../../model/restart-pending.ts";
 import type { GroupView, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
-import { headline, listCommand, nextLine, showCommand } from "../looking.ts";
+import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
 import { list, table } from "../output.ts";
 import { crashTestCommand } from "./crash-test.ts";
 import { createCommand } from "./role-create.ts";

@@ -6,7 +6,7 @@ import { printable } from "../../model/untrusted.ts";
 import { asking, changing, print } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { table, talk } from "../output.ts";
+import { table, printNote } from "../output.ts";
 
 export interface ServerOptions extends ChangeOptions {
   readonly role?: string;
@@ -44,7 +44,8 @@ async function sessionsOf(options: SessionOptions, closes: boolean): Promise<Ses
   const servers = await fileServersOf(client, options.role);
   const filter = filterOf(options);
   if (options.role === undefined)
-    for (const { role, nodes } of servers) if (nodes.length === 0) talk(`The file server '${role}' is not online.`);
+    for (const { role, nodes } of servers)
+      if (nodes.length === 0) printNote(`The file server '${role}' is not online.`);
   const lists = servers
     .filter(({ nodes }) => nodes.length > 0 || options.role !== undefined)
     .map(async ({ role }) => {
@@ -91,6 +92,6 @@ async function close(options: SessionOptions): Promise<void> {
     throw invalid("--client", "specify which clients to disconnect: --client, --user, --share or --file");
   const sessions = await sessionsOf(options, options.dryRun !== true);
   printClients(options, sessions);
-  if (options.dryRun === true) talk("Nothing was changed.");
-  else if (sessions.length > 0) talk("These clients were disconnected. They may connect again.");
+  if (options.dryRun === true) printNote("Nothing was changed.");
+  else if (sessions.length > 0) printNote("These clients were disconnected. They may connect again.");
 }

@@ -9,8 +9,8 @@ import { data, json } from "../output.ts";
 import { lineText } from "../top/cells.ts";
 import { afterKey } from "../top/keys.ts";
 import type { Key } from "../top/keys.ts";
-import { FIRST_LOOK, picture } from "../top/picture.ts";
-import type { Known, Look, Size } from "../top/picture.ts";
+import { INITIAL_SCREEN_STATE, picture } from "../top/picture.ts";
+import type { Known, ScreenState, Size } from "../top/picture.ts";
 import { Screen } from "../top/screen.ts";
 import { Watch } from "../top/watch.ts";
 
@@ -46,7 +46,10 @@ async function once(options: TopOptions): Promise<void> {
   if (options.json === true) return json({ cluster, nodes, roles, events });
   const size = sizeOf(process.stdout);
   // Leave the last row for the shell prompt.
-  const lines = picture({ cluster, nodes, roles, events, atMs: Date.now() }, FIRST_LOOK, size, null).slice(0, -1);
+  const lines = picture({ cluster, nodes, roles, events, atMs: Date.now() }, INITIAL_SCREEN_STATE, size, null).slice(
+    0,
+    -1,
+  );
   data(lines.map((line) => lineText(line, size.columns, isColoured())).join("\n"));
 }
 
@@ -54,14 +57,14 @@ async function watch(options: TopOptions): Promise<void> {
   const endpoints = endpointsOf(options);
   if (endpoints.length === 0) throw nothingRuns(options.directory);
   const screen = new Screen((text) => void process.stdout.write(text), isColoured());
-  let look: Look = FIRST_LOOK;
+  let screenState: ScreenState = INITIAL_SCREEN_STATE;
   let known: Known | null = null;
   let lost: string | null = null;
   const draw = (): void => {
     const size = sizeOf(process.stdout);
     const old =
       lost === null || known === null ? lost : `${lost} Shown: ${Math.round((Date.now() - known.atMs) / 1_000)} s old.`;
-    screen.draw(picture(known, look, size, old), size);
+    screen.draw(picture(known, screenState, size, old), size);
   };
   const watched = new Watch(endpoints, {
     onKnown: (next) => {
@@ -75,9 +78,9 @@ async function watch(options: TopOptions): Promise<void> {
     },
   });
   const onKey = (_text: string | undefined, key: Key): void => {
-    const next = afterKey(look, key, Math.max(1, sizeOf(process.stdout).rows - 10));
+    const next = afterKey(screenState, key, Math.max(1, sizeOf(process.stdout).rows - 10));
     if (next === null) return watched.stop();
-    look = next;
+    screenState = next;
     draw();
   };
   const stop = (): void => watched.stop();

@@ -60,14 +60,14 @@ export function tryCommands(program: Program): void {
     .option("--directory <dir>", "keep the cluster there; default: a temporary one")
     .option("--no-restart", "do not start nodes again that were killed")
     .passThroughOptions()
-    .action(async (words: string[], options: TryOptions) => run(words, options));
+    .action(async (args: string[], options: TryOptions) => run(args, options));
 }
 
-async function run(words: readonly string[], options: TryOptions): Promise<void> {
-  let role = await roleOf(words, options);
+async function run(args: readonly string[], options: TryOptions): Promise<void> {
+  let role = await roleOf(args, options);
   const nodes = wholeNumber("--nodes", options.nodes, 1, 64);
   const interrupted = untilInterrupted();
-  say(`Starting ${nodes} node${nodes === 1 ? "" : "s"} on this machine…`);
+  print(`Starting ${nodes} node${nodes === 1 ? "" : "s"} on this machine…`);
   const cluster = await LocalCluster.start({
     name: options.name,
     nodes,
@@ -75,9 +75,9 @@ async function run(words: readonly string[], options: TryOptions): Promise<void>
     workingDirectory: process.cwd(),
     ...(role.own === undefined ? {} : { resourceType: role.own.module }),
     restartDelayMs: options.restart ? RESTART_DELAY_MS : null,
-    onNotice: (text) => say(`${clock(Date.now())}  ${text}`),
+    onNotice: (text) => print(`${clock(Date.now())}  ${text}`),
   });
-  const stopTelling = new AbortController();
+  const stopReporting = new AbortController();
   let stopFollowing = (): void => undefined;
   try {
     if (role.own !== undefined) await reloadType(cluster, role.own.module);
@@ -85,8 +85,8 @@ async function run(words: readonly string[], options: TryOptions): Promise<void>
     await Promise.race([setUp(cluster, role), interrupted.then(() => {})]);
     if (!interrupted.happened()) {
       await introduce(cluster, role);
-      void tell(cluster, stopTelling.signal);
-      if (role.own !== undefined) stopFollowing = followType(cluster, role.own, role.group, say);
+      void report(cluster, stopReporting.signal);
+      if (role.own !== undefined) stopFollowing = followType(cluster, role.own, role.group, print);
       await interrupted;
     }
   } catch (error) {
@@ -94,23 +94,23 @@ async function run(words: readonly string[], options: TryOptions): Promise<void>
     throw error;
   } finally {
     stopFollowing();
-    stopTelling.abort();
-    say("Stopping the role and the nodes…");
+    stopReporting.abort();
+    print("Stopping the role and the nodes…");
     await cluster.stop();
   }
-  say("Everything has stopped.");
+  print("Everything has stopped.");
 }
 
-async function roleOf(words: readonly string[], options: TryOptions): Promise<Role> {
+async function roleOf(args: readonly string[], options: TryOptions): Promise<Role> {
   const { type, address, port } = options;
   if (type !== undefined) {
     if (port !== undefined) throw invalid("--port", "it is for a program. A type has properties: NAME=VALUE");
-    const part = await partOfType(type, words);
+    const part = await partOfType(type, args);
     return { group: asName(basename(type, extname(type))), part, address, port: null, own: part };
   }
-  if (words.length === 0) return demonstration(options);
-  if (!isProgram(words[0]!)) throw new MusterError("MUSTER_COMMAND_NOT_FOUND", { command: words[0]! });
-  return own(words, options);
+  if (args.length === 0) return demonstration(options);
+  if (!isProgram(args[0]!)) throw new MusterError("MUSTER_COMMAND_NOT_FOUND", { command: args[0]! });
+  return own(args, options);
 }
 
 function asName(name: string): string {
@@ -118,8 +118,8 @@ function asName(name: string): string {
 }
 
 /** @param health more of its private properties */
-function program(words: readonly string[], health: PropertyBag): RolePart {
-  const part = programPart(words, process.cwd());
+function program(args: readonly string[], health: PropertyBag): RolePart {
+  const part = programPart(args, process.cwd());
   return { ...part, privateProperties: { ...part.privateProperties, ...health } };
 }
 
@@ -135,22 +135,22 @@ function demonstration(options: TryOptions): Role {
   };
 }
 
-function own(words: readonly string[], options: TryOptions): Role {
+function own(args: readonly string[], options: TryOptions): Role {
   const port = options.port === undefined ? null : wholeNumber("--port", options.port, 1, 65535);
   return {
-    group: asName(nameOf(words)),
-    formerGroup: asName(basename(words[0]!)),
-    part: program(words, {}),
+    group: asName(nameOf(args)),
+    formerGroup: asName(basename(args[0]!)),
+    part: program(args, {}),
     address: options.address,
     port,
   };
 }
 
 /** Derives a name from a command line: `python3 shop.py` gives "shop". */
-function nameOf([program = "", ...words]: readonly string[]): string {
+function nameOf([program = "", ...args]: readonly string[]): string {
   const name = basename(program);
   const script = /^(python|node|ruby|perl|php|sh|bash|dash)[\d.]*$/.test(name)
-    ? words.find((word) => !word.startsWith("-"))
+    ? args.find((word) => !word.startsWith("-"))
     : undefined;
   return script !== undefined && existsSync(script) ? basename(script, extname(script)) : name;
 }
@@ -219,15 +219,16 @@ async function setUp(cluster: LocalCluster, role: Role): Promise<void> {
 /** PendingTimeout limits a start. Prints the reason for waiting whenever it changes. */
 async function untilSettled(client: ClusterClient, name: string): Promise<GroupView> {
   const startedMs = monotonicMs();
-  let said = "";
+  let reported = "";
   for (;;) {
     const group = await client.ask("role show", name);
     if (group.state === "Online" || group.state === "Failed") return group;
     if (monotonicMs() - startedMs > SLOW_START_MS) {
       const resources = await Promise.all(group.resources.map((resource) => client.ask("resource show", resource)));
       const slow = resources.find(({ state, reason }) => state === "OnlinePending" && reason.forMs < SLOW_START_MS);
-      if (slow !== undefined && slow.reason.text !== said) say(`'${slow.name}' is slow to start. ${slow.reason.text}`);
-      said = slow?.reason.text ?? said;
+      if (slow !== undefined && slow.reason.text !== reported)
+        print(`'${slow.name}' is slow to start. ${slow.reason.text}`);
+      reported = slow?.reason.text ?? reported;
     }
     await sleepMs(ASK_MS);
   }
@@ -238,33 +239,33 @@ async function introduce(cluster: LocalCluster, role: Role): Promise<void> {
   const group = await client.ask("role show", role.group);
   const nodes = await client.ask("node list");
   const owner = nodes.find((node) => node.name === group.ownerNode);
-  say("");
-  say(
+  print("");
+  print(
     `The role '${role.group}' runs on ${group.ownerNode} and is kept running by ` +
       `${list(nodes.map((node) => node.name))}.`,
   );
-  if (role.port !== null) say(`  It answers at   http://${role.address}:${role.port}/`);
+  if (role.port !== null) print(`  It answers at   http://${role.address}:${role.port}/`);
   // A clone has the command in its directory.
   const muster = existsSync("muster") ? "./muster" : "muster";
   const { url } = await client.send<ConsoleLink>("POST", "/v1/session/link");
-  say(`  The console is  ${url}   (opens one browser; for another one: ${muster} console)`);
-  say(`  The API is at   unix:${client.address}   (any node's; description: /openapi.json)`);
-  say("");
-  say("In another terminal, try:");
-  say(`  ${muster} status`);
-  say(`  ${muster} why ${role.group}`);
-  say(`  ${muster} what-if node ${group.ownerNode} down`);
+  print(`  The console is  ${url}   (opens one browser; for another one: ${muster} console)`);
+  print(`  The API is at   unix:${client.address}   (any node's; description: /openapi.json)`);
+  print("");
+  print("In another terminal, try:");
+  print(`  ${muster} status`);
+  print(`  ${muster} why ${role.group}`);
+  print(`  ${muster} what-if node ${group.ownerNode} down`);
   if (owner?.information != null)
-    say(`  kill -9 ${owner.information.processId}          # the service of ${owner.name}: the role moves`);
-  say(`  ${muster} role move ${role.group}`);
-  say(`  ${muster} events -f`);
-  if (role.own !== undefined) say(`Each time you change ${role.own.module}, the role is restarted with it.`);
-  say("Ctrl-C stops everything.");
-  say("");
+    print(`  kill -9 ${owner.information.processId}          # the service of ${owner.name}: the role moves`);
+  print(`  ${muster} role move ${role.group}`);
+  print(`  ${muster} events -f`);
+  if (role.own !== undefined) print(`Each time you change ${role.own.module}, the role is restarted with it.`);
+  print("Ctrl-C stops everything.");
+  print("");
 }
 
 /** Prints what an onlooker wants to know, from whichever node lives. */
-async function tell(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
+async function report(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
   let last: string | undefined;
   while (!signal.aborted) {
     try {
@@ -272,7 +273,8 @@ async function tell(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
       last ??= (await client.get<ClusterEvent[]>("/v1/events")).at(-1)?.id;
       for await (const event of client.events({ after: last }, signal)) {
         last = event.id;
-        if (event.level !== "information" || event.resource === null) say(`${clock(event.wallTimeMs)}  ${event.text}`);
+        if (event.level !== "information" || event.resource === null)
+          print(`${clock(event.wallTimeMs)}  ${event.text}`);
       }
     } catch {
       // The node is gone. Resume on the next one.
@@ -285,7 +287,7 @@ async function describeFailure(cluster: LocalCluster, role: Role): Promise<void>
   try {
     const path = `/v1/groups/${encodeURIComponent(role.group)}/log`;
     const lines = await cluster.client().get<readonly OutputLine[]>(path, { query: { lines: "20" } });
-    for (const { node, text } of lines) say(`${node}  ${text}`);
+    for (const { node, text } of lines) print(`${node}  ${text}`);
   } catch {
     // The original error is sufficient.
   }
@@ -308,6 +310,6 @@ function untilInterrupted(): Promise<void> & { happened(): boolean } {
   return Object.assign(promise, { happened: () => happened });
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stderr.write(`${text}\n`);
 }

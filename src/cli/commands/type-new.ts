@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import type { Command as Program } from "commander";
 import { MusterError, invalid } from "../../model/errors.ts";
 import { printing } from "../common.ts";
-import { talk } from "../output.ts";
+import { printNote } from "../output.ts";
 
 /** `type new FILE`: a module with a resource type that works, to be changed. */
 export function newCommand(type: Program): void {
@@ -21,8 +21,8 @@ export function newCommand(type: Program): void {
       } catch (error) {
         throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: "file", problem: String(error) }, { cause: error });
       }
-      talk(`Wrote ${file} with the type '${name}'. Try it: muster resource test --module ${file} Seconds=60`);
-      talk(`See it fail over, and change it meanwhile: muster try --type ${file} Seconds=600`);
+      printNote(`Wrote ${file} with the type '${name}'. Try it: muster resource test --module ${file} Seconds=60`);
+      printNote(`See it fail over, and change it meanwhile: muster try --type ${file} Seconds=600`);
     });
 }
 

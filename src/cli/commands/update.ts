@@ -1,6 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
-import { namedCommands } from "../../model/commands/words.ts";
+import { namedCommands } from "../../model/commands/syntax.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { updateProperties } from "../../model/properties/update.ts";
 import type { PropertyBag, PropertyDefinition } from "../../model/property-definition.ts";
@@ -11,7 +11,7 @@ import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { commandsFor, declaredCommands } from "../declared.ts";
-import { clock, data, moment, table, talk } from "../output.ts";
+import { clock, data, moment, table, printNote } from "../output.ts";
 import { detailsOf, reportCsv, reportText, statusText } from "../update-text.ts";
 
 const ASK_MS = 500;
@@ -29,13 +29,13 @@ interface StartOptions extends CommonOptions {
 export function updateCommands(program: Program): void {
   const update = program.command("update").description("Cluster-Aware Updating: update the nodes without downtime");
   const starting = (verb: "scan" | "run"): Program =>
-    asking(update.command(verb).description(namedCommands.get(`update ${verb}`)!.declaration.words))
+    asking(update.command(verb).description(namedCommands.get(`update ${verb}`)!.declaration.description))
       .argument("[options...]", "NAME=VALUE, for this time only")
       .option("--no-wait", "return as soon as it has started");
-  starting("scan").action((words: string[], options: StartOptions) => start("scan", words, options));
+  starting("scan").action((args: string[], options: StartOptions) => start("scan", args, options));
   starting("run")
     .option("--dry-run", "the same as muster update scan")
-    .action((words: string[], options: StartOptions) => start(options.dryRun ? "scan" : "run", words, options));
+    .action((args: string[], options: StartOptions) => start(options.dryRun ? "scan" : "run", args, options));
   asking(update.command("status").description("show the current or last run, and the schedule"))
     .option("-w, --wait", "follow the run; exit non-zero unless it succeeds")
     .action(status);
@@ -50,8 +50,8 @@ export function updateCommands(program: Program): void {
     command.addHelpText("after", () => `\n${optionTable({}, "DEFAULT")}`);
 }
 
-async function start(verb: "scan" | "run", words: readonly string[], options: StartOptions): Promise<void> {
-  const [command] = commandsFor(namedCommands.get(`update ${verb}`)!, words, {});
+async function start(verb: "scan" | "run", args: readonly string[], options: StartOptions): Promise<void> {
+  const [command] = commandsFor(namedCommands.get(`update ${verb}`)!, args, {});
   const client = await connect(options);
   await client.command(command!, { timeoutMs: COMMAND_LIMIT_MS });
   const { id } = (await client.ask("update list")).at(-1)!;
@@ -60,29 +60,29 @@ async function start(verb: "scan" | "run", words: readonly string[], options: St
     return print(options, run, () => `${statusText(run)}\n\nFollow it with: muster update status --wait`);
   }
   if (verb === "run") {
-    talk(`Update run ${id} has started. It continues without this command, for example when this node reboots.`);
-    talk("Follow it from any node: muster update status --wait");
-    talk("Stop it: muster update stop");
+    printNote(`Update run ${id} has started. It continues without this command, for example when this node reboots.`);
+    printNote("Follow it from any node: muster update status --wait");
+    printNote("Stop it: muster update stop");
   }
   await follow(client, id, options, verb === "scan" ? reportText : statusText);
 }
 
 /** @throws MusterError MUSTER_UPDATE_FAILED after the run has been printed */
 async function follow(client: ClusterClient, id: number, options: CommonOptions, text: typeof statusText) {
-  const said = new Map<string, { readonly step: string; readonly line: string; readonly atMs: number }>();
+  const reported = new Map<string, { readonly step: string; readonly line: string; readonly atMs: number }>();
   for (; ; await sleepMs(ASK_MS)) {
     const run = await askPatiently(client, id);
     if (run.status !== "running") {
-      print(options, run, () => `${said.size === 0 ? "" : "\n"}${text(run)}`);
+      print(options, run, () => `${reported.size === 0 ? "" : "\n"}${text(run)}`);
       if (run.status === "succeeded") return;
       throw new MusterError("MUSTER_UPDATE_FAILED", { what: run.isPreview ? "Scan" : "Update run", id });
     }
     for (const node of run.nodes) {
       const [step, line] = [`${node.phase} ${node.sinceWallMs}`, `${node.name}: ${node.phase}: ${detailsOf(node)}`];
-      const last = said.get(node.name);
+      const last = reported.get(node.name);
       if (last?.line === line || (last?.step === step && monotonicMs() < last.atMs + ACTIVITY_MS)) continue;
-      said.set(node.name, { step, line, atMs: monotonicMs() });
-      talk(`${clock(Date.now()).slice(0, 8)}  ${line.replace(/: $/, "")}`);
+      reported.set(node.name, { step, line, atMs: monotonicMs() });
+      printNote(`${clock(Date.now()).slice(0, 8)}  ${line.replace(/: $/, "")}`);
     }
   }
 }
@@ -95,7 +95,7 @@ async function askPatiently(client: ClusterClient, id: number): Promise<UpdateRu
     } catch (caught) {
       const error = MusterError.from(caught);
       if (!PASSING.has(error.code) || monotonicMs() > untilMs) throw error;
-      if (attempt === 0) talk("The node that this command asks does not answer. Waiting for it to return.");
+      if (attempt === 0) printNote("The node that this command asks does not answer. Waiting for it to return.");
       await sleepMs(2 * ASK_MS);
     }
   }

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import type { UserView } from "../../model/users.ts";
 import { declaredCommands } from "../declared.ts";
-import { listCommand, showCommand } from "../looking.ts";
+import { listCommand, showCommand } from "../list-show.ts";
 import { list, moment } from "../output.ts";
 import { procedureCommands } from "../procedures.ts";
 import { printingToken } from "../tokens.ts";

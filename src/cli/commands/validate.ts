@@ -11,7 +11,7 @@ import { countsText, reportHtml, reportText, subjectText } from "../../validatio
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect, connectBeside } from "../connect.ts";
-import { moment, table, talk } from "../output.ts";
+import { moment, table, printNote } from "../output.ts";
 import { reaching } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
 
@@ -33,7 +33,7 @@ const FAILED_EXIT_CODE = 1;
 const LIMIT_MS = 900_000;
 
 /** Loaded on demand, because it needs the bindings of the kernel. */
-const machines = () => import("../../host/validation.ts");
+const computers = () => import("../../host/validation.ts");
 
 /** `muster validate`. */
 export function validateCommand(program: Program): void {
@@ -54,14 +54,14 @@ export function validateCommand(program: Program): void {
 
 async function run(options: ValidateOptions): Promise<void> {
   if (options.serve === true)
-    return (await import("../examine-over-ssh.ts")).serveSteps((await machines()).ownExaminer());
+    return (await import("../examine-over-ssh.ts")).serveSteps((await computers()).ownExaminer());
   checkOptions(options);
   const isLocal = isWithoutCluster(options);
   if (options.list === true) return list(options, isLocal);
   let report: ValidationReport;
   if (options.report !== undefined) report = await find(options, options.report, isLocal);
-  else report = await (isLocal ? validateMachines(options) : validateCluster(options));
-  if (options.dryRun === true) talk("Nothing was repaired, and no service was killed.");
+  else report = await (isLocal ? validateHosts(options) : validateCluster(options));
+  if (options.dryRun === true) printNote("Nothing was repaired, and no service was killed.");
   const failed = report.checks.filter(({ outcome }) => outcome === "failed").map(({ id }) => id);
   print(
     options,
@@ -69,7 +69,7 @@ async function run(options: ValidateOptions): Promise<void> {
     () => reportText(report),
     () => failed,
   );
-  if (report.notKept !== null) talk(`The report was not kept: ${report.notKept}.`);
+  if (report.notKept !== null) printNote(`The report was not kept: ${report.notKept}.`);
   if (options.html !== undefined) writeHtml(options.html, () => writeFileSync(options.html!, reportHtml(report)));
   const wasRefused =
     options.destructive !== undefined &&
@@ -120,7 +120,7 @@ async function validateCluster(options: ValidateOptions): Promise<ValidationRepo
   return client.send<ValidationReport>("POST", "/v1/validations", { body, timeoutMs: LIMIT_MS });
 }
 
-async function validateMachines(options: ValidateOptions): Promise<ValidationReport> {
+async function validateHosts(options: ValidateOptions): Promise<ValidationReport> {
   const hosts = options.with?.split(",") ?? [];
   const own = (await import("../../host/settings.ts")).ownName();
   if (hosts.length >= NODES_MAX || hosts.some((host, at) => !/^[\w@.:%-]+$/.test(host) || hosts.indexOf(host) !== at))
@@ -130,20 +130,20 @@ async function validateMachines(options: ValidateOptions): Promise<ValidationRep
   try {
     // One after the other, because ssh may ask for a password.
     for (const host of hosts.filter((one) => one !== own)) contacts.push(await contactOverSsh(host, options));
-    return await (await machines()).validateMachines(contacts, options.fix === true && options.dryRun !== true);
+    return await (await computers()).validateHosts(contacts, options.fix === true && options.dryRun !== true);
   } finally {
     for (const contact of contacts) contact.close();
   }
 }
 
 async function find(options: ValidateOptions, id: string, isLocal: boolean): Promise<ValidationReport> {
-  if (isLocal) return (await machines()).ownReports().find(id);
+  if (isLocal) return (await computers()).ownReports().find(id);
   return (await connect(options)).get<ValidationReport>(`/v1/validations/${encodeURIComponent(id)}`);
 }
 
 async function list(options: ValidateOptions, isLocal: boolean): Promise<void> {
   const all = isLocal
-    ? await (await machines()).ownReports().list()
+    ? await (await computers()).ownReports().list()
     : await (await connect(options)).get<ValidationSummary[]>("/v1/validations");
   const rows = all.map((one) => [one.id, moment(one.startedAtWallMs).slice(0, 19), subjectText(one), countsText(one)]);
   const text = (): string =>

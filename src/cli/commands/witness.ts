@@ -2,7 +2,7 @@ import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import type { Command as Program } from "commander";
 import { MusterError } from "../../model/errors.ts";
-import { data, talk } from "../output.ts";
+import { data, printNote } from "../output.ts";
 
 interface ServeOptions {
   readonly listen: string;
@@ -24,10 +24,10 @@ export function witnessCommands(program: Program): void {
       const { server, fingerprint, admissionCode } = await serveWitness({
         directory: options.directory,
         listen: parseListen(options.listen),
-        log: (line) => talk(`${new Date().toISOString()} ${line}`),
+        log: (line) => printNote(`${new Date().toISOString()} ${line}`),
       });
       const { port } = server.address() as AddressInfo;
-      talk(
+      printNote(
         `The witness daemon serves on port ${port} and keeps its records in ${options.directory}. On a node of each ` +
           `cluster:`,
       );

@@ -1,5 +1,5 @@
-import { FIRST_LOOK, ORDERS } from "./picture.ts";
-import type { Look } from "./picture.ts";
+import { INITIAL_SCREEN_STATE, ORDERS } from "./picture.ts";
+import type { ScreenState } from "./picture.ts";
 
 /** A key press as reported by `node:readline`. */
 export interface Key {
@@ -11,23 +11,27 @@ export interface Key {
 const FILTER_MAX = 64;
 
 /** @param page rows of a page @returns how it looks after the key; null = the end */
-export function afterKey(look: Look, { name = "", ctrl = false, sequence = "" }: Key, page: number): Look | null {
-  if (ctrl) return name === "c" || name === "d" ? null : look;
-  if (name === "escape") return { ...FIRST_LOOK, order: look.order };
-  if (look.isTyping) {
-    if (name === "return" || name === "enter") return { ...look, isTyping: false };
-    if (name === "backspace") return { ...look, filter: look.filter.slice(0, -1), skipped: 0 };
-    const isText = sequence.length === 1 && sequence >= " " && look.filter.length < FILTER_MAX;
-    return isText ? { ...look, filter: look.filter + sequence, skipped: 0 } : look;
+export function afterKey(
+  screenState: ScreenState,
+  { name = "", ctrl = false, sequence = "" }: Key,
+  page: number,
+): ScreenState | null {
+  if (ctrl) return name === "c" || name === "d" ? null : screenState;
+  if (name === "escape") return { ...INITIAL_SCREEN_STATE, order: screenState.order };
+  if (screenState.isTyping) {
+    if (name === "return" || name === "enter") return { ...screenState, isTyping: false };
+    if (name === "backspace") return { ...screenState, filter: screenState.filter.slice(0, -1), skipped: 0 };
+    const isText = sequence.length === 1 && sequence >= " " && screenState.filter.length < FILTER_MAX;
+    return isText ? { ...screenState, filter: screenState.filter + sequence, skipped: 0 } : screenState;
   }
-  const by = (rows: number): Look => ({ ...look, skipped: Math.max(0, look.skipped + rows) });
+  const by = (rows: number): ScreenState => ({ ...screenState, skipped: Math.max(0, screenState.skipped + rows) });
   switch (sequence === "/" ? "/" : name) {
     case "q":
       return null;
     case "/":
-      return { ...look, isTyping: true };
+      return { ...screenState, isTyping: true };
     case "s":
-      return { ...look, order: ORDERS[(ORDERS.indexOf(look.order) + 1) % ORDERS.length]!, skipped: 0 };
+      return { ...screenState, order: ORDERS[(ORDERS.indexOf(screenState.order) + 1) % ORDERS.length]!, skipped: 0 };
     case "up":
     case "k":
       return by(-1);
@@ -40,10 +44,10 @@ export function afterKey(look: Look, { name = "", ctrl = false, sequence = "" }:
     case "space":
       return by(page);
     case "home":
-      return { ...look, skipped: 0 };
+      return { ...screenState, skipped: 0 };
     case "end":
-      return { ...look, skipped: Number.MAX_SAFE_INTEGER };
+      return { ...screenState, skipped: Number.MAX_SAFE_INTEGER };
     default:
-      return look;
+      return screenState;
   }
 }

@@ -4,7 +4,7 @@ import { duration } from "../../model/durations.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
-import { LEVEL_WORDS } from "../health.ts";
+import { LEVEL_LABELS } from "../health.ts";
 import { moment } from "../output.ts";
 import { cell, span } from "./cells.ts";
 import type { Line, Tone } from "./cells.ts";
@@ -23,7 +23,7 @@ export interface Known {
 
 export const ORDERS = ["worst", "name", "node"] as const;
 
-export interface Look {
+export interface ScreenState {
   readonly order: (typeof ORDERS)[number];
   /** Part of the name of a role or its node, in any case. */
   readonly filter: string;
@@ -33,7 +33,7 @@ export interface Look {
   readonly skipped: number;
 }
 
-export const FIRST_LOOK: Look = { order: "worst", filter: "", isTyping: false, skipped: 0 };
+export const INITIAL_SCREEN_STATE: ScreenState = { order: "worst", filter: "", isTyping: false, skipped: 0 };
 
 export interface Size {
   readonly columns: number;
@@ -43,9 +43,9 @@ export interface Size {
 /** Bad before moving before the rest; a role that is stopped on purpose is the least of all worries. */
 const RANKS = { bad: 0, warning: 1, moving: 2, plain: 3, dim: 4 } as const;
 const MARKS = { bad: "!", warning: "*", moving: ">", plain: " ", dim: "-" } as const;
-type Worry = keyof typeof RANKS;
+type Concern = keyof typeof RANKS;
 
-function worryOfRole({ state, wantedState, movingTo, known }: GroupView): Worry {
+function concernOfRole({ state, wantedState, movingTo, known }: GroupView): Concern {
   if (known !== null || state === "StateUnknown") return "warning";
   if (state === "Failed" || state === "PartialOnline") return "bad";
   if (movingTo !== null || state === "Pending") return "moving";
@@ -53,7 +53,7 @@ function worryOfRole({ state, wantedState, movingTo, known }: GroupView): Worry 
   return "plain";
 }
 
-function worryOfNode({ state, stopping, drainStatus, quarantinedUntil }: NodeView): Worry {
+function concernOfNode({ state, stopping, drainStatus, quarantinedUntil }: NodeView): Concern {
   if (state === "Down") return "bad";
   if (state === "StateUnknown" || quarantinedUntil !== null || drainStatus === "Failed") return "warning";
   if (state === "Joining" || stopping || drainStatus === "InProgress") return "moving";
@@ -61,42 +61,47 @@ function worryOfNode({ state, stopping, drainStatus, quarantinedUntil }: NodeVie
 }
 
 /** The share of the screen that each part may have before the roles get the rest. */
-const SHARE = { worries: 4, nodes: 4, events: 5 } as const;
+const SHARE = { concerns: 4, nodes: 4, events: 5 } as const;
 const EVENTS_LEAST = 3;
 /** Lines for the role heading, the event heading and the key help. */
 const HEADINGS = 3;
 
 /** @param lost why and since when no node responds; null = connected @returns one line for each row */
-export function picture(known: Known | null, look: Look, { columns, rows }: Size, lost: string | null): Line[] {
+export function picture(
+  known: Known | null,
+  screenState: ScreenState,
+  { columns, rows }: Size,
+  lost: string | null,
+): Line[] {
   if (known === null) return [[span(lost ?? "Asking the cluster…", lost === null ? "dim" : "bad")]];
   const top = [headline(known, columns), ...(lost === null ? [] : [[span(lost, "bad")]])];
-  const worries = cut(worriesOf(known, columns), Math.max(2, Math.floor(rows / SHARE.worries)), "muster status");
+  const concerns = cut(concernsOf(known, columns), Math.max(2, Math.floor(rows / SHARE.concerns)), "muster status");
   const nodes = cut(nodeLines(known.nodes, columns), Math.max(2, Math.floor(rows / SHARE.nodes)), "muster node list");
   const eventsLeast = Math.min(known.events.length, Math.max(EVENTS_LEAST, Math.floor(rows / SHARE.events)));
-  const taken = top.length + worries.length + nodes.length + eventsLeast + HEADINGS;
-  const roles = roleLines(known.roles, look, columns, Math.max(1, rows - taken));
-  const upper = [...top, ...worries, ...nodes, ...roles, [span("  LAST EVENTS", "strong")]];
+  const taken = top.length + concerns.length + nodes.length + eventsLeast + HEADINGS;
+  const roles = roleLines(known.roles, screenState, columns, Math.max(1, rows - taken));
+  const upper = [...top, ...concerns, ...nodes, ...roles, [span("  LAST EVENTS", "strong")]];
   const space = Math.max(0, rows - upper.length - 1);
   const events = space === 0 ? [] : known.events.slice(-space).map(eventLine);
   const free = Array.from({ length: space - events.length }, () => []);
-  return [...upper, ...events, ...free, footer(look)].slice(0, rows);
+  return [...upper, ...events, ...free, footer(screenState)].slice(0, rows);
 }
 
 function headline({ cluster, atMs }: Known, columns: number): Line {
   const { name, health, nodesUp, nodes, groupsOnline, groups, answeredBy, hold } = cluster;
   const isActive = answeredBy.phase === "active";
-  const words = isActive ? LEVEL_WORDS[health.level] : "has no majority here: this is what was known last";
+  const text = isActive ? LEVEL_LABELS[health.level] : "has no majority here: this is what was known last";
   const tone: Tone = !isActive || health.level === "broken" ? "bad" : health.level === "well" ? "good" : "warning";
   const onHold = hold !== null && hold.phase !== "over" ? " ON HOLD" : "";
   const counts = `  nodes ${nodesUp}/${nodes}  roles ${groupsOnline}/${groups}`;
-  const left = `${name} ${words}${onHold}`;
+  const left = `${name} ${text}${onHold}`;
   const right = `${timeOfDay(atMs)} ${answeredBy.node}`;
   const gap = Math.max(2, columns - left.length - counts.length - right.length);
   return [span(left, tone), span(counts), span(" ".repeat(gap)), span(right, "dim")];
 }
 
 /** Problems, with the suggested command on the right. */
-function worriesOf({ cluster }: Known, columns: number): Line[] {
+function concernsOf({ cluster }: Known, columns: number): Line[] {
   const { broken, risks, maintenance = [] } = cluster.health;
   const line =
     (tone: Tone, mark: string) =>
@@ -120,45 +125,45 @@ function cut(lines: readonly Line[], most: number, all: string): Line[] {
 function nodeLines(nodes: readonly NodeView[], columns: number): Line[] {
   const width = Math.min(20, Math.max(4, ...nodes.map(({ name }) => name.length)));
   return [...nodes]
-    .sort((left, right) => RANKS[worryOfNode(left)] - RANKS[worryOfNode(right)] || left.id - right.id)
+    .sort((left, right) => RANKS[concernOfNode(left)] - RANKS[concernOfNode(right)] || left.id - right.id)
     .map((node) => {
-      const worry = worryOfNode(node);
+      const concern = concernOfNode(node);
       const count = `${node.groups.length} role${node.groups.length === 1 ? " " : "s"}`;
-      const about = worry === "plain" ? node.groups.join(" ") : node.reason.text;
-      const text = `${MARKS[worry]} ${cell(node.name, width)} ${cell(stateWord(node), 8)} ${cell(count, 9)}`;
-      return [span(text, worry), span(cell(about, Math.max(0, columns - text.length)), "dim")];
+      const about = concern === "plain" ? node.groups.join(" ") : node.reason.text;
+      const text = `${MARKS[concern]} ${cell(node.name, width)} ${cell(stateWord(node), 8)} ${cell(count, 9)}`;
+      return [span(text, concern), span(cell(about, Math.max(0, columns - text.length)), "dim")];
     });
 }
 
 /** The roles that match the filter, in the chosen order. */
-export function chosenRoles(roles: readonly GroupView[], { filter, order }: Look): GroupView[] {
+export function chosenRoles(roles: readonly GroupView[], { filter, order }: ScreenState): GroupView[] {
   const wanted = filter.toLowerCase();
   const byName = (left: GroupView, right: GroupView): number => (left.name < right.name ? -1 : 1);
   return roles
     .filter((role) => `${role.name} ${whereIs(role)}`.toLowerCase().includes(wanted))
     .sort((left, right) => {
-      if (order === "worst") return RANKS[worryOfRole(left)] - RANKS[worryOfRole(right)] || byName(left, right);
+      if (order === "worst") return RANKS[concernOfRole(left)] - RANKS[concernOfRole(right)] || byName(left, right);
       const where = order === "node" ? whereIs(left).localeCompare(whereIs(right)) : 0;
       return where || byName(left, right);
     });
 }
 
-function roleLines(roles: readonly GroupView[], look: Look, columns: number, most: number): Line[] {
-  const chosen = chosenRoles(roles, look);
-  const skipped = Math.min(look.skipped, Math.max(0, chosen.length - most));
+function roleLines(roles: readonly GroupView[], screenState: ScreenState, columns: number, most: number): Line[] {
+  const chosen = chosenRoles(roles, screenState);
+  const skipped = Math.min(screenState.skipped, Math.max(0, chosen.length - most));
   const shown = chosen.slice(skipped, skipped + most);
   const width = Math.min(Math.floor(columns / 3), Math.max(6, ...chosen.map(({ name }) => name.length)));
   const place = chosen.length > shown.length ? ` ${skipped + 1}-${skipped + shown.length} of ${chosen.length}` : "";
   const title = `  ${cell("ROLE", width)} ${cell("STATE", 13)} ${cell("NODE", 16)} ${cell("FOR", 13)} WHY${place}`;
   const lines = shown.map((role) => {
-    const worry = worryOfRole(role);
+    const concern = concernOfRole(role);
     const where = role.movingTo === null ? whereIs(role) : `${whereIs(role)} > ${role.movingTo}`;
-    const text = `${MARKS[worry]} ${cell(role.name, width)} ${cell(stateWord(role), 13)} ${cell(where, 16)} `;
-    const why = worry === "plain" ? "" : role.reason.text;
-    return [span(text, worry), span(`${cell(duration(role.reason.forMs), 13)} ${why}`, "dim")];
+    const text = `${MARKS[concern]} ${cell(role.name, width)} ${cell(stateWord(role), 13)} ${cell(where, 16)} `;
+    const why = concern === "plain" ? "" : role.reason.text;
+    return [span(text, concern), span(`${cell(duration(role.reason.forMs), 13)} ${why}`, "dim")];
   });
   const nothing =
-    roles.length === 0 ? "There is no role yet: muster role create --help" : `No role matches '${look.filter}'.`;
+    roles.length === 0 ? "There is no role yet: muster role create --help" : `No role matches '${screenState.filter}'.`;
   return [[span(cell(title, columns), "strong")], ...(lines.length === 0 ? [[span(`  ${nothing}`, "dim")]] : lines)];
 }
 
@@ -171,7 +176,7 @@ function eventLine({ wallTimeMs, level, text }: ClusterEvent): Line {
   return [span(`  ${timeOfDay(wallTimeMs)} `, "dim"), span(text, tone)];
 }
 
-function footer({ order, filter, isTyping }: Look): Line {
+function footer({ order, filter, isTyping }: ScreenState): Line {
   if (isTyping)
     return [span("Filter: ", "strong"), span(`${filter}_`), span("   Enter keeps it, Esc clears it", "dim")];
   const filtered = filter === "" ? "" : `   only '${filter}', Esc: all`;

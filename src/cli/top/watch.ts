@@ -15,7 +15,7 @@ export interface WatchListener {
 /** A node that is silent for this long counts as lost, even if its connection is open. */
 const ANSWER_MS = 2_000;
 /** Refresh even without changes, because ages grow and the risk check completes. */
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 /** After a change: others mostly follow at once. */
 const GATHER_MS = 100;
 /** Asking takes at most this part of the time, however large the cluster is. */
@@ -118,7 +118,7 @@ export class Watch {
     let timer: NodeJS.Timeout | undefined;
     await new Promise<void>((resolve) => {
       this.#wake = resolve;
-      timer = setTimeout(resolve, LOOK_MS);
+      timer = setTimeout(resolve, POLL_MS);
     });
     clearTimeout(timer);
     this.#wake = () => undefined;

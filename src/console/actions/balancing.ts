@@ -3,7 +3,7 @@ import { invalid } from "../../model/errors.ts";
 import { given as defined, timeIn, wholeNumber } from "../../model/option-values.ts";
 import { DEFAULT_RULE, HOSTS_MAX, ruleKey } from "../../nlb/core/parameters.ts";
 import type { HealthProbe, HostParameters, PortRule } from "../../nlb/core/parameters.ts";
-import { AFFINITIES, EVERY_DEFAULT, fieldsOf, MODES, ownOf, PROTOCOLS, SCOPES } from "../../nlb/core/rule-words.ts";
+import { AFFINITIES, EVERY_DEFAULT, fieldsOf, MODES, ownOf, PROTOCOLS, SCOPES } from "../../nlb/core/rule-syntax.ts";
 import type { BalancingView, Forecast, HostView } from "../../nlb/core/views.ts";
 import type { Action, Api, Filled, Input, Outcome, Request } from "./action.ts";
 import { validFor, validMsOf } from "./cluster.ts";
@@ -209,8 +209,8 @@ async function ruleInputs(request: Request): Promise<Input[]> {
 /** First what is equal on all hosts, then the weight and priority of some. */
 async function saveRule(request: Filled): Promise<Outcome> {
   const { api, given, subject, isDryRun } = request;
-  const words = { ...given, affinityScope: given["affinity-scope"], affinityTimeout: given["affinity-timeout"] };
-  const [values, own, status] = [fieldsOf(words), ownOf(words), await statusOf(api)];
+  const texts = { ...given, affinityScope: given["affinity-scope"], affinityTimeout: given["affinity-timeout"] };
+  const [values, own, status] = [fieldsOf(texts), ownOf(texts), await statusOf(api)];
   const rule = { ...(status.cluster.rules.find((one) => ruleKey(one) === subject) ?? DEFAULT_RULE), ...values };
   const body = subject === "" ? { kind: "addRule", rule, own: {} } : { kind: "setRule", rule: subject, values };
   const outcome = Object.keys(values).length === 0 ? {} : await change(request, body);

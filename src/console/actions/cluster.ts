@@ -2,7 +2,7 @@ import { applyRestore } from "../../client/restore.ts";
 import type { AlertTrial } from "../../model/alerts.ts";
 import { BACKUP_FORMAT } from "../../model/backup.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/backup.ts";
-import { readProperties } from "../../model/commands/property-words.ts";
+import { readProperties } from "../../model/commands/property-syntax.ts";
 import { readDuration } from "../../model/durations.ts";
 import { invalid } from "../../model/errors.ts";
 import type { UnitFix } from "../../model/findings.ts";
@@ -273,7 +273,7 @@ async function restore({ api, given, isDryRun, report }: Filled): Promise<Outcom
   const obstacles = isDryRun ? plan.obstacles : await applyRestore(plan, (command) => api.command(command), report);
   const warnings = obstacles.map(({ what, outcome, problem }) => `${what}: ${outcome}. ${problem}`);
   if (!isDryRun) return { text: warnings.length === 0 ? "The backup is restored." : "It is incomplete.", warnings };
-  const lines = plan.commands.map(({ words }) => words);
+  const lines = plan.commands.map(({ words: description }) => description);
   return { text: lines.length + warnings.length === 0 ? "The cluster matches the backup." : "", lines, warnings };
 }
 

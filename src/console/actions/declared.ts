@@ -1,8 +1,8 @@
 import type { Declaration } from "../../model/commands/declaration.ts";
 import type { Field } from "../../model/commands/field.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { bagsOf, optionOf, readBags, readField, subjectOf } from "../../model/commands/words.ts";
-import type { NamedCommand } from "../../model/commands/words.ts";
+import { bagsOf, optionOf, readBags, readField, subjectOf } from "../../model/commands/syntax.ts";
+import type { NamedCommand } from "../../model/commands/syntax.ts";
 import { MusterError } from "../../model/errors.ts";
 import { commonProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/property-definition.ts";
@@ -49,9 +49,9 @@ export interface Adaptation extends Partial<Pick<Action, "label" | "isFrequent">
 
 export function declaredAction(found: NamedCommand, adaptation: Adaptation = {}): Action {
   const { declaration, named } = found;
-  const words = named.name.split(" ");
-  const verb = words.pop()!;
-  const kind = words.join(" ") as Kind;
+  const parts = named.name.split(" ");
+  const verb = parts.pop()!;
+  const kind = parts.join(" ") as Kind;
   const form = new DeclaredForm(found, kind, verb, adaptation);
   const hasSubject = form.subjectField !== null && !form.isCreating;
   const own = sentenceCase(verb === "set" ? "edit" : verb.replaceAll("-", " "));
@@ -60,10 +60,10 @@ export function declaredAction(found: NamedCommand, adaptation: Adaptation = {})
   return {
     name: named.name,
     label: adaptation.label ?? LABELS[named.name] ?? (hasSubject ? own : `${own} ${noun}`),
-    about: named.words ?? declaration.words,
+    about: named.description ?? declaration.description,
     kind,
     subjects: !hasSubject ? "none" : takesMany ? "many" : "one",
-    isOperation: declaration.isOperation === true,
+    isOperation: declaration.isOpenToOperators === true,
     isFrequent: adaptation.isFrequent ?? (form.isCreating || (hasSubject && declaration.settles !== undefined)),
     isDestructive: DESTRUCTIVE.test(verb) || named.name === "cluster stop",
     inputs: (request) => form.inputs(request),
@@ -153,10 +153,10 @@ class DeclaredForm {
     const { plan, note, changes = [] } = await api.command(all[0]!, isDryRun);
     if (isDryRun) return { plan, lines: changes.map(changeText), warnings: this.#adaptation.warnings };
     const values = all[0] as unknown as Readonly<Record<string, string>>;
-    const said = this.#found.named.said.replace(/\{(\w+)\}/g, (_, name: string) => values[name] ?? "");
-    const isSettled = this.#found.declaration.settles === undefined && said !== "";
+    const doneMessage = this.#found.named.doneMessage.replace(/\{(\w+)\}/g, (_, name: string) => values[name] ?? "");
+    const isSettled = this.#found.declaration.settles === undefined && doneMessage !== "";
     const isGone = this.#verb === "delete" || this.#verb === "remove";
-    return { text: note ?? (isSettled ? said : undefined), href: this.#hrefAfter(request, values), isGone };
+    return { text: note ?? (isSettled ? doneMessage : undefined), href: this.#hrefAfter(request, values), isGone };
   }
 
   async #commands(request: Filled): Promise<Command[]> {

@@ -65,21 +65,21 @@ function pairsOf({ name, property, current = "", control }: Input, text: string)
 /** The command that does the same in a terminal. Capitals stand for what is missing or secret. */
 export function lineOf(action: Action, subjects: readonly string[], inputs: readonly Input[], values: Values): string {
   const shown = inputs.filter((one) => isGiven(one, values) || (one.isRequired === true && one.current === undefined));
-  const wordsWritten = (...ways: readonly NonNullable<Input["written"]>[]): string[] =>
-    shown.filter(({ written = "option" }) => ways.includes(written)).flatMap((one) => wordsOf(one, values));
-  const plain = [...subjects, ...wordsWritten("argument"), ...wordsWritten("property")];
-  const [options, program] = [wordsWritten("option", "repeated"), wordsWritten("program")];
+  const argsWritten = (...styles: readonly NonNullable<Input["written"]>[]): string[] =>
+    shown.filter(({ written = "option" }) => styles.includes(written)).flatMap((one) => argsOf(one, values));
+  const plain = [...subjects, ...argsWritten("argument"), ...argsWritten("property")];
+  const [options, program] = [argsWritten("option", "repeated"), argsWritten("program")];
   const isMistakable = program.length === 0 && plain.some((word) => word.startsWith("-"));
   if (shown.length === 1 && shown[0]!.name === "rename" && !isMistakable)
     return `muster ${cliName(action.kind)} rename ${quoteCommandLine([...subjects, wordOf(shown[0]!, values)])}`;
-  const words = [
+  const args = [
     ...cliName(action.name).split(" "),
     ...(isMistakable ? [...options, "--", ...plain] : [...plain, ...options, ...program]),
   ];
-  return `muster ${quoteCommandLine(words)}`;
+  return `muster ${quoteCommandLine(args)}`;
 }
 
-function wordsOf(input: Input, values: Values): string[] {
+function argsOf(input: Input, values: Values): string[] {
   const { name, control, written = "option", opposite, shownAs, isRequired } = input;
   const text = textOf(input, values);
   const missing = name.toUpperCase();

@@ -1,6 +1,6 @@
 import { parseCommandLine } from "../../model/command-line.ts";
 import { apiName } from "../../model/commands/nouns.ts";
-import { isPair } from "../../model/commands/words.ts";
+import { isPair } from "../../model/commands/syntax.ts";
 import { isSettings } from "./action.ts";
 import type { Choice } from "./action.ts";
 import { actions } from "./index.ts";
@@ -14,13 +14,13 @@ export type Fix = { readonly choice: Choice } | { readonly href: string; readonl
 /** Advice has capitals where only the administrator knows the value. */
 const isPlaceholder = (word: string): boolean => /^(NAME|ROLE|NODE|DISK|ADDRESS|PATH|DEVICE|FILE)\b/.test(word);
 
-function choiceOf(name: string, words: readonly string[]): Choice | null {
+function choiceOf(name: string, args: readonly string[]): Choice | null {
   const subjects: string[] = [];
   const values: Record<string, string> = {};
-  for (let at = 0; at < words.length; at++) {
-    const word = words[at]!;
+  for (let at = 0; at < args.length; at++) {
+    const word = args[at]!;
     const split = word.indexOf("=") + 1;
-    if (word.startsWith("--")) values[word.slice(2)] = words[at + 1]?.startsWith("--") === false ? words[++at]! : "yes";
+    if (word.startsWith("--")) values[word.slice(2)] = args[at + 1]?.startsWith("--") === false ? args[++at]! : "yes";
     else if (isPair(word)) values[word.slice(0, split)] = word.slice(split);
     else subjects.push(word);
   }
@@ -43,22 +43,22 @@ const LISTS: Readonly<Record<string, Kind>> = { interface: "network", quorum: "w
  * @returns null for a command that must be run on a machine
  */
 export function fixOf(line: string, kindOf: (name: string) => Kind): Fix | null {
-  let words: string[];
+  let args: string[];
   try {
-    words = parseCommandLine(line);
+    args = parseCommandLine(line);
   } catch {
     return null;
   }
-  if (words.shift() !== "muster") return null;
+  if (args.shift() !== "muster") return null;
   // Every form has its help and its preview.
-  words = words.filter((word) => word !== "--help" && word !== "--dry-run");
-  words[0] = apiName(words[0] ?? "");
+  args = args.filter((word) => word !== "--help" && word !== "--dry-run");
+  args[0] = apiName(args[0] ?? "");
   for (const length of [3, 2, 1]) {
-    const name = words.slice(0, length).join(" ");
-    const choice = actions.has(name) ? choiceOf(name, words.slice(length)) : null;
+    const name = args.slice(0, length).join(" ");
+    const choice = actions.has(name) ? choiceOf(name, args.slice(length)) : null;
     if (choice !== null) return settingsOf(choice) ?? { choice };
   }
-  const [noun = "", verb = "", name] = words;
+  const [noun = "", verb = "", name] = args;
   if (noun === "events") return { href: "/events", label: "Show events" };
   if (noun === "why")
     return { href: verb === "quorum" ? kinds.witness.list : pathOf(kindOf(verb), verb), label: "Show details" };

@@ -1,4 +1,4 @@
-import { namedCommands } from "../../model/commands/words.ts";
+import { namedCommands } from "../../model/commands/syntax.ts";
 import { PROCEDURE_NAMES } from "../../model/procedures/index.ts";
 import type { Action, Input, Request } from "./action.ts";
 import { balancingActions } from "./balancing.ts";
@@ -6,23 +6,23 @@ import { clusterActions, tokenForms } from "./cluster.ts";
 import { declaredAction } from "./declared.ts";
 import type { Adaptation } from "./declared.ts";
 import { domainForms } from "./domain.ts";
-import { exportVmAction, vmForms } from "./machines.ts";
 import { roleForms } from "./new-role.ts";
 import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
 import { closeSessions, serverForms } from "./servers.ts";
 import { diskForms, volumeForms } from "./storage.ts";
+import { exportVmAction, vmForms } from "./vms.ts";
 
 /** The command line has code of its own for these, too. Each replaces a declared command of the same name. */
 const composed: readonly Action[] = [closeSessions, exportVmAction, ...clusterActions, ...balancingActions];
 
 /** These options of roles mean something for virtual machines only. */
-const OF_MACHINES = ["migration", "mode"];
+const OF_VMS = ["migration", "mode"];
 
 async function withoutForeignOptions(inputs: readonly Input[], { api, subjects }: Request): Promise<readonly Input[]> {
-  if (!inputs.some(({ name }) => OF_MACHINES.includes(name))) return inputs;
-  const hasMachine = (await api.ask("vm list")).some(({ name }) => subjects.includes(name));
-  return hasMachine ? inputs : inputs.filter(({ name }) => !OF_MACHINES.includes(name));
+  if (!inputs.some(({ name }) => OF_VMS.includes(name))) return inputs;
+  const hasVm = (await api.ask("vm list")).some(({ name }) => subjects.includes(name));
+  return hasVm ? inputs : inputs.filter(({ name }) => !OF_VMS.includes(name));
 }
 
 const ADAPTATIONS: Readonly<Record<string, Adaptation>> = {

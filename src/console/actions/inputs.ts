@@ -1,5 +1,5 @@
 import type { Field } from "../../model/commands/field.ts";
-import { optionOf } from "../../model/commands/option-words.ts";
+import { optionOf } from "../../model/commands/option-syntax.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { writeDuration } from "../../model/durations.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
@@ -76,8 +76,8 @@ const NAMED: Readonly<Record<string, (api: Api) => Promise<Option[]>>> = {
 };
 
 /** The description from a declaration, without its command-line syntax hints. */
-function hintOf(words: string): string {
-  const plain = words.replace(/; (?:(?:none|all) = |see: )[^;]*/g, "");
+function hintOf(description: string): string {
+  const plain = description.replace(/; (?:(?:none|all) = |see: )[^;]*/g, "");
   return `${sentenceCase(plain.replace("; without it, ", ". Default: "))}.`;
 }
 
@@ -87,16 +87,16 @@ function textOfField(value: unknown, { written }: Field): string {
   if (written === "flag") return "yes";
   if (Array.isArray(value)) return writeList(value.map(String));
   if (written === "length") return writeDuration(value as number);
-  const words = typeof written === "object" && "words" in written ? Object.entries(written.words) : [];
-  return words.find(([, one]) => one === value)?.[0] ?? String(value);
+  const choices = typeof written === "object" && "choices" in written ? Object.entries(written.choices) : [];
+  return choices.find(([, one]) => one === value)?.[0] ?? String(value);
 }
 
 /** @param current its present value; undefined = it has none */
 export async function fieldInput(api: Api, name: string, field: Field, current?: unknown): Promise<Input> {
   const { written, schema, isOptional, isSecret, opposite } = field;
   const option = optionOf(name, field);
-  const words = typeof written === "object" && "words" in written ? Object.keys(written.words) : null;
-  const options = words?.map((value) => ({ value, label: spaced(value) })) ?? (await NAMED[name]?.(api));
+  const args = typeof written === "object" && "choices" in written ? Object.keys(written.choices) : null;
+  const options = args?.map((value) => ({ value, label: spaced(value) })) ?? (await NAMED[name]?.(api));
   const mayBeNone = "anyOf" in schema;
   // Such a list without a value means all. That is spelled out, so that an emptied list never widens a right.
   const isAll = written === "list" && mayBeNone && (current ?? null) === null;
@@ -105,7 +105,7 @@ export async function fieldInput(api: Api, name: string, field: Field, current?:
     name: option,
     field: name,
     label: LABELS[name] ?? spaced(option),
-    hint: option === "rename" ? undefined : hintOf(field.words),
+    hint: option === "rename" ? undefined : hintOf(field.description),
     control: written === "flag" ? "flag" : written === "list" ? "names" : options === undefined ? "text" : "select",
     options: written === "list" && mayBeNone ? [{ value: "all", label: "All" }, ...(options ?? [])] : options,
     isRequired: !isOptional && written !== "dependency",
@@ -162,14 +162,14 @@ function propertyHint(property: PropertyDefinition): string {
 }
 
 function controlOf(property: PropertyDefinition): Pick<Input, "control" | "options"> {
-  const { type, oneOf, words, secret, default: standard } = property;
+  const { type, oneOf, words: choices, secret, default: standard } = property;
   if (type === "stringList") return { control: "lines" };
   if (oneOf !== undefined) return { control: "select", options: optionsOf([...new Set([String(standard), ...oneOf])]) };
-  if (words !== undefined) {
+  if (choices !== undefined) {
     // A number without a word, as of a priority, has to be typed.
     const { minimum = 0, maximum = Infinity } = property;
-    const isComplete = new Set(Object.values(words)).size >= maximum - minimum;
-    return { control: isComplete ? "select" : "text", options: optionsOf(Object.keys(words)) };
+    const isComplete = new Set(Object.values(choices)).size >= maximum - minimum;
+    return { control: isComplete ? "select" : "text", options: optionsOf(Object.keys(choices)) };
   }
   if (type === "boolean" || isFlag(property)) return { control: "select", options: optionsOf(["yes", "no"]) };
   return { control: secret === true ? "password" : "text" };

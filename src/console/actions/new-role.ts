@@ -1,6 +1,6 @@
 import { parseCommandLine } from "../../model/command-line.ts";
 import { commands } from "../../model/commands/index.ts";
-import { findProperty } from "../../model/commands/property-words.ts";
+import { findProperty } from "../../model/commands/property-syntax.ts";
 import { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
 import type { RolePart } from "../../model/new-role.ts";

@@ -76,10 +76,10 @@ const RULES: Readonly<Record<string, Rule>> = {
 };
 
 /** A cluster on one machine can have neither. */
-const NEED_MACHINES = ["node token", "witness set"];
+const NEED_HOSTS = ["node token", "witness set"];
 
 /** A virtual machine is a role, with other words for some of its actions. */
-export const MACHINE_LABELS: Readonly<Record<string, string>> = {
+export const VM_LABELS: Readonly<Record<string, string>> = {
   "role start": "Start",
   "role stop": "Stop",
   "role move": "Migrate",
@@ -93,7 +93,7 @@ type Who = Pick<SessionView, "access" | "roles" | "isOnOneMachine">;
 
 /** Whether the cluster would let the user do it. @param role the one that it concerns */
 export function mayRun(who: Who, { name, isOperation }: Action, role?: string): boolean {
-  if (who.isOnOneMachine === true && NEED_MACHINES.includes(name)) return false;
+  if (who.isOnOneMachine === true && NEED_HOSTS.includes(name)) return false;
   if (who.access === "Full") return true;
   const isOwn = who.roles === null || role === undefined || who.roles.includes(role);
   return who.access === "Operate" && isOperation === true && isOwn;
@@ -107,7 +107,7 @@ function makesSense({ name }: Action, of: Condition): boolean {
 export function actionsOn(who: Who, kind: Kind, all: readonly Condition[]): Action[] {
   return [...actions.values()].filter(
     (action) =>
-      (action.kind === kind || (kind === "vm" && action.name in MACHINE_LABELS)) &&
+      (action.kind === kind || (kind === "vm" && action.name in VM_LABELS)) &&
       (action.subjects === "many" || (action.subjects === "one" && all.length === 1)) &&
       all.every(({ role }) => mayRun(who, action, role)) &&
       all.some((of) => makesSense(action, of)),
@@ -123,5 +123,5 @@ export function actionsOf(who: Who, kinds: readonly Kind[], of: Condition = {}):
 }
 
 export function labelOn(kind: Kind, { name, label }: Action): string {
-  return (kind === "vm" ? MACHINE_LABELS[name] : undefined) ?? label;
+  return (kind === "vm" ? VM_LABELS[name] : undefined) ?? label;
 }

@@ -21,10 +21,10 @@ export function Search({ onClose }: { readonly onClose: () => void }) {
   const [others, setOthers] = useState<readonly Thing[]>([]);
   useEffect(() => void otherThings().then(setOthers), []);
   useEffect(() => document.getElementById(`found-${at}`)?.scrollIntoView({ block: "nearest" }), [at]);
-  const isMachine = (name: string): boolean => others.some((one) => one.kind === "vm" && one.name === name);
+  const isVm = (name: string): boolean => others.some((one) => one.kind === "vm" && one.name === name);
   const things: Thing[] = [
     ...nodes.peek().map(({ name, state, stopping }): Thing => ({ kind: "node", name, state, stopping })),
-    ...roles.peek().flatMap((role): Thing[] => (isMachine(role.name) ? [] : [{ kind: "role", ...roleSubject(role) }])),
+    ...roles.peek().flatMap((role): Thing[] => (isVm(role.name) ? [] : [{ kind: "role", ...roleSubject(role) }])),
     ...others,
   ];
   const found = search(session.value!, things, text);

@@ -31,7 +31,7 @@ interface Props {
 }
 
 export function Sidebar({ who, current, isOpen }: Props) {
-  const [look, word] = HEALTH[level.value];
+  const [variant, word] = HEALTH[level.value];
   const isOffered = ({ isForFull }: Section): boolean => isForFull !== true || who.access === "Full";
   return (
     <nav id="sidebar" class={isOpen ? "sidebar open" : "sidebar"} aria-label="Sections">
@@ -39,7 +39,7 @@ export function Sidebar({ who, current, isOpen }: Props) {
       <div class="cluster">
         <strong>{clusterName.value ?? who.cluster}</strong>
         <span>
-          <StateIcon look={look} /> {word}
+          <StateIcon variant={variant} /> {word}
         </span>
       </div>
       {Object.entries(sectionGroups).map(([group, own]) => (

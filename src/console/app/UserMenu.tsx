@@ -34,5 +34,5 @@ export function UserMenu({ who: { user, access, isByCertificate } }: { readonly 
       <CircleUser aria-hidden="true" /> <span class="minor">{name}</span>
     </>
   );
-  return <Menu name={`User ${name}`} button={button} look="plain" items={items} />;
+  return <Menu name={`User ${name}`} button={button} variant="plain" items={items} />;
 }

@@ -43,13 +43,13 @@ export async function otherThings(): Promise<Thing[]> {
   return (await Promise.all([...lists, shares].map((list) => list.catch(() => [])))).flat();
 }
 
-function* entriesOf(who: SessionView, things: readonly Thing[], words: readonly string[]): Generator<Entry> {
+function* entriesOf(who: SessionView, things: readonly Thing[], terms: readonly string[]): Generator<Entry> {
   const matches = (...texts: readonly string[]): boolean => {
     const text = texts.join(" ").toLowerCase();
-    return words.every((word) => text.includes(word));
+    return terms.every((word) => text.includes(word));
   };
   const hrefTo = ({ kind, name, values }: Thing, tab = ""): string => hrefOf(pathOf(kind, name, tab), values);
-  if (words.length > 0)
+  if (terms.length > 0)
     for (const thing of things) {
       const { name, kind, state } = thing;
       if (matches(name)) yield { title: name, note: kinds[kind].title, state, target: { href: hrefTo(thing) } };
@@ -57,7 +57,7 @@ function* entriesOf(who: SessionView, things: readonly Thing[], words: readonly 
   for (const { title: section, pages, isForFull } of sections)
     for (const { title, path } of isForFull === true && who.access !== "Full" ? [] : pages)
       if (matches(section, title)) yield { title, note: "Page", target: { href: path } };
-  if (words.length === 0) return;
+  if (terms.length === 0) return;
   for (const { name, label } of actionsOf(who, Object.keys(kinds) as Kind[]))
     if (matches(label, cliName(name)))
       yield { title: label, note: `muster ${cliName(name)}`, target: { choice: { name } } };
@@ -79,12 +79,12 @@ function* entriesOf(who: SessionView, things: readonly Thing[], words: readonly 
 
 /** The first entries that contain every word. */
 export function search(who: SessionView, things: readonly Thing[], text: string): Entry[] {
-  const words = text
+  const terms = text
     .toLowerCase()
     .split(/\s+/)
     .filter((word) => word !== "");
   const found: Entry[] = [];
-  for (const entry of entriesOf(who, things, words)) if (found.push(entry) === ENTRIES_MAX) break;
-  const isExact = ({ title }: Entry): number => Number(title.toLowerCase() === words.join(" "));
+  for (const entry of entriesOf(who, things, terms)) if (found.push(entry) === ENTRIES_MAX) break;
+  const isExact = ({ title }: Entry): number => Number(title.toLowerCase() === terms.join(" "));
   return found.sort((left, right) => isExact(right) - isExact(left));
 }

@@ -35,11 +35,11 @@ const REST_MS = 150;
  * ```
  */
 export function useAnswer<Name extends QueryName>(
-  question: Name,
+  query: Name,
   about: string,
   following: Following,
 ): Answered<AnswerOf<Name>> {
-  return useFresh(() => ask(question, about), `${question} ${about}`, following);
+  return useFresh(() => ask(query, about), `${query} ${about}`, following);
 }
 
 /** The same for any request. One is sent at a time. @param key another key = another answer */

@@ -74,10 +74,10 @@ async function open(method: Method, path: string, options: Options): Promise<Res
 }
 
 /** @param about the name of what the question is about; none for a list. @throws Refusal */
-export function ask<Name extends QueryName>(question: Name, about = ""): Promise<AnswerOf<Name>> {
+export function ask<Name extends QueryName>(query: Name, about = ""): Promise<AnswerOf<Name>> {
   return call(
     "GET",
-    queries[question].path.replace(/:\w+/, () => encodeURIComponent(about)),
+    queries[query].path.replace(/:\w+/, () => encodeURIComponent(about)),
   );
 }
 

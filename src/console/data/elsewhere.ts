@@ -49,11 +49,11 @@ export function goOnElsewhere(): void {
     worker = new Worker("/elsewhere.js", { type: "module" });
     worker.addEventListener("message", ({ data: url }: MessageEvent<string | null>) => {
       if (connection.peek().kind !== "lost") return;
-      if (url === null) timer = setTimeout(look, AGAIN_MS);
+      if (url === null) timer = setTimeout(check, AGAIN_MS);
       else location.replace(here(url));
     });
   };
-  const look = (): void => worker?.postMessage(others.peek().map(({ url }) => url));
+  const check = (): void => worker?.postMessage(others.peek().map(({ url }) => url));
   begin();
   const renew = (): void => void renewPass().catch(() => undefined);
   setInterval(renew, PASS_RENEWED_MS);
@@ -65,6 +65,6 @@ export function goOnElsewhere(): void {
   effect(() => {
     clearTimeout(timer);
     if (connection.value.kind === "live") renew();
-    if (connection.value.kind === "lost" && !isClusterAddress()) timer = setTimeout(look, PATIENCE_MS);
+    if (connection.value.kind === "lost" && !isClusterAddress()) timer = setTimeout(check, PATIENCE_MS);
   });
 }

@@ -97,12 +97,12 @@ function watch(): void {
   silence = setTimeout(() => {
     if (document.visibilityState === "visible" && connection.peek().kind === "live")
       connection.value = { kind: "lost", sinceMs: heardMs };
-    silence = setTimeout(connectAnew, GIVE_UP_MS);
+    silence = setTimeout(reconnect, GIVE_UP_MS);
   }, SILENCE_MS);
 }
 
 /** A machine that loses power closes no connection, while its address may already answer on another one. */
-function connectAnew(): void {
+function reconnect(): void {
   // The first answer is the largest, and may take a slow line longer.
   if (connection.peek().kind !== "lost" || (source?.readyState === EventSource.OPEN && isResumed)) return;
   close();

@@ -7,7 +7,7 @@ const SHOWN_MS = 6_000;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /** @param isFailure it stays until it is dismissed, or the next one comes */
-export function say(text: string, isFailure = false): void {
+export function showNotice(text: string, isFailure = false): void {
   notice.value = { text, isFailure };
   clearTimeout(timer);
   if (!isFailure) timer = setTimeout(() => (notice.value = null), SHOWN_MS);

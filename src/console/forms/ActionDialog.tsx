@@ -1,7 +1,7 @@
 import { keyOf } from "../actions/action.ts";
 import type { Choice, Input, Outcome } from "../actions/action.ts";
 import { choose, chosen } from "../data/choice.ts";
-import { say } from "../data/notices.ts";
+import { showNotice } from "../data/notices.ts";
 import { CommandLine } from "../parts/CommandLine.tsx";
 import { Dialog } from "../parts/Dialog.tsx";
 import { Fields, FoldedFields } from "./Fields.tsx";
@@ -28,7 +28,7 @@ function Opened({ choice }: { readonly choice: Choice }) {
     if (isOpen && needsReading(outcome)) return;
     close();
     const { warnings = [] } = outcome;
-    say([outcome.text ?? `${title}: accepted.`, ...warnings].join(" "), warnings.length > 0);
+    showNotice([outcome.text ?? `${title}: accepted.`, ...warnings].join(" "), warnings.length > 0);
   });
   const { action, inputs, step } = form;
   const label = choice.label ?? action.label;

@@ -33,17 +33,17 @@ export function Field({ form, input }: { readonly form: Form; readonly input: In
       <div id={`${id}-about`} class="about-field">
         {problem !== null && (
           <p class="refusal" role="alert">
-            <StateIcon look="bad" /> {problem.text}
+            <StateIcon variant="bad" /> {problem.text}
           </p>
         )}
         {changedTo !== undefined && (
           <p class="warn">
-            <StateIcon look="warn" /> It was changed while you edited it, to: {changedTo || "no value"}
+            <StateIcon variant="warn" /> It was changed while you edited it, to: {changedTo || "no value"}
           </p>
         )}
         {runningWith !== undefined && (
           <p class="warn">
-            <StateIcon look="warn" /> Restart pending. It still runs with {runningWith || "no value"}.
+            <StateIcon variant="warn" /> Restart pending. It still runs with {runningWith || "no value"}.
           </p>
         )}
         {hint !== undefined && <p>{hint}</p>}

@@ -21,13 +21,13 @@ function PreviewText({ form }: { readonly form: Form }) {
   const { step, problem, missing, next, inputs } = form;
   if (problem !== null)
     return (
-      <Notice look="bad">
+      <Notice variant="bad">
         {problem.input === undefined ? problem.text : `The value of “${problem.input.label}” is not accepted.`}
       </Notice>
     );
   if (step.kind === "done") return <OutcomeView outcome={step.outcome} />;
   if (step.kind === "previewed") return <OutcomeView outcome={withChanges(step.outcome, form)} />;
-  if (step.kind === "running") return <Notice look="busy">{step.progress || "Working"}…</Notice>;
+  if (step.kind === "running") return <Notice variant="busy">{step.progress || "Working"}…</Notice>;
   if (step.kind === "previewing" || inputs === null) return <p class="quiet">Checking…</p>;
   if (missing.length > 0) return <p class="quiet">Still required: {missing.map(({ label }) => label).join(", ")}.</p>;
   return <p class="quiet">{next === null ? "Nothing has been changed yet." : "Not previewed yet."}</p>;
@@ -58,7 +58,7 @@ export function OutcomeView({ outcome }: { readonly outcome: Outcome }) {
         </ul>
       )}
       {warnings.map((warning) => (
-        <Notice key={warning} look="warn">
+        <Notice key={warning} variant="warn">
           {warning}
         </Notice>
       ))}
@@ -71,9 +71,9 @@ export function Submit({ form, label }: { readonly form: Form; readonly label: s
   const { action, step, next } = form;
   const isPreview =
     step.kind === "refused" || (action.isSlow === true && ["editing", "previewing"].includes(step.kind));
-  const look = action.isDestructive === true && !isPreview ? "danger" : "primary";
+  const variant = action.isDestructive === true && !isPreview ? "danger" : "primary";
   return (
-    <button type="submit" class={look} disabled={next !== (isPreview ? "preview" : "run")}>
+    <button type="submit" class={variant} disabled={next !== (isPreview ? "preview" : "run")}>
       {step.kind === "refused" ? "Try again" : isPreview ? "Preview" : label}
     </button>
   );

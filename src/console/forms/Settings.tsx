@@ -5,7 +5,7 @@ import { actions } from "../actions/index.ts";
 import { propertyText } from "../actions/inputs.ts";
 import { mayRun } from "../actions/offered.ts";
 import { guardUnsaved } from "../app/router.ts";
-import { say } from "../data/notices.ts";
+import { showNotice } from "../data/notices.ts";
 import { session } from "../data/session.ts";
 import { Card } from "../parts/Card.tsx";
 import { CommandLine } from "../parts/CommandLine.tsx";
@@ -35,7 +35,7 @@ function sectionOf({ property, current, group }: Input): string {
 
 function SettingsForm({ choice, reset }: { readonly choice: Choice; readonly reset: () => void }) {
   const form = useForm(choice, ({ text, warnings = [] }) => {
-    say([text ?? "The settings were saved.", ...warnings].join(" "), warnings.length > 0);
+    showNotice([text ?? "The settings were saved.", ...warnings].join(" "), warnings.length > 0);
     reset();
   });
   const { inputs, changed, problem, step } = form;

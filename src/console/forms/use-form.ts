@@ -14,7 +14,7 @@ import { go } from "../app/router.ts";
 import { api } from "../data/api.ts";
 import { download } from "../data/download.ts";
 import { askAgain, onChanges } from "../data/live.ts";
-import { say } from "../data/notices.ts";
+import { showNotice } from "../data/notices.ts";
 
 /** The state of a form, from its first field to the result. Nothing is sent that has not been previewed as it is. */
 export interface Form {
@@ -55,7 +55,7 @@ function remembering(): Api {
   };
   return {
     ...api,
-    ask: (question, about) => once(`${question} ${about}`, () => api.ask(question, about)),
+    ask: (query, about) => once(`${query} ${about}`, () => api.ask(query, about)),
     call: (method, path, options) => once(JSON.stringify([path, options]), () => api.call(method, path, options)),
   };
 }
@@ -126,7 +126,8 @@ function useSteps(choice: Choice, values: Values, sent: Sent, onDone: (outcome: 
       const error = MusterError.from(thrown);
       enter({ kind: "refused", error: error.toBody() });
       if (isDryRun) return;
-      if (!flags.isShown) say(`${[label ?? action.label, ...subjects].join(" ")} failed. ${error.sentences}`, true);
+      if (!flags.isShown)
+        showNotice(`${[label ?? action.label, ...subjects].join(" ")} failed. ${error.sentences}`, true);
       askAgain();
     } finally {
       if (!isDryRun) flags.isRunning = false;

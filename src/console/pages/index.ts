@@ -34,8 +34,6 @@ import * as cluster from "./cluster/settings.tsx";
 import * as alerts from "./events/alerts.tsx";
 import * as events from "./events/view.tsx";
 import * as failover from "./failover/view.tsx";
-import * as machines from "./machines/list.tsx";
-import * as machine from "./machines/machine.tsx";
 import * as map from "./map/view.tsx";
 import * as networks from "./networks/view.tsx";
 import * as nodes from "./nodes/list.tsx";
@@ -61,6 +59,8 @@ import * as timeline from "./timeline/view.tsx";
 import * as updateSettings from "./updates/settings.tsx";
 import * as updates from "./updates/view.tsx";
 import * as validation from "./validation/view.tsx";
+import * as hosts from "./vms/list.tsx";
+import * as host from "./vms/vm.tsx";
 
 /** The navigation: every section with its pages. */
 
@@ -91,7 +91,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       ],
       [one("role", role.One), one("resource", resources.One), one("rule", rules.One), one("order", orders.One)],
     ),
-    section("Virtual machines", Monitor, [list("vm", "Virtual machines", machines.List)], [one("vm", machine.One)]),
+    section("Virtual machines", Monitor, [list("vm", "Virtual machines", hosts.List)], [one("vm", host.One)]),
     section(
       "Shares",
       FolderOpen,

@@ -23,7 +23,7 @@ const BUTTONS_MAX = 4;
 
 interface ButtonProps {
   readonly choice: Choice;
-  readonly look?: string;
+  readonly variant?: string;
   /** On the button, instead of the label of the action. */
   readonly text?: string;
   /** The role that it concerns. */
@@ -31,11 +31,11 @@ interface ButtonProps {
 }
 
 /** Nothing, if the user may not do it. */
-export function ActionButton({ choice, look = "", text, role }: ButtonProps) {
+export function ActionButton({ choice, variant = "", text, role }: ButtonProps) {
   const action = actions.get(choice.name)!;
   if (!mayRun(session.value!, action, role)) return null;
   return (
-    <button type="button" class={look} onClick={() => choose(choice)}>
+    <button type="button" class={variant} onClick={() => choose(choice)}>
       {text ?? choice.label ?? action.label}
     </button>
   );
@@ -63,7 +63,7 @@ function Group({ all, choiceOf, name, most = BUTTONS_MAX, isCompact = false, has
     rest
       .toSorted((left, right) => Number(left.isDestructive === true) - Number(right.isDestructive === true))
       .map((one) => (
-        <ActionButton key={one.name} choice={choiceOf(one)} look={one.isDestructive ? "destructive" : ""} />
+        <ActionButton key={one.name} choice={choiceOf(one)} variant={one.isDestructive ? "destructive" : ""} />
       ));
   const more = isCompact ? (
     <Ellipsis aria-hidden="true" />
@@ -72,14 +72,14 @@ function Group({ all, choiceOf, name, most = BUTTONS_MAX, isCompact = false, has
       {first.length === 0 ? "Actions" : "More"} <ChevronDown aria-hidden="true" />
     </>
   );
-  const lookOf = (one: Action): string =>
+  const variantOf = (one: Action): string =>
     isCompact ? "small" : hasPrimary && one === first[0] && one.isFrequent === true ? "primary" : "";
   return (
     <div class="actions">
       {first.map((one) => (
-        <ActionButton key={one.name} choice={choiceOf(one)} look={lookOf(one)} />
+        <ActionButton key={one.name} choice={choiceOf(one)} variant={variantOf(one)} />
       ))}
-      {rest.length > 0 && <Menu name={name} button={more} look={isCompact ? "plain icon-only" : ""} items={items} />}
+      {rest.length > 0 && <Menu name={name} button={more} variant={isCompact ? "plain icon-only" : ""} items={items} />}
     </div>
   );
 }

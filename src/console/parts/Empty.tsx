@@ -19,7 +19,7 @@ export function Empty({ icon: Icon, title, children, next }: Props) {
       <Icon aria-hidden="true" />
       <h2>{title}</h2>
       <p>{children}</p>
-      {next !== undefined && <ActionButton choice={next} look="primary" />}
+      {next !== undefined && <ActionButton choice={next} variant="primary" />}
     </div>
   );
 }

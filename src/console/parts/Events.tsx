@@ -74,7 +74,7 @@ const columns: readonly Column<ClusterEvent>[] = [
     value: ({ level }) => level,
     cell: (event) => (
       <span class="level">
-        {isRoutine(event) ? <LevelIcon level={event.level} /> : <StateIcon look={markOf(event.level).look} />}
+        {isRoutine(event) ? <LevelIcon level={event.level} /> : <StateIcon variant={markOf(event.level).variant} />}
         <span class="minor">{isRoutine(event) ? "Information" : markOf(event.level).word}</span>
         <span class="unseen phone">{event.level}</span>
       </span>

@@ -16,11 +16,11 @@ interface Props {
   readonly command: string | null;
   /** On the button, instead of the name of the action. */
   readonly label?: string;
-  readonly look?: string;
+  readonly variant?: string;
 }
 
 /** The advice as a button or a link. Only what must be run on a machine remains a command. */
-export function Fix({ command, label, look = "primary" }: Props) {
+export function Fix({ command, label, variant = "primary" }: Props) {
   if (command === null) return null;
   const fix = fixOf(command, kindOf);
   if (fix === null) return <CommandLine line={command} />;
@@ -36,6 +36,11 @@ export function Fix({ command, label, look = "primary" }: Props) {
   const text =
     label ?? (properties.length > 0 ? `Change ${properties.join(" and ")}` : [action.label, ...subjects].join(" "));
   return (
-    <ActionButton choice={fix.choice} text={text} look={look} role={action.kind === "role" ? subjects[0] : undefined} />
+    <ActionButton
+      choice={fix.choice}
+      text={text}
+      variant={variant}
+      role={action.kind === "role" ? subjects[0] : undefined}
+    />
   );
 }

@@ -118,8 +118,8 @@ export function LogViewer({ name, lines, note }: Props) {
 
 /** Only its whole name selects a node: a search for "error 2" must not find every error of n2. */
 function matches({ node, text }: LogLine, find: string): boolean {
-  const words = find.split(/\s+/).filter((word) => !same(word, node));
-  return isFound([text], words.join(" "));
+  const terms = find.split(/\s+/).filter((word) => !same(word, node));
+  return isFound([text], terms.join(" "));
 }
 
 const Line = unlessUnchanged(({ line, find, hasSource }: { line: LogLine; find: string; hasSource: boolean }) => (
@@ -133,9 +133,9 @@ const Line = unlessUnchanged(({ line, find, hasSource }: { line: LogLine; find: 
 ));
 
 function highlighted(text: string, find: string) {
-  const words = find.split(/\s+/).filter((word) => word !== "");
-  if (words.length === 0) return text;
-  const pattern = new RegExp(`(${words.map((word) => word.replace(/[^\w]/g, "\\$&")).join("|")})`, "i");
+  const terms = find.split(/\s+/).filter((word) => word !== "");
+  if (terms.length === 0) return text;
+  const pattern = new RegExp(`(${terms.map((word) => word.replace(/[^\w]/g, "\\$&")).join("|")})`, "i");
   // The matches are at the odd positions.
   return text.split(pattern).map((part, position) => (position % 2 === 1 ? <mark key={position}>{part}</mark> : part));
 }

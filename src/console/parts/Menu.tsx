@@ -5,7 +5,7 @@ interface Props {
   /** For screen readers, if the button shows only an icon. */
   readonly name?: string;
   readonly button: ComponentChildren;
-  readonly look?: string;
+  readonly variant?: string;
   /** Buttons. They are drawn only while it is open, because a list has a menu in each row. */
   readonly items: () => ComponentChildren;
 }
@@ -13,7 +13,7 @@ interface Props {
 const GAP = 4;
 
 /** A button with more buttons behind it. As a popover, no table cuts it off, and Escape closes it. */
-export function Menu({ name, button, look = "", items }: Props) {
+export function Menu({ name, button, variant = "", items }: Props) {
   const id = useId();
   const opener = useRef<HTMLButtonElement>(null);
   const [place, setPlace] = useState<Readonly<Record<string, string>> | null>(null);
@@ -29,7 +29,7 @@ export function Menu({ name, button, look = "", items }: Props) {
   };
   return (
     <>
-      <button ref={opener} type="button" class={look} popovertarget={id} aria-label={name}>
+      <button ref={opener} type="button" class={variant} popovertarget={id} aria-label={name}>
         {button}
       </button>
       <div

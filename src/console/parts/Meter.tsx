@@ -14,9 +14,9 @@ const [WARN_FROM, BAD_FROM] = [0.8, 0.92];
 export function Meter({ name, fraction, text, isProgress = false }: Props) {
   if (fraction === null) return <span class="quiet">{text ?? "–"}</span>;
   const percent = Math.round(100 * Math.min(1, fraction));
-  const look = isProgress || fraction < WARN_FROM ? "" : fraction < BAD_FROM ? "warn" : "bad";
+  const variant = isProgress || fraction < WARN_FROM ? "" : fraction < BAD_FROM ? "warn" : "bad";
   return (
-    <span class={`meter ${look}`}>
+    <span class={`meter ${variant}`}>
       <progress max={100} value={percent} aria-label={name} />
       {text ?? `${percent} %`}
     </span>

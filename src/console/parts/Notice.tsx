@@ -1,12 +1,12 @@
 import type { ComponentChildren } from "preact";
 import { StateIcon } from "./StateMark.tsx";
-import type { Look } from "./StateMark.tsx";
+import type { Variant } from "./StateMark.tsx";
 
 /** A sentence that must not be missed. */
-export function Notice({ look, children }: { readonly look: Look; readonly children: ComponentChildren }) {
+export function Notice({ variant, children }: { readonly variant: Variant; readonly children: ComponentChildren }) {
   return (
-    <div class={`notice ${look}`}>
-      <StateIcon look={look} />
+    <div class={`notice ${variant}`}>
+      <StateIcon variant={variant} />
       <div>{children}</div>
     </div>
   );

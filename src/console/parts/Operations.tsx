@@ -55,7 +55,7 @@ const columns: readonly Column<OperationView>[] = [
     cell: ({ id, isCancellable, recovery }) => {
       const [name, text] = isCancellable ? ["operation cancel", "Cancel"] : ["operation dismiss", "Dismiss"];
       const isOffered = isCancellable || recovery !== undefined;
-      return isOffered && <ActionButton choice={{ name, subjects: [String(id)] }} text={text} look="small" />;
+      return isOffered && <ActionButton choice={{ name, subjects: [String(id)] }} text={text} variant="small" />;
     },
   },
 ];

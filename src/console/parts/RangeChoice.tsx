@@ -2,7 +2,7 @@ import { hrefOf, place } from "../app/router.ts";
 import { RANGES } from "./range.ts";
 import type { Range, RangeName } from "./range.ts";
 
-const words: Readonly<Record<RangeName, string>> = {
+const labels: Readonly<Record<RangeName, string>> = {
   "15min": "15 min",
   "1h": "1 hour",
   "6h": "6 hours",
@@ -24,7 +24,7 @@ export function RangeChoice({ range }: { readonly range: Range }) {
       </a>
       {Object.keys(RANGES).map((name) => (
         <a key={name} href={to({ range: name })} aria-current={name === range.name ? "true" : undefined}>
-          {words[name as RangeName]}
+          {labels[name as RangeName]}
         </a>
       ))}
       {!range.isLive && (

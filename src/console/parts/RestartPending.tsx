@@ -14,7 +14,7 @@ export function RestartPending({
   return (
     <>
       {[...Map.groupBy(changes, ({ resource }) => resource)].map(([resource, own]) => (
-        <Notice key={resource} look="warn">
+        <Notice key={resource} variant="warn">
           <span>
             <strong>Restart pending:</strong> {own.map(changeText).join("; ")}
           </span>

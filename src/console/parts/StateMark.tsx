@@ -2,7 +2,7 @@ import { CircleCheck, CircleHelp, CircleMinus, LoaderCircle, OctagonX, TriangleA
 
 /** States as icon, colour and word: each alone is sufficient, for those who cannot see one of them. */
 
-export type Look = "good" | "busy" | "warn" | "bad" | "off" | "unknown";
+export type Variant = "good" | "busy" | "warn" | "bad" | "off" | "unknown";
 
 const ICONS = {
   good: CircleCheck,
@@ -13,7 +13,7 @@ const ICONS = {
   unknown: CircleHelp,
 } as const;
 
-const WORDS: Readonly<Record<Look, Readonly<Record<string, string>>>> = {
+const STATES_BY_VARIANT: Readonly<Record<Variant, Readonly<Record<string, string>>>> = {
   good: {
     Online: "Online",
     Up: "Up",
@@ -61,29 +61,29 @@ const WORDS: Readonly<Record<Look, Readonly<Record<string, string>>>> = {
 };
 
 interface Mark {
-  readonly look: Look;
+  readonly variant: Variant;
   readonly word: string;
 }
 
 const marks = new Map(
-  Object.entries(WORDS).flatMap(([look, words]) =>
-    Object.entries(words).map(([state, word]) => [state, { look: look as Look, word }] as const),
+  Object.entries(STATES_BY_VARIANT).flatMap(([variant, states]) =>
+    Object.entries(states).map(([state, word]) => [state, { variant: variant as Variant, word }] as const),
   ),
 );
 
 export function markOf(state: string): Mark {
-  return marks.get(state) ?? { look: "unknown", word: "Unknown" };
+  return marks.get(state) ?? { variant: "unknown", word: "Unknown" };
 }
 
-export function StateIcon({ look }: { readonly look: Look }) {
-  const Icon = ICONS[look];
-  return <Icon class={`icon ${look}`} aria-hidden="true" />;
+export function StateIcon({ variant }: { readonly variant: Variant }) {
+  const Icon = ICONS[variant];
+  return <Icon class={`icon ${variant}`} aria-hidden="true" />;
 }
 
-export function Badge({ look, word }: Mark) {
+export function Badge({ variant, word }: Mark) {
   return (
-    <span class={`state ${look}`}>
-      <StateIcon look={look} />
+    <span class={`state ${variant}`}>
+      <StateIcon variant={variant} />
       {word}
     </span>
   );
@@ -96,11 +96,11 @@ interface Props {
 }
 
 export function StateMark({ state, isBare = false }: Props) {
-  const { look, word } = markOf(state);
-  if (!isBare) return <Badge look={look} word={word} />;
+  const { variant, word } = markOf(state);
+  if (!isBare) return <Badge variant={variant} word={word} />;
   return (
     <span class="bare-state" title={word}>
-      <StateIcon look={look} />
+      <StateIcon variant={variant} />
       <span class="unseen">{word}</span>
     </span>
   );

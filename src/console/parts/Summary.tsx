@@ -13,7 +13,7 @@ interface Props {
 /** The first line of an object's overview. */
 export function Summary({ state, text, command = null }: Props) {
   return (
-    <Notice look={markOf(state).look}>
+    <Notice variant={markOf(state).variant}>
       <span>{text}</span>
       <Fix command={command} />
     </Notice>

@@ -9,7 +9,7 @@ export function Waiting({ of: { refusal } }: Props) {
   if (refusal === null) return <p class="quiet">Loading…</p>;
   return (
     <div role="alert">
-      <Notice look="bad">
+      <Notice variant="bad">
         {refusal.message} <span class="quiet">{refusal.next}</span>
       </Notice>
     </div>

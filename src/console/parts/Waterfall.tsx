@@ -2,7 +2,15 @@ import { stepLengthMs, stepText, totalMs } from "../../model/failovers.ts";
 import type { Failover } from "../../model/failovers.ts";
 import { spanText } from "./moments.ts";
 
-const looks = { silence: "bad", view: "warn", stop: "off", lease: "warn", wait: "off", start: "busy", address: "busy" };
+const variants = {
+  silence: "bad",
+  view: "warn",
+  stop: "off",
+  lease: "warn",
+  wait: "off",
+  start: "busy",
+  address: "busy",
+};
 
 /** Its own page; the address can be sent to a colleague. */
 export function failoverHref({ id, role }: Pick<Failover, "id" | "role">): string {
@@ -35,7 +43,10 @@ export function Waterfall({ failover }: { readonly failover: Failover }) {
             <span class="what">{stepText(step)}</span>
             <span class="track" aria-hidden="true">
               {lengthMs !== null && (
-                <span class={`bar ${looks[what]}`} style={{ left: share(fromMs! - firstMs), width: share(lengthMs) }} />
+                <span
+                  class={`bar ${variants[what]}`}
+                  style={{ left: share(fromMs! - firstMs), width: share(lengthMs) }}
+                />
               )}
             </span>
             <span class="took">{untilMs === null && fromMs !== null ? "not finished" : spanText(lengthMs)}</span>

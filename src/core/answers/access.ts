@@ -23,7 +23,7 @@ export interface Credentials {
 }
 
 /** The action that a client requests. */
-export interface Wish {
+export interface AccessRequest {
   readonly needs: Access;
   /** Names or ids of the objects that it affects. */
   readonly group?: string;
@@ -49,9 +49,9 @@ export function userWith(
 }
 
 /** @throws MusterError MUSTER_FORBIDDEN with what the user may do, and who can change that */
-export function checkAccess(state: ClusterState, user: UserRecord, wish: Wish): void {
-  const role = Access[wish.needs] === Access.Operate ? roleMeant(state, wish) : null;
-  const isEnough = Access[user.access] >= Access[wish.needs];
+export function checkAccess(state: ClusterState, user: UserRecord, request: AccessRequest): void {
+  const role = Access[request.needs] === Access.Operate ? roleMeant(state, request) : null;
+  const isEnough = Access[user.access] >= Access[request.needs];
   const isOwn = user.access === "Full" || role === null || user.roles === null || user.roles.includes(roleOf(role));
   if (isEnough && isOwn) return;
   const may = { Read: "has read-only access", Operate: "may only start, stop and move roles", Full: "" }[user.access];
@@ -61,11 +61,11 @@ export function checkAccess(state: ClusterState, user: UserRecord, wish: Wish): 
     problem: isEnough ? `may not operate role '${role!.name}'` : may,
     change: isEnough
       ? `muster user set ${name} --roles ${quoteWord([...namesOfRoles(state, user)!, role!.name].join(","))}`
-      : `muster user set ${name} --access ${wish.needs.toLowerCase()}`,
+      : `muster user set ${name} --access ${request.needs.toLowerCase()}`,
   });
 }
 
-function roleMeant(state: ClusterState, { group, resource, volume }: Wish): GroupRecord | null {
+function roleMeant(state: ClusterState, { group, resource, volume }: AccessRequest): GroupRecord | null {
   if (volume !== undefined) return volumeNamed(state, volume)?.group ?? null;
   if (group !== undefined) return findGroup(state, group);
   return resource === undefined ? null : findGroup(state, findResource(state, resource).group);

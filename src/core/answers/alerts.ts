@@ -7,7 +7,7 @@ import { allAlerts, findAlert } from "../state/alerts.ts";
 import { compareText, foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
-import { contextOf } from "./looking.ts";
+import { contextOf } from "./query-context.ts";
 
 /** Read-only views of alerts. */
 

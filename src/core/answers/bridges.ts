@@ -2,10 +2,10 @@ import { UPLINK_PROBLEMS } from "../../model/bridges.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { bridgesOf, hasUplinkElsewhere, uplinkOn } from "../state/bridges.ts";
-import { machineOf } from "../state/machines.ts";
 import { isReadinessChecked } from "../state/readiness-digest.ts";
 import { readinessProblem } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
+import { vmOf } from "../state/vms.ts";
 import { nodeName } from "./describe.ts";
 
 /** For `status`: running guests whose bridge leads nowhere, also if no node is better off. Reads only. */
@@ -13,11 +13,11 @@ export function guestsWithoutNetwork(state: ClusterState): HealthLine[] {
   const { groups, groupRuntime, readiness, resourceRuntime } = state.tables;
   if (state.sight !== null || readiness.keys().every((node) => readiness.get(node)!.bridges === undefined)) return [];
   return groups.keys().flatMap((id) => {
-    const [machine, owner] = [machineOf(state, id), groupRuntime.get(id)?.owner ?? null];
-    if (machine === undefined || owner === null || !isReadinessChecked(machine)) return [];
-    if (resourceRuntime.get(machine.id)?.state !== "Online") return [];
-    const isCutOff = readinessProblem(state, machine, owner)?.isCutOff === true;
-    return bridgesOf(state, machine)
+    const [vm, owner] = [vmOf(state, id), groupRuntime.get(id)?.owner ?? null];
+    if (vm === undefined || owner === null || !isReadinessChecked(vm)) return [];
+    if (resourceRuntime.get(vm.id)?.state !== "Online") return [];
+    const isCutOff = readinessProblem(state, vm, owner)?.isCutOff === true;
+    return bridgesOf(state, vm)
       .flatMap((bridge) => {
         const hasBetterNode = hasUplinkElsewhere(state, bridge, owner);
         const uplink = uplinkOn(state, bridge, owner) ?? (isCutOff && hasBetterNode ? "noCarrier" : "up");

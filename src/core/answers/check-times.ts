@@ -10,12 +10,12 @@ import {
 } from "../../model/fault-times.ts";
 import type { PollIntervals } from "../../model/fault-times.ts";
 import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
-import { isMachine } from "../../model/machines.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { rbdImageOf } from "../../model/rbd.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { STORAGE_FAILOVER_MS } from "../../model/storage-outage.ts";
+import { isVm } from "../../model/vms.ts";
 import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import { resourceTypes } from "../state/resolve.ts";
 import { ClusterState } from "../state/state.ts";
@@ -27,7 +27,7 @@ import type { Unusable } from "./fault-reports.ts";
 /** From the moment it hangs; null = no check would notice. */
 export function hangNoticedMs(state: ClusterState, resource: ResourceRecord): number | null {
   // One unanswered request fails a machine.
-  if (isMachine(resource)) return intervalsOf(state, resource).isAliveMs + QEMU_SILENCE_MS;
+  if (isVm(resource)) return intervalsOf(state, resource).isAliveMs + QEMU_SILENCE_MS;
   const limitMs = checkLimitMs(resource, typeOf(state, resource));
   return limitMs === null ? null : failedAfterMs(state, resource, limitMs);
 }

@@ -1,7 +1,7 @@
 import type { CheckpointsView } from "../../model/checkpoints.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { versionOf, versionsOf } from "../state/checkpoint-versions.ts";
 import type { ClusterState } from "../state/state.ts";
 

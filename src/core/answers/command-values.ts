@@ -1,8 +1,8 @@
 import type { Declaration } from "../../model/commands/declaration.ts";
 import { commands } from "../../model/commands/index.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { readBag } from "../../model/commands/property-words.ts";
-import { bagsOf, typedLine } from "../../model/commands/words.ts";
+import { readBag } from "../../model/commands/property-syntax.ts";
+import { bagsOf, typedLine } from "../../model/commands/syntax.ts";
 import { commonProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import { builtInDurations } from "../../model/resource-types.ts";

@@ -45,8 +45,8 @@ import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state
 import { claimWaitOf } from "../storage/claims.ts";
 import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
-import { nowOf } from "./looking.ts";
 import { nameOfLastOwner, placementBits, quarantinedUntil, rulesOf } from "./placement.ts";
+import { nowOf } from "./query-context.ts";
 import { isolationReason, waitsForIsolatedNode } from "./resiliency.ts";
 import { pendingOfResource, pendingOfRole } from "./restart-pending.ts";
 import { groupAsSeen, nodeAsSeen, resourceAsSeen } from "./sight.ts";

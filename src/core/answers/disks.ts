@@ -2,7 +2,7 @@ import { copyOn, deviceOfCopy, nodeOfCopy } from "../../model/disk-ledger.ts";
 import { diskOf } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { replicationPath } from "../networks/traffic.ts";
 import { describeCopies, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { diskConsentOf } from "../state/disks.ts";

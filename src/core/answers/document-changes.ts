@@ -102,7 +102,7 @@ export function* changesToSliced(
       ...(yield* flatMapSliced(roles, running)),
       ...(deletes ? [...detachingDeleted(is, wanted), ...others.map(({ command }) => command)] : []),
     ],
-    others: others.map(({ words }) => words),
+    others: others.map(({ words: text }) => text),
   };
 }
 

@@ -1,6 +1,6 @@
 import { DOCUMENT_VERSION } from "../../model/cluster-document.ts";
 import type { ByName, ClusterDocument } from "../../model/cluster-document.ts";
-import { findProperty, lacksUnit, missingUnit, readBag } from "../../model/commands/property-words.ts";
+import { findProperty, lacksUnit, missingUnit, readBag } from "../../model/commands/property-syntax.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import { commonProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";

@@ -1,7 +1,7 @@
 import type { NodeExplanation, ResourceExplanation } from "../../model/explanations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { NodeView } from "../../model/views.ts";
-import { quoted, roughly } from "../context/words.ts";
+import { quoted, roughly } from "../context/text.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { findNode, findResource } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
@@ -10,7 +10,7 @@ import { voteOf } from "../votes/votes.ts";
 import { checkpointFact } from "./checkpoints.ts";
 import { describeNode, describeResource, nodeRow } from "./describe.ts";
 import { resourceAllows, WITH_A_MAJORITY } from "./explain.ts";
-import { untilMs } from "./looking.ts";
+import { untilMs } from "./query-context.ts";
 import { readinessFacts } from "./readiness.ts";
 
 /** Explains the state of nodes and resources. */

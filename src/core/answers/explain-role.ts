@@ -4,8 +4,8 @@ import { primaryOf } from "../state/instances.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { findGroup } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { explainGroup, inWords } from "./explain.ts";
-import { contextOf } from "./looking.ts";
+import { explainGroup, asText } from "./explain.ts";
+import { contextOf } from "./query-context.ts";
 import { describeRole } from "./roles.ts";
 
 const BY_SCORE = "The primary goes to the instance with the highest score, and never to one that declines.";
@@ -38,7 +38,7 @@ export function explainRole(state: ClusterState, name: string): Explanation {
       isOwner: true,
       canHost: true,
       obstacle: null,
-      reason: `${what} which is ${inWords(there.state)}${score === null ? "" : ` and ${describeScore(score)}`}`,
+      reason: `${what} which is ${asText(there.state)}${score === null ? "" : ` and ${describeScore(score)}`}`,
     };
   });
   const free = nodes.filter((node) => node.canHost && !node.isOwner).map((node) => node.node);

@@ -2,7 +2,7 @@ import type { ExplainedNode, ExplainedResource, Explanation } from "../../model/
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { UNSET } from "../../model/states.ts";
-import { areOrIs, duration, quoted, roughly } from "../context/words.ts";
+import { areOrIs, duration, quoted, roughly } from "../context/text.ts";
 import { nodesToGoTo, rankNodes } from "../placement/placement.ts";
 import { whyOnFailedAdapter } from "../roles/failed-adapter.ts";
 import { lastOwner } from "../state/last-owner.ts";
@@ -14,8 +14,8 @@ import type { ClusterState } from "../state/state.ts";
 import { changedFiles } from "./checkpoints.ts";
 import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from "./describe.ts";
 import { failoverTimeOf } from "./failover-time.ts";
-import { contextOf, untilMs } from "./looking.ts";
 import { ifNodeFails } from "./losses.ts";
+import { contextOf, untilMs } from "./query-context.ts";
 import { hasCheckedRole } from "./readiness.ts";
 import { explainResiliency } from "./resiliency.ts";
 import { stalledStorageOf } from "./stalled-storage.ts";
@@ -48,7 +48,7 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
           .join(" ")
       : view.state === "StateUnknown" && view.known !== null
         ? `'${group.name}': ${why}`
-        : `'${group.name}' is ${inWords(view.state)}${where}: ${why}`;
+        : `'${group.name}' is ${asText(view.state)}${where}: ${why}`;
   return {
     group: group.name,
     state: view.state,
@@ -73,12 +73,12 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
 export const WITH_A_MAJORITY =
   "As soon as a majority of the nodes is up, the cluster starts the stopped roles that are set to online.";
 
-export function inWords(state: string): string {
-  const words: Readonly<Record<string, string>> = {
+export function asText(state: string): string {
+  const labels: Readonly<Record<string, string>> = {
     PartialOnline: "partly online",
     StateUnknown: "in an unknown state",
   };
-  return words[state] ?? state.toLowerCase();
+  return labels[state] ?? state.toLowerCase();
 }
 
 function explainNodes(state: ClusterState, group: GroupRecord): ExplainedNode[] {
@@ -158,9 +158,9 @@ function changes(
     );
   }
   if (view.waitsFor.length > 0) {
-    const { lookAtMs } = groupRow(state, group.id);
+    const { lookAtMs: checkAtMs } = groupRow(state, group.id);
     sentences.push(`It starts when ${quoted(view.waitsFor)} ${areOrIs(view.waitsFor)} ready.`);
-    if (lookAtMs !== null) sentences.push(`The next check is in ${roughly(untilMs(state, lookAtMs))}.`);
+    if (checkAtMs !== null) sentences.push(`The next check is in ${roughly(untilMs(state, checkAtMs))}.`);
   }
   if (view.reason.rule === "by hand") sentences.push("It only starts when an administrator starts it.");
   if (view.queuedMoveTo !== null)

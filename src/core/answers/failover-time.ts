@@ -10,7 +10,7 @@ import { SERVED_BY_ADDRESS_ONLY } from "../../model/properties/health-checks.ts"
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { UNSET } from "../../model/states.ts";
 import type { FailoverTime } from "../../model/views.ts";
-import { quote, quoted } from "../context/words.ts";
+import { quote, quoted } from "../context/text.ts";
 import { whyNotFrozen } from "../roles/frozen-programs.ts";
 import { protectedResources, tenths } from "../roles/takeover-waits.ts";
 import { hypervisorOf, nodeNumber, nodeText } from "../state/cluster-properties.ts";

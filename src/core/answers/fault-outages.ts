@@ -32,7 +32,7 @@ import type { Unusable } from "./fault-reports.ts";
 import { trafficAfter, unusableAfter } from "./fault-reports.ts";
 import type { Fault, StorageAccess } from "./faults.ts";
 import { isLostForAll } from "./faults.ts";
-import { contextOf } from "./looking.ts";
+import { contextOf } from "./query-context.ts";
 import { directUsersOf, storageClientsByRole, storageText, volumeClientsOf } from "./shared-fates.ts";
 import { claimRank, claimTimeOf } from "./tie-break.ts";
 

@@ -5,7 +5,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
 import type { Route } from "../../model/routes.ts";
 import { WITNESS_TARGET } from "../../model/routes.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { allInterfaces, allNetworks, interfaceId } from "../networks/networks.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";

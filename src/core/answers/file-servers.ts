@@ -3,7 +3,7 @@ import { SHARE_GROUP_ID, SHARE_PROBLEMS } from "../../model/file-servers.ts";
 import type { Confirmation, FileServerView, Share, ShareView } from "../../model/file-servers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { fileServers, providersOf } from "../state/file-servers.ts";
 import { instancesOf, originalId } from "../state/instances.ts";
 import { groupOf } from "../state/resolve.ts";

@@ -8,7 +8,7 @@ import { compareText, foldName } from "../state/order.ts";
 import { findGroupSet } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupRow, nameOfProvider, resourcesOf } from "./describe.ts";
-import { contextOf } from "./looking.ts";
+import { contextOf } from "./query-context.ts";
 
 /** Group sets as people see them (Windows: properties of nodes, networks and sets, start order). */
 export function describeGroupSets(state: ClusterState): GroupSetView[] {

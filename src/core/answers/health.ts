@@ -4,7 +4,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { hasTurn } from "../../model/updates.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { allNetworks } from "../networks/networks.ts";
 import { interruptedProcedures } from "../operations/procedures.ts";
 import { allOperations } from "../operations/steps.ts";
@@ -33,7 +33,7 @@ export function describeHealth(
   state: ClusterState,
   risks: Risks | null,
   nodes: readonly NodeView[] = describeNodes(state),
-  groups: readonly GroupView[] = rolesInQuestion(state),
+  groups: readonly GroupView[] = relevantRoles(state),
 ): HealthView {
   const singlePoints = singlePointsOf(state);
   return {
@@ -48,7 +48,7 @@ export function describeHealth(
   };
 }
 
-function rolesInQuestion(state: ClusterState): GroupView[] {
+function relevantRoles(state: ClusterState): GroupView[] {
   const { groups, resourceRuntime } = state.tables;
   const isPlainlyOnline = (role: GroupRecord): boolean =>
     state.sight === null &&

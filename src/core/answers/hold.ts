@@ -2,7 +2,7 @@ import type { HoldView } from "../../model/views.ts";
 import { awayOnHold, clusterHold, holdInForceUntilMs, unheardOf } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
-import { untilMs } from "./looking.ts";
+import { untilMs } from "./query-context.ts";
 
 /** The hold of the cluster; null = there is none, and every node knows that. */
 export function describeHold(state: ClusterState): HoldView | null {

@@ -1,8 +1,8 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { KEY_PHASE_WORDS } from "../../model/keys.ts";
+import { KEY_PHASE_LABELS } from "../../model/keys.ts";
 import type { KeyRotation, KeysView } from "../../model/keys.ts";
-import { machinesOf } from "../networks/links.ts";
+import { hostsOf } from "../networks/links.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodeName } from "./describe.ts";
@@ -57,7 +57,7 @@ export function describeKeys(state: ClusterState): KeysView {
   const rotation = keyRotation(state);
   if (rotation === null) return { rotation: 0, phase: "done", waitingFor: [], behind: [] };
   const present = nodesInView(state);
-  const behind = machinesOf(state)
+  const behind = hostsOf(state)
     .map(({ id }) => id)
     .filter((node) => rotation.pending.includes(node) && !present.includes(node));
   return {
@@ -77,7 +77,7 @@ export function unfinishedRotation(state: ClusterState): HealthLine[] {
       command: `muster node start ${name}`,
     }));
   const waiting = waitingFor.length === 0 ? "" : ` Waiting for ${waitingFor.join(", ")}.`;
-  const text = `The rotation of keys is not complete: ${KEY_PHASE_WORDS[phase]}.${waiting}`;
+  const text = `The rotation of keys is not complete: ${KEY_PHASE_LABELS[phase]}.${waiting}`;
   return [{ text, command: "muster cluster rotate-keys" }];
 }
 

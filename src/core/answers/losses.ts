@@ -3,8 +3,8 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { ObstacleCode } from "../../model/reasons.ts";
 import { survivalOf } from "../../quorum/survival.ts";
-import { quote, quoted, quoteWhole } from "../context/words.ts";
-import { machinesOf } from "../networks/links.ts";
+import { quote, quoted, quoteWhole } from "../context/text.ts";
+import { hostsOf } from "../networks/links.ts";
 import { obstacleFor } from "../placement/eligibility.ts";
 import { clusterNumber, steppedMembers } from "../state/cluster-properties.ts";
 import { hasInstances, instancesOf, primaryOf, roleOf } from "../state/instances.ts";
@@ -18,9 +18,9 @@ import { whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, votingRules } from "../votes/votes.ts";
 import { groupRow, nodeName, nodeRow } from "./describe.ts";
 import { faultOf, isLostForAll } from "./faults.ts";
-import { contextOf } from "./looking.ts";
 import { linksOnOneCable, onlyOneNetwork } from "./one-network.ts";
 import { rehearse } from "./plan.ts";
+import { contextOf } from "./query-context.ts";
 import { readinessRisks } from "./readiness.ts";
 import { dependentsOf, storageText, witnessHost } from "./shared-fates.ts";
 import { acceptsRisk, storageRisks, wantedRoles } from "./storage-risks.ts";
@@ -282,9 +282,9 @@ function whyItStops(
   const members = steppedMembers(state).map(({ node }) => node);
   const absent = state.nodeIds().find((id) => !members.includes(id));
   // On one machine there are neither further nodes nor witnesses.
-  const isOfMachines = machinesOf(state).length > 0;
+  const hasHosts = hostsOf(state).length > 0;
   if (state.nodeIds().length === 1)
-    return { why: "it has no other node", command: isOfMachines ? "muster node token" : null };
+    return { why: "it has no other node", command: hasHosts ? "muster node token" : null };
   const host = witnessHost(state);
   if (host !== null && losses.length === 1 && losses[0] === host.node)
     return { why: `the witness is on ${host.text}, and is lost with it`, command: "muster witness set --help" };
@@ -296,7 +296,7 @@ function whyItStops(
     return { why: `${name} gave up its vote, because it is about to stop`, command: `muster node resume ${name}` };
   }
   const why = members.length === 2 ? "the other one alone has no majority" : "the others have no majority without it";
-  return isOfMachines && configuredWitness(state) === null
+  return hasHosts && configuredWitness(state) === null
     ? { why: `${why}. A witness would help`, command: "muster witness set --help" }
     : { why, command: "muster quorum show" };
 }

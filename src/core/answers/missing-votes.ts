@@ -1,6 +1,6 @@
 import type { QuorumExplanation } from "../../model/explanations.ts";
 import type { QuorumNodeView, QuorumView, QuorumWitnessView } from "../../model/views.ts";
-import { machinesOf } from "../networks/links.ts";
+import { hostsOf } from "../networks/links.ts";
 import type { Sight } from "../state/sight.ts";
 import type { ClusterState } from "../state/state.ts";
 import { knownOf, notKnownSince } from "./sight.ts";
@@ -111,7 +111,7 @@ function whatToDo(state: ClusterState, view: QuorumView, { absent: waited, empty
 /** null where all nodes are processes of one machine: these start again by themselves. */
 function startOf(state: ClusterState, { nodes }: QuorumView): string | null {
   const missing = nodes.filter((one) => !one.present).map((one) => one.node);
-  return machinesOf(state).length > 0 && missing.length > 0 ? `muster node start ${missing.join(" ")}` : null;
+  return hostsOf(state).length > 0 && missing.length > 0 ? `muster node start ${missing.join(" ")}` : null;
 }
 
 export function explainMissing(state: ClusterState, sight: Sight, view: QuorumView): QuorumExplanation {

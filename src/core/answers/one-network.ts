@@ -1,8 +1,8 @@
 import type { RiskLine } from "../../model/health.ts";
 import type { NetworkRecord } from "../../model/objects.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { quote } from "../context/words.ts";
-import { machinesOf, ownAddresses, placesIn } from "../networks/links.ts";
+import { quote } from "../context/text.ts";
+import { hostsOf, ownAddresses, placesIn } from "../networks/links.ts";
 import { allInterfaces, allNetworks, roleOf } from "../networks/networks.ts";
 import { networkAt } from "../networks/traffic.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -12,7 +12,7 @@ import { onlyCableOf } from "./shared-fates.ts";
 export function onlyOneNetwork(state: ClusterState): RiskLine | null {
   const networks = allNetworks(state);
   // Each node reports its adapters when it joins.
-  if (machinesOf(state).length < 2 || networks.length === 0) return null;
+  if (hostsOf(state).length < 2 || networks.length === 0) return null;
   const links = linksOf(state, networks);
   const working = links.filter((link) => link.every((network) => isWorking(state, network)));
   const [only, more] = working;
@@ -34,7 +34,7 @@ export function onlyOneNetwork(state: ClusterState): RiskLine | null {
 
 /** The risk that several links of a node only seem independent, as VLANs of one adapter do; null = there is none. */
 export function linksOnOneCable(state: ClusterState): RiskLine | null {
-  const found = machinesOf(state).flatMap(({ id, name, addresses = [] }) => {
+  const found = hostsOf(state).flatMap(({ id, name, addresses = [] }) => {
     if (addresses.length < 2 || !state.tables.routes.has(String(id))) return [];
     const cable = onlyCableOf(
       state,
@@ -54,7 +54,7 @@ export function linksOnOneCable(state: ClusterState): RiskLine | null {
 
 /** For each independent link the networks that it is in: nodes in different subnets have several. */
 function linksOf(state: ClusterState, networks: readonly NetworkRecord[]): readonly (readonly NetworkRecord[])[] {
-  const byPlace = (machinesOf(state)[0]?.addresses ?? []).map((_, place) =>
+  const byPlace = (hostsOf(state)[0]?.addresses ?? []).map((_, place) =>
     networks.filter((network) => placesIn(state, network).includes(place)),
   );
   // Two addresses in one network are one way.
@@ -71,7 +71,7 @@ function isWorking(state: ClusterState, { id }: NetworkRecord): boolean {
   const reached = allInterfaces(state).filter(
     (one) => one.network === id && interfaceRuntime.get(one.id)?.state === "Up",
   );
-  return 2 * new Set(reached.map(({ node }) => node)).size > machinesOf(state).length;
+  return 2 * new Set(reached.map(({ node }) => node)).size > hostsOf(state).length;
 }
 
 /** A network that could be used as well, as it is now. */
@@ -87,7 +87,7 @@ function nextLink(state: ClusterState, networks: readonly NetworkRecord[]): stri
 }
 
 function connectsAll(state: ClusterState, network: NetworkRecord, isV6: boolean): boolean {
-  const machines = machinesOf(state);
-  const addresses = ownAddresses(state, network, machines, isV6);
-  return addresses.size === machines.length && new Set(addresses.values()).size === machines.length;
+  const hosts = hostsOf(state);
+  const addresses = ownAddresses(state, network, hosts, isV6);
+  return addresses.size === hosts.length && new Set(addresses.values()).size === hosts.length;
 }

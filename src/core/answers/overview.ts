@@ -6,7 +6,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeNode, describeNodes } from "./describe.ts";
 import { describeHold } from "./hold.ts";
-import { nowOf } from "./looking.ts";
+import { nowOf } from "./query-context.ts";
 import { describeRole, describeRoles } from "./roles.ts";
 
 /** Everything at one glance, and what has changed since. Reads only. */

@@ -9,7 +9,7 @@ import { lastOwner } from "../state/last-owner.ts";
 import { compareText, foldName } from "../state/order.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import type { ClusterState } from "../state/state.ts";
-import { contextOf } from "./looking.ts";
+import { contextOf } from "./query-context.ts";
 
 /** Read-only views of fault domains, affinity rules, and their effect on roles and nodes. */
 

@@ -8,15 +8,15 @@ import { effectiveProperties } from "../../model/views.ts";
 import type { QuorumNodeView, QuorumView, QuorumWitnessView } from "../../model/views.ts";
 import { survivalOf } from "../../quorum/survival.ts";
 import type { Survival } from "../../quorum/survival.ts";
-import { areOrIs } from "../context/words.ts";
+import { areOrIs } from "../context/text.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodesWithoutWitness } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, votingRules, witnessState } from "../votes/votes.ts";
 import { nodeName, nodeRow } from "./describe.ts";
-import { nowOf } from "./looking.ts";
 import { explainMissing, quorumAsSeen } from "./missing-votes.ts";
+import { nowOf } from "./query-context.ts";
 import { witnessHost } from "./shared-fates.ts";
 
 /** The votes as people see them: who has one and why, and what can be lost next (Windows: quorum). Reads only. */

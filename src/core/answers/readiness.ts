@@ -5,7 +5,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../../model/volumes.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { peersOf } from "../placement/affinity.ts";
 import { whyNeverOn } from "../placement/obstacles.ts";
 import { startsAfter } from "../roles/start-order.ts";
@@ -18,7 +18,7 @@ import type { KnownProblem } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { nodeName, nodeRow } from "./describe.ts";
-import { contextOf, nowOf } from "./looking.ts";
+import { contextOf, nowOf } from "./query-context.ts";
 
 /** Readiness as people see it, and what a node has to check. Reads only. */
 

@@ -78,7 +78,7 @@ export class Rehearsal {
     this.#now = position?.clusterTimeMs ?? 0;
     this.#startMs = this.#now;
     this.#wall = position?.wallTimeMs ?? 0;
-    this.#pending = ordersUnderWay(state);
+    this.#pending = ordersInProgress(state);
     this.#there = state.tables.view.get(ONLY)?.members ?? [];
   }
 
@@ -240,7 +240,7 @@ export class Rehearsal {
         field: "node",
         problem: `${nodeName(this.#state, node)} is already up`,
       });
-    this.#goOnWith([...this.#there, this.#newLife(node)]);
+    this.#goOnWith([...this.#there, this.#newIncarnation(node)]);
   }
 
   /** At most one side may continue: the one with the votes, or the one that wins the witness. */
@@ -298,7 +298,7 @@ export class Rehearsal {
     }
     this.#stopped = false;
     // A node that had to stop returns as a new incarnation, with nothing running.
-    if (wasStopped) this.#there = present.map((member) => this.#newLife(member.node));
+    if (wasStopped) this.#there = present.map((member) => this.#newIncarnation(member.node));
     this.#changeView(how === "witness");
   }
 
@@ -359,7 +359,7 @@ export class Rehearsal {
     return this.#there.some((member) => member.node === node);
   }
 
-  #newLife(node: NodeId): Member {
+  #newIncarnation(node: NodeId): Member {
     this.#lives += 1;
     return { node, incarnation: (nodeRow(this.#state, node).incarnation ?? 0) + this.#lives };
   }
@@ -476,7 +476,7 @@ export class Rehearsal {
 }
 
 /** Orders that were given and whose answers are on their way. */
-function ordersUnderWay(state: ClusterState): Effect[] {
+function ordersInProgress(state: ClusterState): Effect[] {
   const migrations = state.tables.migrations.keys().flatMap((group) => unansweredOrders(state, group));
   return [...ordersToResources(state), ...ordersToLeftovers(state), ...migrations];
 }

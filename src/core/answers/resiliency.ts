@@ -1,11 +1,11 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
-import { duration, roughly } from "../context/words.ts";
-import { machineOf } from "../state/machines.ts";
+import { duration, roughly } from "../context/text.ts";
 import type { GroupRow, NodeRow } from "../state/records.ts";
 import { configuredPeriodMs, isIsolated, isolationOfRole, whyNotResilient } from "../state/resiliency.ts";
 import type { ClusterState } from "../state/state.ts";
-import { contextOf, untilMs } from "./looking.ts";
+import { vmOf } from "../state/vms.ts";
+import { contextOf, untilMs } from "./query-context.ts";
 
 /** Explains isolated nodes and their machines (docs/safety.md, "Isolated machines"). */
 
@@ -34,12 +34,12 @@ export function isolationReason(state: ClusterState, { id, reason }: NodeRow): R
 /** For "why": what the resiliency period does for the role. Empty if none is set, or it has no machine. */
 export function explainResiliency(state: ClusterState, group: GroupRecord): string[] {
   const periodMs = configuredPeriodMs(state, group);
-  const machine = periodMs === 0 ? undefined : machineOf(state, group.id);
-  if (machine === undefined) return [];
-  const why = whyNotResilient(state, machine);
+  const vm = periodMs === 0 ? undefined : vmOf(state, group.id);
+  if (vm === undefined) return [];
+  const why = whyNotResilient(state, vm);
   if (why !== null) return [`The resiliency period does not apply to it, because ${why}.`];
   const { owner } = contextOf(state).group(group.id);
-  const announcedMs = state.tables.resiliency.get(String(owner))?.periods[machine.id];
+  const announcedMs = state.tables.resiliency.get(String(owner))?.periods[vm.id];
   return [
     announcedMs === undefined
       ? "Its resiliency period is not in force yet."

@@ -10,7 +10,7 @@ import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { describeGroup, describeGroups, describeResource, describeResources, groupRow, withHold } from "./describe.ts";
 import { failoverTimeOf } from "./failover-time.ts";
-import { contextOf } from "./looking.ts";
+import { contextOf } from "./query-context.ts";
 
 /**
  * Roles as people see them: one that runs on several nodes is one role, whatever groups the core keeps for it. Reads

@@ -1,19 +1,19 @@
 import { parseAddress } from "../../model/addresses.ts";
 import { diskDrivers, diskOf, mountPointOf } from "../../model/disks.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
-import type { MachineNetwork } from "../../model/machines.ts";
-import { isMachine } from "../../model/machines.ts";
 import type { ResourceRecord, WitnessRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { CEPH_TARGET, WITNESS_TARGET } from "../../model/routes.ts";
 import type { Route } from "../../model/routes.ts";
+import type { VmNetwork } from "../../model/vms.ts";
+import { isVm } from "../../model/vms.ts";
 import { passesCoordinator, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/volumes.ts";
-import { machinesOf } from "../networks/links.ts";
+import { hostsOf } from "../networks/links.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { CEPH_CONFIGURATION, cephOf } from "../state/ceph.ts";
-import { runningSpecOf } from "../state/machines.ts";
 import { compareText, foldName } from "../state/order.ts";
 import { ClusterState } from "../state/state.ts";
+import { runningSpecOf } from "../state/vms.ts";
 import { sharedVolumes, usersOfVolume } from "../state/volumes.ts";
 import { configuredWitness } from "../votes/votes.ts";
 import { groupRow, nodeName } from "./describe.ts";
@@ -62,7 +62,7 @@ function targetsOf(state: ClusterState, resource: ResourceRecord): string[] {
   const ceph = cephOf(state, resource).map(({ configuration }) => CEPH_TARGET + (configuration ?? CEPH_CONFIGURATION));
   const disk = diskOf(resource);
   if (disk !== null) return diskDrivers[disk.driver].isSharedDevice ? [disk.id] : ceph;
-  const disks = isMachine(resource) ? (runningSpecOf(state, resource)?.disks ?? []) : [];
+  const disks = isVm(resource) ? (runningSpecOf(state, resource)?.disks ?? []) : [];
   return [...ceph, ...disks.flatMap(({ kind, source }) => (kind === "iscsi" ? [source] : []))];
 }
 
@@ -143,7 +143,7 @@ function hostsByAddress(state: ClusterState): ReadonlyMap<string, InnerHost> {
   const hosts = new Map<string, InnerHost>();
   const add = (addresses: readonly string[], host: InnerHost): void =>
     addresses.forEach((one) => hosts.set(parseAddress(one.split("/")[0]!)?.toString() ?? one.toLowerCase(), host));
-  for (const { id, addresses = [] } of machinesOf(state)) add(addresses, nodeHost(state, id));
+  for (const { id, addresses = [] } of hostsOf(state)) add(addresses, nodeHost(state, id));
   for (const { node, addresses, isLocal } of allInterfaces(state)) if (!isLocal) add(addresses, nodeHost(state, node));
   for (const id of state.tables.resources.keys()) {
     const resource = state.tables.resources.get(id)!;
@@ -155,8 +155,8 @@ function hostsByAddress(state: ClusterState): ReadonlyMap<string, InnerHost> {
 }
 
 /** None unless the resource is a virtual machine. */
-export function guestAdaptersOf(state: ClusterState, resource: ResourceRecord): readonly MachineNetwork[] {
-  return isMachine(resource) ? (runningSpecOf(state, resource)?.networks ?? []) : [];
+export function guestAdaptersOf(state: ClusterState, resource: ResourceRecord): readonly VmNetwork[] {
+  return isVm(resource) ? (runningSpecOf(state, resource)?.networks ?? []) : [];
 }
 
 function nodeHost(state: ClusterState, node: NodeId): InnerHost {
@@ -186,7 +186,7 @@ export function innerHostOfWitness(
 ): InnerHost | null {
   const server = witnessServerOf(witness);
   // On the node itself, its name often resolves to a loopback address.
-  const named = machinesOf(state).find(({ name }) => foldName(name) === foldName(server ?? ""));
+  const named = hostsOf(state).find(({ name }) => foldName(name) === foldName(server ?? ""));
   if (named !== undefined) return nodeHost(state, named.id);
   const serving = witness.kind === "fileShare" ? mountedAt(state, `${witness.properties["SharePath"]}/`) : undefined;
   if (serving !== undefined) return roleHost(state, serving.group);

@@ -10,11 +10,11 @@ import type {
   ReasonView,
   ResourceView,
 } from "../../model/views.ts";
-import { roughly } from "../context/words.ts";
+import { roughly } from "../context/text.ts";
 import type { Sight } from "../state/sight.ts";
 import type { ClusterState } from "../state/state.ts";
 import { knownWeights } from "../votes/votes.ts";
-import { nowOf } from "./looking.ts";
+import { nowOf } from "./query-context.ts";
 
 /**
  * A node without a majority must not present its state as current, because other nodes may have changed it. It reports

@@ -1,9 +1,9 @@
 import { diskOf } from "../../model/disks.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
-import { runningSpecOf } from "../state/machines.ts";
 import { isStalled, lacksStorage, stalledResources } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";
+import { runningSpecOf } from "../state/vms.ts";
 import { nodeName } from "./describe.ts";
 
 /** Storage that does not answer, as people see it. Reads only. */

@@ -4,7 +4,7 @@ import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import { passesCoordinator } from "../../model/volumes.ts";
-import { quote, quoted, quoteWhole } from "../context/words.ts";
+import { quote, quoted, quoteWhole } from "../context/text.ts";
 import type { DataPath } from "../networks/traffic.ts";
 import { allowedNetworks, linkNetworks, pathOver, replicationPath, volumePathOf } from "../networks/traffic.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";

@@ -13,7 +13,7 @@ import { hasStalled, lacksStorage, stalledResources } from "../state/stalled-sto
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes, usersOfVolume, volumeStateOn } from "../state/volumes.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
-import { contextOf } from "./looking.ts";
+import { contextOf } from "./query-context.ts";
 
 /**
  * Decides whether a role waits for storage that does not answer, or leaves its node. A failover costs the role its

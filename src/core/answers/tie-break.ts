@@ -13,7 +13,7 @@ import { wantsAnything } from "../state/wanted.ts";
 import { whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness } from "../votes/votes.ts";
 import { groupRow } from "./describe.ts";
-import { contextOf } from "./looking.ts";
+import { contextOf } from "./query-context.ts";
 
 /** Which half of a cluster should get the vote of the witness (docs/safety.md, "The tie-break"). */
 

@@ -3,17 +3,17 @@ import { passesCoordinator } from "../../model/volumes.ts";
 import type { VolumeNetwork } from "../../model/volumes.ts";
 import { roleOf } from "../networks/networks.ts";
 import { networkAt, volumePathOf } from "../networks/traffic.ts";
-import { machineOf, runningSpecOf } from "../state/machines.ts";
 import { sortedText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { vmOf, runningSpecOf } from "../state/vms.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 
 /** One entry for each volume on a disk and each network that it may use. A routed link has several. */
 export function describeVolumeNetworks(state: ClusterState): VolumeNetwork[] {
   const { groups } = state.tables;
   const guests = groups.keys().flatMap((id) => {
-    const machine = machineOf(state, id);
-    const adapters = machine === undefined ? [] : (runningSpecOf(state, machine)?.networks ?? []);
+    const vm = vmOf(state, id);
+    const adapters = vm === undefined ? [] : (runningSpecOf(state, vm)?.networks ?? []);
     return adapters.map(({ bridge }) => ({ role: groups.get(id)!.name, bridge }));
   });
   return sharedVolumes(state).flatMap(({ name: volume, engine, server }) => {

@@ -3,7 +3,7 @@ import type { HealthLine } from "../../model/health.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { passesCoordinator, volumeNameOf, volumePath } from "../../model/volumes.ts";
 import type { VolumeNodeView, VolumeView } from "../../model/volumes.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { volumePaths } from "../networks/traffic.ts";
 import type { DataPath } from "../networks/traffic.ts";
 import { awaitedVolume } from "../roles/volumes.ts";
@@ -23,7 +23,7 @@ import { volumeAccessOf, volumeNamed } from "../state/volumes.ts";
 import type { SharedVolume } from "../state/volumes.ts";
 import { byName, describeGroup, nodeName } from "./describe.ts";
 import { describeFallbacks } from "./fallbacks.ts";
-import { contextOf } from "./looking.ts";
+import { contextOf } from "./query-context.ts";
 
 /** Shared volumes as people see them. Reads only. */
 

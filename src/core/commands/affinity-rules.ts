@@ -8,7 +8,7 @@ import { AFFINITY_GROUPS_MAX, AFFINITY_RULES_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, findGroup, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { renamed, sayChanged } from "./handler.ts";
+import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { refuseCycles } from "./start-cycles.ts";
 
@@ -36,7 +36,7 @@ function createAffinityRule({ state, stamp }: Configuring, command: CommandOf<"a
   };
   state.tables.affinityRules.put(rule.id, rule);
   refuseCycles(state, rule.groups, "groups");
-  return said(`Affinity rule '${rule.name}' was created.`, rule.groups);
+  return logged(`Affinity rule '${rule.name}' was created.`, rule.groups);
 }
 
 function setAffinityRule({ state }: Configuring, command: CommandOf<"affinity.set">): Reaction {
@@ -51,7 +51,7 @@ function setAffinityRule({ state }: Configuring, command: CommandOf<"affinity.se
   };
   state.tables.affinityRules.put(rule.id, rule);
   refuseCycles(state, rule.groups, "groups");
-  return said(`Affinity rule '${before.name}' was changed.${renamed(before.name, rule.name)}`, [
+  return logged(`Affinity rule '${before.name}' was changed.${renamed(before.name, rule.name)}`, [
     ...before.groups,
     ...rule.groups,
   ]);
@@ -60,7 +60,7 @@ function setAffinityRule({ state }: Configuring, command: CommandOf<"affinity.se
 function deleteAffinityRule({ state }: Configuring, command: CommandOf<"affinity.delete">): Reaction {
   const rule = findAffinityRule(state, command.rule);
   state.tables.affinityRules.remove(rule.id);
-  return said(`Affinity rule '${rule.name}' was deleted.`, rule.groups);
+  return logged(`Affinity rule '${rule.name}' was deleted.`, rule.groups);
 }
 
 /** A group that is deleted leaves its rules; the rules stay, also empty ones. */
@@ -103,9 +103,9 @@ function checkFlag(value: unknown, field: string): boolean {
 }
 
 /** A role that waited because of a rule may be able to start now. */
-function said(text: string, members: readonly GroupId[]): Reaction {
+function logged(text: string, members: readonly GroupId[]): Reaction {
   return (context) => {
-    sayChanged(context, null, text);
+    logChanged(context, null, text);
     context.touchWaiting();
     touchRuleMembers(context, members);
     return null;

@@ -12,7 +12,7 @@ import { ALERTS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { renamed, sayChanged } from "./handler.ts";
+import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /** Commands on alerts. src/core/state/alerts.ts decides which node sends which events. */
@@ -39,7 +39,7 @@ function createAlert({ state, stamp }: Configuring, command: CommandOf<"alert.cr
   };
   state.tables.alerts.put(alert.id, alert);
   return (context) => {
-    sayChanged(
+    logChanged(
       context,
       null,
       `Alert '${alert.name}' was added. Events of level ${alert.level} and worse are sent to it.`,
@@ -61,7 +61,7 @@ function setAlert({ state, stamp }: Configuring, command: CommandOf<"alert.set">
   };
   state.tables.alerts.put(alert.id, alert);
   return (context) => {
-    sayChanged(context, null, `Alert '${before.name}' was changed.${renamed(before.name, alert.name)}`);
+    logChanged(context, null, `Alert '${before.name}' was changed.${renamed(before.name, alert.name)}`);
     return null;
   };
 }
@@ -70,7 +70,7 @@ function deleteAlert({ state }: Configuring, command: CommandOf<"alert.delete">)
   const { id, name } = findAlert(state, command.alert);
   state.tables.alerts.remove(id);
   return (context) => {
-    sayChanged(context, null, `Alert '${name}' was deleted.`);
+    logChanged(context, null, `Alert '${name}' was deleted.`);
     return null;
   };
 }

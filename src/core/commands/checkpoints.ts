@@ -10,13 +10,13 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { writeSize } from "../../model/sizes.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { rollbackTarget, versionOf, versionsOf, withNewVersion } from "../state/checkpoint-versions.ts";
 import { TEXT_LENGTH_MAX } from "../state/limits.ts";
 import { findNode, findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { runningHandlers } from "./running.ts";
 
@@ -144,7 +144,7 @@ function rollBack(configuring: Configuring, command: CommandOf<"resource.rollbac
     `${versionOf(files.saved!)}. The replaced files remain as version ${versionOf(record.saved!)}.`;
   return (context) => {
     const group = groupOf(state, resource);
-    sayChanged(context, group.name, note, resource.name);
+    logChanged(context, group.name, note, resource.name);
     const copy = whyCopyForbidsStop(state, group);
     if (copy !== null) return `${note} They take effect at its next start, not now: ${copy}.`;
     restart(context);

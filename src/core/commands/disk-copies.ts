@@ -5,7 +5,7 @@ import { DRBD_ID, DRBD_PORTS } from "../../model/drbd.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { touchWaitingGroups } from "../inputs/view.ts";
 import { findNetworks } from "../networks/traffic.ts";
 import { retryDrains } from "../nodes/drain.ts";
@@ -17,7 +17,7 @@ import { diskRecord } from "../state/disks.ts";
 import { findNode, findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { addDisk, newUuid } from "./disks.ts";
-import { NO_REACTION, sayChanged } from "./handler.ts";
+import { NO_REACTION, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { beginOperation } from "./operations.ts";
 import { resourcesHandlers } from "./resources.ts";
@@ -139,7 +139,7 @@ function chooseCopy({ state }: Configuring, command: CommandOf<"disk.choose">): 
   allowTakeOver(state, disk.id);
   return (context) => {
     const text = `Disk '${resource.name}' continues with the copy on ${nodeOfCopy(copy)}.`;
-    sayChanged(context, groupOf(state, resource).name, text, resource.name);
+    logChanged(context, groupOf(state, resource).name, text, resource.name);
     followList(context, before);
     const { owner } = context.group(resource.group);
     if (owner !== null) retryWhenReady(context, resource, owner);

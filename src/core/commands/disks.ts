@@ -11,7 +11,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { touchRolesOf } from "../storage/claims.ts";
 import { groupsHandlers } from "./groups.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { resourcesHandlers } from "./resources.ts";
 
@@ -99,7 +99,7 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
     const what = format === true ? "formatted" : "taken from its holder";
     const allowed = withdraw === true ? "may no longer be formatted or taken over" : `may be ${what}`;
     const text = `Disk '${resource.name}' ${allowed} at its next start.`;
-    sayChanged(context, groupOf(state, resource).name, text, resource.name);
+    logChanged(context, groupOf(state, resource).name, text, resource.name);
     return null;
   };
 }

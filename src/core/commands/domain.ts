@@ -4,7 +4,7 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import { isSealed } from "../../model/secrets.ts";
 import { requireBag, requireText } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 export const domainHandlers = { "domain.record": recordDomain } satisfies Partial<Handlers>;
@@ -17,11 +17,11 @@ function recordDomain({ state }: Configuring, command: CommandOf<"domain.record"
   state.tables.cluster.put(ONLY, after === undefined ? cluster : { ...cluster, domain: after });
   return (context) => {
     if (before === undefined && after !== undefined)
-      sayChanged(context, null, `The cluster joined the domain ${after.domain} as ${after.account}.`);
+      logChanged(context, null, `The cluster joined the domain ${after.domain} as ${after.account}.`);
     else if (before !== undefined && after === undefined)
-      sayChanged(context, null, `The cluster left the domain ${before.domain}.`);
+      logChanged(context, null, `The cluster left the domain ${before.domain}.`);
     else if (before?.password !== after?.password)
-      sayChanged(context, null, "The password of the cluster's domain account was changed.");
+      logChanged(context, null, "The password of the cluster's domain account was changed.");
     return null;
   };
 }

@@ -2,7 +2,7 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import type { FaultDomainRecord, GroupRecord } from "../../model/objects.ts";
 import { clusterProperties, groupProperties, nodeProperties } from "../../model/properties.ts";
 import { FaultDomainType } from "../../model/states.ts";
-import { areOrIs } from "../context/words.ts";
+import { areOrIs } from "../context/text.ts";
 import { changeAddresses } from "../networks/links.ts";
 import { findFaultDomain, insideOf, named } from "../placement/fault-domains.ts";
 import { FAULT_DOMAINS_MAX, TEXT_LENGTH_MAX } from "../state/limits.ts";
@@ -10,7 +10,7 @@ import { foldName } from "../state/order.ts";
 import { checkName, findNode, mergeProperties, requireText, withProperty } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
-import { renamed, sayChanged } from "./handler.ts";
+import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /** Commands on fault domains (Windows: fault domains), and the location of nodes. They move nothing that runs. */
@@ -35,7 +35,7 @@ function createFaultDomain({ state, stamp }: Configuring, command: CommandOf<"fa
     description: checkText(command.description ?? "", "description"),
   };
   state.tables.faultDomains.put(domain.id, domain);
-  return said(`Fault domain '${domain.name}' was created.`);
+  return logged(`Fault domain '${domain.name}' was created.`);
 }
 
 function setFaultDomain({ state }: Configuring, command: CommandOf<"faultdomain.set">): Reaction {
@@ -49,7 +49,7 @@ function setFaultDomain({ state }: Configuring, command: CommandOf<"faultdomain.
   };
   state.tables.faultDomains.put(domain.id, domain);
   if (before.type === "Site" && domain.name !== before.name) renameSite(state, before.name, domain.name);
-  return said(`Fault domain '${before.name}' was changed.${renamed(before.name, domain.name)}`);
+  return logged(`Fault domain '${before.name}' was changed.${renamed(before.name, domain.name)}`);
 }
 
 function deleteFaultDomain({ state }: Configuring, command: CommandOf<"faultdomain.delete">): Reaction {
@@ -69,7 +69,7 @@ function deleteFaultDomain({ state }: Configuring, command: CommandOf<"faultdoma
       users: `it is the PreferredSite of ${preferring.join(", ")}`,
     });
   state.tables.faultDomains.remove(domain.id);
-  return said(`Fault domain '${domain.name}' was deleted.`);
+  return logged(`Fault domain '${domain.name}' was deleted.`);
 }
 
 /** Properties of a node, and its fault domain. */
@@ -91,7 +91,7 @@ export function setNode({ state }: Configuring, command: CommandOf<"node.set">):
     ...(domain === undefined ? {} : { faultDomain: domain }),
   });
   const where = addresses === null ? "" : ` The other nodes now reach it at ${addresses.join(", ")}.`;
-  return said(`The node ${before.name} was changed.${where}`);
+  return logged(`The node ${before.name} was changed.${where}`);
 }
 
 /** A PreferredSite that does not exist would be passed over silently: it is refused instead. */
@@ -172,9 +172,9 @@ function prefers(properties: GroupRecord["properties"], site: string): boolean {
 }
 
 /** Roles that waited for a node may find one now. */
-function said(text: string): Reaction {
+function logged(text: string): Reaction {
   return (context) => {
-    sayChanged(context, null, text);
+    logChanged(context, null, text);
     context.touchWaiting();
     return null;
   };

@@ -2,12 +2,12 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, GroupSetRecord } from "../../model/objects.ts";
 import { groupSetProperties, numberPropertyOf } from "../../model/properties.ts";
-import { quoted } from "../context/words.ts";
+import { quoted } from "../context/text.ts";
 import { GROUP_SETS_MAX } from "../state/limits.ts";
 import { foldName, sortedText } from "../state/order.ts";
 import { checkName, findGroup, findGroupSet, mergeProperties } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { nameOf, refuseCycles } from "./start-cycles.ts";
 
@@ -72,7 +72,7 @@ function putSet(
   state.tables.groupSets.put(set.id, set);
   refuseCycles(state, [set.id, ...before.groups], "startsAfter");
   return (context) => {
-    sayChanged(context, null, text);
+    logChanged(context, null, text);
     for (const id of [...before.groups, ...set.groups, ...state.groupIdsWaitingFor(set.id)]) context.touched.add(id);
     return null;
   };
@@ -91,7 +91,7 @@ function deleteGroupSet({ state }: Configuring, command: CommandOf<"groupset.del
   // The groups of a global set now wait for the other global sets.
   refuseCycles(state, set.groups, "set");
   return (context) => {
-    sayChanged(context, null, `Group set '${set.name}' was deleted.`);
+    logChanged(context, null, `Group set '${set.name}' was deleted.`);
     for (const id of [...set.groups, ...state.groupIdsWaitingFor(set.id)]) context.touched.add(id);
     return null;
   };

@@ -4,7 +4,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { GroupType } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoted } from "../context/words.ts";
+import { quote, quoted } from "../context/text.ts";
 import { endCopy } from "../roles/leftovers.ts";
 import { forgetMigration } from "../roles/migration.ts";
 import { forgetPlacement } from "../roles/placing.ts";
@@ -21,7 +21,7 @@ import { groupWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { leaveAffinityRules } from "./affinity-rules.ts";
 import { checkPreferredSite } from "./fault-domains.ts";
 import { checkProviders, forgetInStartOrder } from "./group-sets.ts";
-import { renamed, sayChanged } from "./handler.ts";
+import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { refuseCycles } from "./start-cycles.ts";
 import { leaveUsers } from "./users.ts";
@@ -50,7 +50,7 @@ function createGroup({ state, stamp }: Configuring, command: CommandOf<"group.cr
   };
   state.tables.groups.put(group.id, group);
   return (context) => {
-    sayChanged(context, group.name, `Role '${group.name}' was created.`);
+    logChanged(context, group.name, `Role '${group.name}' was created.`);
     context.setGroup(group.id, {});
     context.touched.add(group.id);
     if (mayBalance(state, group)) rebalanceRegularly(context);
@@ -83,7 +83,7 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
   return (context) => {
     for (const disk of ofPrimary.filter(({ name }) => disks.includes(name))) forgetResource(context, primary!, disk);
     forgetGroup(context, group, resources, set);
-    sayChanged(context, group.name, `Role '${group.name}' was deleted.`);
+    logChanged(context, group.name, `Role '${group.name}' was deleted.`);
     return disks.length === 0 ? null : `Returned to ${AVAILABLE_STORAGE}, with the data on it: ${quoted(disks)}.`;
   };
 }
@@ -147,17 +147,17 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
   for (const field of ["instances", "name"] as const)
     if (group[field] !== before[field]) refuseCycles(state, [group.id], field);
   return (context) => {
-    const cause = sayChanged(
+    const cause = logChanged(
       context,
       group.name,
       `Role '${before.name}' was changed.${renamed(before.name, group.name)}`,
     );
     if (groupWantedOnline(before) !== groupWantedOnline(group)) {
-      const wish = groupWantedOnline(group) ? "online" : "offline";
+      const wanted = groupWantedOnline(group) ? "online" : "offline";
       if (groupWantedOnline(group)) askForStart(context, group);
       context.setGroup(group.id, {
         cause,
-        reason: context.reason(`asked ${wish}`, `An administrator set it to ${wish}.`),
+        reason: context.reason(`asked ${wanted}`, `An administrator set it to ${wanted}.`),
       });
     }
     context.touched.add(group.id);

@@ -22,7 +22,7 @@ export type Handlers = {
   readonly [Verb in Command["verb"]]: (configuring: Configuring, command: CommandOf<Verb>) => Reaction;
 };
 
-export function sayChanged(
+export function logChanged(
   context: StepContext,
   group: string | null,
   text: string,

@@ -3,7 +3,7 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoted } from "../context/words.ts";
+import { quote, quoted } from "../context/text.ts";
 import { noteAddition } from "../roles/additions.ts";
 import {
   copyOfGroup,

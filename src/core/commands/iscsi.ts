@@ -4,7 +4,7 @@ import { checkChapUser, checkDiskSize, checkIqn, checkIscsiName, checkLun, MUTUA
 import { ISCSI_TARGET_SERVER, readIscsiSettings, writeIscsiSettings } from "../../model/iscsi.ts";
 import type { IscsiDisk, IscsiSettings, IscsiTarget } from "../../model/iscsi.ts";
 import { writeSize } from "../../model/sizes.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { iscsiServers } from "../state/iscsi.ts";
 import { findGroup } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";

@@ -3,12 +3,12 @@ import { JOIN_TOKENS_PREFIX, KEY_PHASES } from "../../model/keys.ts";
 import type { KeyRotation, KeyStep } from "../../model/keys.ts";
 import type { NodeRecord } from "../../model/objects.ts";
 import { isSealed } from "../../model/secrets.ts";
-import { machinesOf } from "../networks/links.ts";
+import { hostsOf } from "../networks/links.ts";
 import { findNode, requireBag } from "../state/resolve.ts";
 import { replaceSealed } from "../state/sealed-values.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
-import { NO_REACTION, sayChanged } from "./handler.ts";
+import { NO_REACTION, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /** The rotation of keys as the log records it. core/answers/keys.ts decides what each node does next. */
@@ -21,13 +21,13 @@ export const keysHandlers = {
 const isHash = (value: unknown): boolean => typeof value === "string" && /^[0-9a-f]{64}$/.test(value);
 
 function requestRotation({ state }: Configuring): Reaction {
-  const machines = machinesOf(state);
-  if (machines.length === 0)
+  const hosts = hostsOf(state);
+  if (hosts.length === 0)
     throw new MusterError("MUSTER_KEYS_UNAVAILABLE", {
       problem: "all nodes of this cluster share one directory on one machine",
       next: "Make a backup, and restore it into a new cluster: muster cluster restore FILE --key KEY",
     });
-  const unknown = machines.find(({ machine }) => machine === undefined)?.name;
+  const unknown = hosts.find(({ machine: fingerprint }) => fingerprint === undefined)?.name;
   if (unknown !== undefined)
     throw new MusterError("MUSTER_KEYS_UNAVAILABLE", {
       problem: `${unknown} has not been up since the upgrade, so it could not prove who it is`,
@@ -41,9 +41,9 @@ function requestRotation({ state }: Configuring): Reaction {
   const keys: KeyRotation = { number, phase: "requested", id: "", generation, pending: [], lastRemovalMs };
   state.tables.cluster.put(ONLY, { ...cluster, keys });
   return (context) => {
-    const down = machines.filter(({ id }) => context.node(id).state === "Down").map(({ name }) => name);
+    const down = hosts.filter(({ id }) => context.node(id).state === "Down").map(({ name }) => name);
     const later = down.length === 0 ? "" : ` Nodes that are down fetch them when they start: ${down.join(", ")}.`;
-    sayChanged(context, null, `The keys of the cluster are being replaced.${later}`);
+    logChanged(context, null, `The keys of the cluster are being replaced.${later}`);
     return null;
   };
 }
@@ -95,7 +95,7 @@ function advance(state: ClusterState, rotation: KeyRotation): Reaction {
       state.tables.keys.remove(key);
   if (phase !== "done") return NO_REACTION;
   return (context) => {
-    sayChanged(context, null, "The keys of the cluster were replaced. The old ones are no longer accepted.");
+    logChanged(context, null, "The keys of the cluster were replaced. The old ones are no longer accepted.");
     return null;
   };
 }

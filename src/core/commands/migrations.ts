@@ -5,11 +5,11 @@ import type { MigrationKind } from "../../model/migrations.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { OPERATION_OUTCOMES } from "../../model/operations.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { allOperations } from "../operations/steps.ts";
 import { whyNotMigrated } from "../roles/migration-obstacles.ts";
-import { machineOf, runningSpecOf } from "../state/machines.ts";
 import { requireText } from "../state/resolve.ts";
+import { vmOf, runningSpecOf } from "../state/vms.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { addOperation, closeOperation } from "./operations.ts";
@@ -35,26 +35,25 @@ function recordMigration(configuring: Configuring, command: CommandOf<"migration
 }
 
 /**
- * Refuses a move of a running machine that cannot be made in the way that was asked for. A guest with a shared disk is
+ * Refuses a move of a running VM that cannot be made in the way that was asked for. A guest with a shared disk is
  * shut down only on request, because its guest cluster would fail over.
  *
  * @throws MusterError MUSTER_MIGRATION_IMPOSSIBLE, MUSTER_INVALID_ARGUMENT
  */
 export function refuseMigration(context: StepContext, group: GroupRecord, to: NodeId, asked?: MigrationKind): void {
   const { state } = context;
-  const machine = machineOf(state, group.id);
+  const vm = vmOf(state, group.id);
   if (asked !== undefined && !MIGRATION_KINDS.includes(asked))
     throw invalid("migration", `one of ${MIGRATION_KINDS.join(", ")} is required`);
-  if (asked !== undefined && machine === undefined)
-    throw invalid("migration", `'${group.name}' is not a virtual machine`);
-  if (machine === undefined || context.resource(machine.id).state !== "Online") return;
-  const hasSharedDisk = runningSpecOf(state, machine)?.disks.some(({ kind }) => kind === "iscsi") === true;
+  if (asked !== undefined && vm === undefined) throw invalid("migration", `'${group.name}' is not a virtual machine`);
+  if (vm === undefined || context.resource(vm.id).state !== "Online") return;
+  const hasSharedDisk = runningSpecOf(state, vm)?.disks.some(({ kind }) => kind === "iscsi") === true;
   const kind = asked ?? (hasSharedDisk ? "live" : null);
-  const reason = kind === null ? null : whyNotMigrated(state, machine, kind, to);
+  const reason = kind === null ? null : whyNotMigrated(state, vm, kind, to);
   if (reason === null) return;
   const [role, node] = [quote(group.name), context.nodeName(to)];
   const command =
-    whyNotMigrated(state, machine, "quick", to) === null
+    whyNotMigrated(state, vm, "quick", to) === null
       ? `muster role move ${role} --to ${node} --migration quick`
       : `muster role move ${role} --to ${node} --migration restart`;
   throw new MusterError("MUSTER_MIGRATION_IMPOSSIBLE", { name: group.name, kind: kind!, reason, command });

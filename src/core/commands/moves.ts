@@ -4,7 +4,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { StepContext } from "../context/context.ts";
 import { lockedResources } from "../context/status-bits.ts";
-import { quoted } from "../context/words.ts";
+import { quoted } from "../context/text.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { whyCompanionStays, whyLocked } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
@@ -52,22 +52,22 @@ export function moveAsAsked(
   flags: MoveFlags,
 ): string | null {
   const { owner, movingTo } = context.group(group.id);
-  const wished = node === undefined ? null : findNode(context.state, node);
-  if (wished !== null && wished.id === owner) return alreadyThere(context, group, wished.name, flags);
-  if (wished !== null && wished.id === movingTo)
-    return `${titleOf(context.state, group)} is already moving to ${wished.name}.`;
+  const requested = node === undefined ? null : findNode(context.state, node);
+  if (requested !== null && requested.id === owner) return alreadyThere(context, group, requested.name, flags);
+  if (requested !== null && requested.id === movingTo)
+    return `${titleOf(context.state, group)} is already moving to ${requested.name}.`;
   refuseUnheardOwner(context.state, group, unheardOwner(context.state, group.id));
-  if (wished !== null) {
-    const problem = whyNot(context, group, wished.id, flags);
+  if (requested !== null) {
+    const problem = whyNot(context, group, requested.id, flags);
     if (problem !== null)
       throw new MusterError("MUSTER_NODE_NOT_AVAILABLE", {
         field: "node",
-        node: wished.name,
+        node: requested.name,
         group: group.name,
-        reason: `${wished.name} ${problem}`,
+        reason: `${requested.name} ${problem}`,
       });
   }
-  const to = wished?.id ?? bestNode(context, group, owner, flags);
+  const to = requested?.id ?? bestNode(context, group, owner, flags);
   if (to === null)
     throw new MusterError("MUSTER_NO_NODE_AVAILABLE", { group: group.name, reason: whyNowhere(context, group, owner) });
   const copy = whyCopyForbidsMove(context, group, to, flags);
@@ -76,7 +76,7 @@ export function moveAsAsked(
   const [locked] = flags.ignoreLocked === true ? [] : lockedResources(context, group);
   if (locked !== undefined && flags.queue !== true)
     throw new MusterError("MUSTER_RESOURCE_LOCKED", { name: locked.name });
-  if (locked !== undefined) return queueMove(context, group, { to: wished?.id ?? null, flags });
+  if (locked !== undefined) return queueMove(context, group, { to: requested?.id ?? null, flags });
   const companions = companionsOf(context, group, flags);
   const held =
     flags.ignoreLocked === true

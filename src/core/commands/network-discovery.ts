@@ -5,8 +5,8 @@ import { networkProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { NetworkRole } from "../../model/states.ts";
 import { parseSubnet } from "../../model/subnets.ts";
-import { lookAtNetworksAgain } from "../inputs/connectivity.ts";
-import { newDuplicates, sayDuplicate } from "../networks/address-holders.ts";
+import { recheckNetworks } from "../inputs/connectivity.ts";
+import { newDuplicates, logDuplicate } from "../networks/address-holders.ts";
 import { allInterfaces, allNetworks, interfaceId } from "../networks/networks.ts";
 import { adaptersChanged } from "../roles/failed-adapter.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
@@ -19,7 +19,7 @@ import {
 import { compareText, foldName, sortedText } from "../state/order.ts";
 import { findNode, requireText, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /**
@@ -50,10 +50,10 @@ function discoverNetworks({ state, stamp }: Configuring, command: CommandOf<"net
   const change = settle(state, `${stamp.epoch}.${stamp.index}`, [...others.map(knownAdapter), ...found]);
   const adapters = found.map(({ record }) => record.adapter).join(", ");
   const text = found.length === 0 ? `${node.name} has no adapters.` : `${node.name} has adapters ${adapters}.`;
-  const say = said(change, text);
+  const reaction = logged(change, text);
   return (context) => {
-    for (const one of duplicates) sayDuplicate(context, node, one);
-    const note = say(context);
+    for (const one of duplicates) logDuplicate(context, node, one);
+    const note = reaction(context);
     if (change.changed) adaptersChanged(context, node.id);
     return note;
   };
@@ -65,18 +65,18 @@ export function discoveryChanges(
   node: NodeId,
   interfaces: CommandOf<"network.discover">["interfaces"],
 ): boolean {
-  const told = (one: FoundAdapter["record"]): unknown => [one.id, one.hardwareAddress, one.addresses, one.isLocal];
+  const reportOf = (one: FoundAdapter["record"]): unknown => [one.id, one.hardwareAddress, one.addresses, one.isLocal];
   const known = allInterfaces(state).filter((one) => one.node === node);
   return !sameJson(
-    known.map(told),
-    checkAdapters(state, node, interfaces).map(({ record }) => told(record)),
+    known.map(reportOf),
+    checkAdapters(state, node, interfaces).map(({ record }) => reportOf(record)),
   );
 }
 
 /** A node that is no longer configured has no interfaces. Returns what follows at run time. */
 export function forgetInterfacesOf({ state, stamp }: Configuring, node: NodeId): Reaction {
   const left = allInterfaces(state).filter((one) => one.node !== node);
-  return said(settle(state, `${stamp.epoch}.${stamp.index}`, left.map(knownAdapter)), null);
+  return logged(settle(state, `${stamp.epoch}.${stamp.index}`, left.map(knownAdapter)), null);
 }
 
 interface Change {
@@ -270,17 +270,17 @@ function checkAdapter(state: ClusterState, node: NodeId, given: unknown, field: 
   };
 }
 
-function said({ appeared, gone, changed }: Change, text: string | null): Reaction {
+function logged({ appeared, gone, changed }: Change, text: string | null): Reaction {
   return (context) => {
     if (!changed && gone.length === 0) return "Nothing has changed.";
-    if (text !== null) sayChanged(context, null, text);
+    if (text !== null) logChanged(context, null, text);
     for (const network of appeared)
-      sayChanged(context, null, `Network '${network.name}' was found: ${network.prefixes.join(", ")}.`);
+      logChanged(context, null, `Network '${network.name}' was found: ${network.prefixes.join(", ")}.`);
     for (const { network, into } of gone) {
       const why = into === null ? "no node has an interface on it" : `an adapter connects it to '${into.name}'`;
-      sayChanged(context, null, `Network '${network.name}' (${network.prefixes.join(", ")}) was removed: ${why}.`);
+      logChanged(context, null, `Network '${network.name}' (${network.prefixes.join(", ")}) was removed: ${why}.`);
     }
-    lookAtNetworksAgain(context);
+    recheckNetworks(context);
     return null;
   };
 }

@@ -5,15 +5,15 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
 import { isInside } from "../../model/subnets.ts";
-import { quote } from "../context/words.ts";
-import { addLink, machinesOf, placesIn, removeLinks } from "../networks/links.ts";
+import { quote } from "../context/text.ts";
+import { addLink, hostsOf, placesIn, removeLinks } from "../networks/links.ts";
 import { allNetworks, findNetwork, roleOf, metricOf } from "../networks/networks.ts";
 import { listedNetworks, splitNetworks } from "../networks/traffic.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, mergeProperties, requireBag, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
-import { renamed, sayChanged } from "./handler.ts";
+import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /**
@@ -37,7 +37,7 @@ function setNetwork({ state }: Configuring, command: CommandOf<"network.set">): 
       : changeProperties(state, before, requireBag(command.properties, "properties"));
   state.tables.networks.put(before.id, { ...before, name, properties });
   return (context) => {
-    sayChanged(context, null, `Network '${before.name}' was changed.${renamed(before.name, name)}`);
+    logChanged(context, null, `Network '${before.name}' was changed.${renamed(before.name, name)}`);
     return null;
   };
 }
@@ -61,7 +61,7 @@ function linkNetwork({ state }: Configuring, command: CommandOf<"network.link">)
   const network = findNetwork(state, command.network);
   addLink(state, network);
   return (context) => {
-    sayChanged(context, null, `The nodes also communicate over '${network.name}': ${linkText(state, network)}.`);
+    logChanged(context, null, `The nodes also communicate over '${network.name}': ${linkText(state, network)}.`);
     return null;
   };
 }
@@ -70,7 +70,7 @@ function unlinkNetwork({ state }: Configuring, command: CommandOf<"network.unlin
   const network = findNetwork(state, command.network);
   removeLinks(state, network);
   return (context) => {
-    sayChanged(context, null, `The nodes no longer communicate over '${network.name}'.`);
+    logChanged(context, null, `The nodes no longer communicate over '${network.name}'.`);
     return null;
   };
 }
@@ -78,7 +78,7 @@ function unlinkNetwork({ state }: Configuring, command: CommandOf<"network.unlin
 /** "n1 10.77.0.1, n2 10.77.0.2" */
 function linkText(state: ClusterState, network: NetworkRecord): string {
   const [place = 0] = placesIn(state, network);
-  return machinesOf(state)
+  return hostsOf(state)
     .map(({ name, addresses }) => `${name} ${addresses![place]}`)
     .join(", ");
 }

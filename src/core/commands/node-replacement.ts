@@ -14,7 +14,7 @@ import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode } from "../state/unmanaged-copies.ts";
 import { awaitedNodes, isAwaited } from "../storage/lost-claims.ts";
 import { strikeCopy } from "./disk-copies.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { keysHandlers } from "./keys.ts";
 import { forgetInterfacesOf } from "./network-discovery.ts";
@@ -29,7 +29,7 @@ export const nodeReplacementHandlers = {
 } satisfies Partial<Handlers>;
 
 /** The fields of a node's record that describe its machine. */
-export type Machine = Pick<NodeRecord, "addresses" | "links" | "machine">;
+export type HostIdentity = Pick<NodeRecord, "addresses" | "links" | "machine">;
 
 function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">): Reaction {
   const { state, stamp } = configuring;
@@ -37,7 +37,7 @@ function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">
   if (node.isVacant === true) return () => `${node.name} is already waiting for its new machine.`;
   const { addresses, links: _links, quarantinedUntilWallMs: _quarantine, ...kept } = node;
   if (addresses === undefined) throw new MusterError("MUSTER_NO_HOST_CLUSTER", {});
-  const copiesFollow = giveUpMachine(state, node);
+  const copiesFollow = giveUpHost(state, node);
   state.tables.nodes.put(String(node.id), { ...kept, isVacant: true });
   const networksFollow = forgetInterfacesOf(configuring, node.id);
   // A new value begins a rotation even if one is under way, whose keys the old machine may have.
@@ -47,7 +47,7 @@ function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">
   const keysFollow = keysHandlers["cluster.rotateKeys"](configuring);
   return (context) => {
     const text = `${node.name} is waiting for a new machine. Its old one is no longer part of the cluster.`;
-    sayChanged(context, null, text);
+    logChanged(context, null, text);
     forgetQuarantine(context, node.id);
     state.tables.readiness.remove(String(node.id));
     const reason = context.reason("left", text, `muster node replace ${node.name}`);
@@ -59,15 +59,15 @@ function vacateNode(configuring: Configuring, command: CommandOf<"node.replace">
 }
 
 /** The durable half of `node.add` for a vacant node. @throws MusterError MUSTER_NODE_NOT_REPLACEABLE */
-export function fillVacancy(state: ClusterState, node: NodeRecord, machine: Machine): Reaction {
-  if (machine.addresses === undefined || machine.machine === undefined || machine.machine === node.machine)
+export function fillVacancy(state: ClusterState, node: NodeRecord, host: HostIdentity): Reaction {
+  if (host.addresses === undefined || host.machine === undefined || host.machine === node.machine)
     throw refusal(node, "the addresses and the key of a new machine are required", `muster node replace ${node.name}`);
   if (state.tables.cluster.get(ONLY)!.keys?.phase !== "done")
     throw refusal(node, "the keys of its old machine are still valid", "Wait for this: muster cluster rotate-keys");
   // A forced start may have happened since, or DRBD on the old machine may have stayed connected.
-  const copiesFollow = giveUpMachine(state, node);
+  const copiesFollow = giveUpHost(state, node);
   const { isVacant: _vacant, ...kept } = node;
-  state.tables.nodes.put(String(node.id), { ...kept, ...machine });
+  state.tables.nodes.put(String(node.id), { ...kept, ...host });
   return (context) => {
     context.event("NodeAdded", { node: node.id, text: `${node.name} has a new machine.`, next: "muster node list" });
     return copiesFollow(context);
@@ -78,7 +78,7 @@ export function fillVacancy(state: ClusterState, node: NodeRecord, machine: Mach
  * A new machine reports that it runs nothing, and that would count as proof about the old one. So nothing may be
  * waiting for such a proof.
  */
-function giveUpMachine(state: ClusterState, node: NodeRecord): Reaction {
+function giveUpHost(state: ClusterState, node: NodeRecord): Reaction {
   const { cluster, disks } = state.tables;
   if (clusterHold(state) !== null) throw refusal(node, "the cluster is on hold", "muster cluster release");
   if (cluster.get(ONLY)!.hold?.unheard?.includes(node.id) === true)
@@ -111,7 +111,7 @@ function giveUpMachine(state: ClusterState, node: NodeRecord): Reaction {
  *
  * @param hears whether heartbeats of a node arrive @throws MusterError MUSTER_NODE_NOT_REPLACEABLE
  */
-export function refuseLiveMachine(
+export function refuseLiveHost(
   state: ClusterState,
   command: CommandOf<"node.replace" | "node.add">,
   hears: (node: NodeId) => boolean,

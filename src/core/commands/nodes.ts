@@ -6,9 +6,9 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { clusterProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { ResumeFailback } from "../../model/states.ts";
-import { quoted } from "../context/words.ts";
+import { quoted } from "../context/text.ts";
 import { forgetCopies } from "../inputs/unmanaged-copies.ts";
-import { machinesOf } from "../networks/links.ts";
+import { hostsOf } from "../networks/links.ts";
 import { checkAddresses } from "../networks/node-addresses.ts";
 import { bringBackDrained, drain, retryDrains } from "../nodes/drain.ts";
 import { endQuarantine, forgetQuarantine } from "../nodes/quarantine.ts";
@@ -24,11 +24,11 @@ import type { ClusterState } from "../state/state.ts";
 import { nodeUpdateKey, runningUpdate } from "../state/updates.ts";
 import { touchUnfencedRoles } from "../storage/claims.ts";
 import { checkPreferredSite } from "./fault-domains.ts";
-import { renamed, sayChanged } from "./handler.ts";
+import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { forgetInterfacesOf } from "./network-discovery.ts";
 import { fillVacancy, vacantNode } from "./node-replacement.ts";
-import type { Machine } from "./node-replacement.ts";
+import type { HostIdentity } from "./node-replacement.ts";
 import { accountFor } from "./on-hold.ts";
 
 /**
@@ -170,12 +170,12 @@ function shutDownNode({ state }: Configuring, command: CommandOf<"node.shutdown"
 function addNode({ state, stamp }: Configuring, command: CommandOf<"node.add">): Reaction {
   const name = checkName(command.name);
   const vacant = vacantNode(state, name);
-  if (vacant !== undefined) return fillVacancy(state, vacant, machineOf(state, command));
+  if (vacant !== undefined) return fillVacancy(state, vacant, hostOf(state, command));
   const ids = state.nodeIds();
   if (ids.length >= NODES_MAX) throw new MusterError("MUSTER_LIMIT", { what: "The number of nodes", limit: NODES_MAX });
   if (ids.some((id) => foldName(state.tables.nodes.get(String(id))?.name ?? "") === foldName(name)))
     throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
-  const machine = machineOf(state, command);
+  const host = hostOf(state, command);
   const cluster = state.tables.cluster.get(ONLY);
   const delay = numberPropertyOf(clusterProperties, cluster?.properties ?? {}, "AddEvictDelay");
   const ago = Math.floor((stamp.wallTimeMs - (cluster?.evictedAtWallMs ?? Number.NEGATIVE_INFINITY)) / 1_000);
@@ -183,7 +183,7 @@ function addNode({ state, stamp }: Configuring, command: CommandOf<"node.add">):
   if (ago >= 0 && ago < delay) throw new MusterError("MUSTER_EVICTED_RECENTLY", { ago, delay });
   let id = 1;
   while (ids.includes(id)) id += 1;
-  state.tables.nodes.put(String(id), { id, name, paused: false, properties: {}, ...machine });
+  state.tables.nodes.put(String(id), { id, name, paused: false, properties: {}, ...host });
   return (context) => {
     context.event("NodeAdded", {
       node: id,
@@ -194,9 +194,9 @@ function addNode({ state, stamp }: Configuring, command: CommandOf<"node.add">):
   };
 }
 
-function machineOf(state: ClusterState, command: CommandOf<"node.add">): Machine {
+function hostOf(state: ClusterState, command: CommandOf<"node.add">): HostIdentity {
   const addresses = command.addresses === undefined ? undefined : checkAddresses(state, command.addresses);
-  const links = machinesOf(state)[0]?.links;
+  const links = hostsOf(state)[0]?.links;
   return {
     ...(addresses === undefined ? {} : { addresses }),
     ...(addresses === undefined || links === undefined ? {} : { links }),
@@ -279,7 +279,7 @@ function setCluster({ state }: Configuring, command: CommandOf<"cluster.set">): 
     properties: merged(withOneDetectionTime(command.properties ?? {})),
   });
   return (context) => {
-    sayChanged(context, null, `The cluster '${before.name}' was changed.${renamed(before.name, name)}`);
+    logChanged(context, null, `The cluster '${before.name}' was changed.${renamed(before.name, name)}`);
     context.touchWaiting();
     rebalanceRegularly(context);
     return null;

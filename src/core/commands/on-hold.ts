@@ -11,7 +11,7 @@ import { forgetCopies } from "../inputs/unmanaged-copies.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { unitOf } from "../placement/units.ts";
 import { failBackWhenOnline } from "../roles/failback.ts";
-import { giveAwayRolesOf, giveAwayWhatIsLost, noteWhatIsUnderWay, startAgain } from "../roles/on-hold.ts";
+import { giveAwayRolesOf, giveAwayWhatIsLost, noteWhatIsInProgress, startAgain } from "../roles/on-hold.ts";
 import { rebalanceRegularly } from "../roles/rebalancing.ts";
 import { recoverAfterHold } from "../roles/reported-status.ts";
 import { awayOnHold, clusterHold, overEverywhereMs, roleOnHold } from "../state/on-hold.ts";
@@ -21,7 +21,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { endClaims, touchUnfencedRoles } from "../storage/claims.ts";
 import { isAwaited, stopAwaiting } from "../storage/lost-claims.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { leaveForbiddenNode } from "./resources.ts";
 
@@ -58,7 +58,7 @@ function holdCluster({ state, stamp }: Configuring, command: CommandOf<"cluster.
     });
     if (running !== null) return "The cluster was already on hold. The duration was changed.";
     noteWhoIsDown(context, before);
-    noteWhatIsUnderWay(context);
+    noteWhatIsInProgress(context);
     // The owner of each role must be known even if all nodes restart.
     askAgain(context);
     return null;
@@ -105,11 +105,11 @@ function releaseCluster({ state }: Configuring, command: CommandOf<"cluster.rele
     }
     retryDrains(context, context.entry);
     rebalanceRegularly(context);
-    return sayWhoIsMissing(context);
+    return logWhoIsMissing(context);
   };
 }
 
-function sayWhoIsMissing(context: StepContext): string | null {
+function logWhoIsMissing(context: StepContext): string | null {
   const missing = awayOnHold(context.state);
   if (missing.length === 0) return null;
   const names = missing.map((id) => context.nodeName(id));
@@ -127,7 +127,7 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
     stopAwaiting(state, [name]);
     return (context) => {
       touchUnfencedRoles(context);
-      sayChanged(context, null, `An administrator declared that ${name} is off.`);
+      logChanged(context, null, `An administrator declared that ${name} is off.`);
       return null;
     };
   }
@@ -142,10 +142,10 @@ function declareOff({ state }: Configuring, command: CommandOf<"node.declareOff"
     if (context.node(node.id).state !== "Down") return `${node.name} is up: nothing was changed.`;
     const hadCopies = forgetCopies(context, node.id);
     const hadClaims = endClaims(context, node.id);
-    const hadMachines = isolatedNodeOff(context, node.id);
+    const hadVms = isolatedNodeOff(context, node.id);
     if (wasAwaited) touchUnfencedRoles(context);
-    if (!isAsked && !hadCopies && !hadClaims && !wasAwaited && !hadMachines) return `Nothing waits for ${node.name}.`;
-    const cause = sayChanged(context, null, `An administrator declared that ${node.name} is off.`);
+    if (!isAsked && !hadCopies && !hadClaims && !wasAwaited && !hadVms) return `Nothing waits for ${node.name}.`;
+    const cause = logChanged(context, null, `An administrator declared that ${node.name} is off.`);
     if (isAsked) giveAwayRolesOf(context, node.id, `${node.name} is off`, cause);
     return null;
   };
@@ -200,7 +200,7 @@ function afterHold(context: StepContext, id: string, what: string, isOnHold: boo
   const { groups } = context.state.tables;
   const group = groups.get(id)!;
   // A change to all instances is logged once, for the role.
-  if (!what.includes("#")) sayChanged(context, group.name, `${what} is ${isOnHold ? "on hold" : "no longer on hold"}.`);
+  if (!what.includes("#")) logChanged(context, group.name, `${what} is ${isOnHold ? "on hold" : "no longer on hold"}.`);
   if (isOnHold || roleOnHold(context.state, group)) return null;
   startAgain(context, group);
   recoverAfterHold(context, group);

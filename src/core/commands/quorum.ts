@@ -5,7 +5,7 @@ import { witnessProperties } from "../../model/properties/witness.ts";
 import { WitnessKinds } from "../../model/states.ts";
 import { mergeProperties } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /** Configures the witness (Windows: quorum modes): its vote follows once it works (quorum-step.ts). */
@@ -22,7 +22,7 @@ function setQuorum({ state, stamp }: Configuring, { witness }: CommandOf<"quorum
     if (old === undefined || old === null) return () => "The cluster has no witness.";
     state.tables.cluster.put(ONLY, cluster);
     return (context) => {
-      sayChanged(context, null, "The cluster no longer has a witness. Only its nodes vote now.");
+      logChanged(context, null, "The cluster no longer has a witness. Only its nodes vote now.");
       return null;
     };
   }
@@ -30,7 +30,7 @@ function setQuorum({ state, stamp }: Configuring, { witness }: CommandOf<"quorum
   const record: WitnessRecord = { id: `${stamp.epoch}.${stamp.index}`, ...checkedWitness(witness) };
   state.tables.cluster.put(ONLY, { ...cluster, witness: record });
   return (context) => {
-    sayChanged(context, null, `The cluster now has a witness of type ${record.kind}.`);
+    logChanged(context, null, `The cluster now has a witness of type ${record.kind}.`);
     return "The witness gets its vote after its first successful check: muster quorum show";
   };
 }

@@ -1,7 +1,7 @@
 import { MusterError } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { resourceProperties } from "../../model/properties.ts";
-import { quoted, quoteWhole } from "../context/words.ts";
+import { quoted, quoteWhole } from "../context/text.ts";
 import { noteAddition } from "../roles/additions.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { isOfPrimary, makePrimary } from "../state/instances.ts";
@@ -12,7 +12,7 @@ import { findGroup, findResource, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 import { forgetResource } from "./groups.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { refuseUnheardOwner } from "./refuse-on-hold.ts";
 import { leaveForbiddenNode } from "./resources.ts";
@@ -50,17 +50,17 @@ function moveResource({ state }: Configuring, command: CommandOf<"resource.move"
     });
   for (const one of tree) {
     // It stays offline, also in a role that is online.
-    const wish = groupWantedOnline(target) ? 0 : undefined;
+    const wanted = groupWantedOnline(target) ? 0 : undefined;
     state.tables.resources.put(one.id, {
       ...one,
       group: target.id,
-      properties: withProperty(resourceProperties, one.properties, "PersistentState", wish),
+      properties: withProperty(resourceProperties, one.properties, "PersistentState", wanted),
     });
   }
   return (context) => {
     for (const one of [...tree].reverse()) forgetResource(context, source, one);
     const names = quoted(tree.map((one) => one.name));
-    const cause = sayChanged(
+    const cause = logChanged(
       context,
       target.name,
       `${names} ${tree.length === 1 ? "was" : "were"} moved from ${nameOf(source)} to ${nameOf(target)}.`,

@@ -10,7 +10,7 @@ import type { ProtectionClass } from "../../model/states.ts";
 import { NAME_LENGTH_MAX, RESOURCE_TYPES_MAX, TYPE_PROPERTIES_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { checkName, mergeProperties, requireBag, requireText } from "../state/resolve.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { Configuring, Handlers, Reaction } from "./handler.ts";
 
 export const resourceTypesHandlers = {
@@ -44,7 +44,7 @@ function registerType({ state }: Configuring, command: CommandOf<"type.register"
   if (!same) state.tables.resourceTypes.put(key, record);
   return (context) => {
     if (same) return `The type '${name}' is already registered.`;
-    sayChanged(context, null, `Resource type '${name}' was ${known === undefined ? "registered" : "changed"}.`);
+    logChanged(context, null, `Resource type '${name}' was ${known === undefined ? "registered" : "changed"}.`);
     return null;
   };
 }

@@ -7,7 +7,7 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { ADDRESS_REFERENCE } from "../../model/references.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
-import { quoteWhole } from "../context/words.ts";
+import { quoteWhole } from "../context/text.ts";
 import { checkAddressNetwork, checkNewAddress, oddAddressNetwork } from "../networks/address-network.ts";
 import { bestNode, whyNeverOn } from "../placement/placement.ts";
 import { noteAddition } from "../roles/additions.ts";
@@ -31,7 +31,7 @@ import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 import { withCheckpoints } from "./checkpoints.ts";
 import { forgetResource } from "./groups.ts";
-import { renamed, sayChanged } from "./handler.ts";
+import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { refuseUsedVolumes } from "./volume-users.ts";
 
@@ -86,7 +86,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
   const resource = withCheckpoints(state, created, command.checkpoints);
   state.tables.resources.put(resource.id, resource);
   return (context) => {
-    const cause = sayChanged(
+    const cause = logChanged(
       context,
       group.name,
       `Resource '${resource.name}' was created in role '${role.name}'.`,
@@ -118,7 +118,7 @@ function deleteResource({ state }: Configuring, command: CommandOf<"resource.del
   state.tables.resources.remove(resource.id);
   return (context) => {
     forgetResource(context, group, resource);
-    sayChanged(context, group.name, `Resource '${resource.name}' was deleted.`, resource.name);
+    logChanged(context, group.name, `Resource '${resource.name}' was deleted.`, resource.name);
     context.touched.add(group.id);
     return null;
   };
@@ -157,7 +157,7 @@ export function setResource({ state }: Configuring, command: CommandOf<"resource
   const resource = withCheckpoints(state, changed, command.checkpoints);
   state.tables.resources.put(resource.id, resource);
   return (context) => {
-    const cause = sayChanged(
+    const cause = logChanged(
       context,
       group.name,
       `Resource '${before.name}' was changed.${renamed(before.name, resource.name)}`,
@@ -212,7 +212,7 @@ function dependResource({ state }: Configuring, command: CommandOf<"resource.dep
       dependencies.length === 0
         ? "no longer depends on anything"
         : `now depends on ${printDependency(state, dependencies)}`;
-    sayChanged(context, group.name, `Resource '${before.name}' ${text}.`, before.name);
+    logChanged(context, group.name, `Resource '${before.name}' ${text}.`, before.name);
     context.touched.add(group.id);
     return null;
   };

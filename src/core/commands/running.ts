@@ -9,7 +9,7 @@ import { groupProperties } from "../../model/properties/group.ts";
 import { resourceProperties } from "../../model/properties/resource.ts";
 import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import { StepContext } from "../context/context.ts";
-import { quote, quoteWhole } from "../context/words.ts";
+import { quote, quoteWhole } from "../context/text.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { choose } from "../placement/placement.ts";
 import { failResource } from "../roles/failure.ts";
@@ -19,12 +19,12 @@ import { endOwnerWait } from "../roles/owner-wait.ts";
 import { askForStart } from "../roles/start-order.ts";
 import { allProviders } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
-import { machineOf } from "../state/machines.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { ClusterState } from "../state/state.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
+import { vmOf } from "../state/vms.ts";
 import { groupWantedOnline } from "../state/wanted.ts";
-import { sayChanged } from "./handler.ts";
+import { logChanged } from "./handler.ts";
 import type { Configuring, Handlers, Reaction } from "./handler.ts";
 import { moveAsAsked, moveFlagsOf } from "./moves.ts";
 
@@ -41,13 +41,18 @@ export const runningHandlers = {
 } satisfies Partial<Handlers>;
 
 /** A change to all instances is logged once, for the role. */
-function sayWish(context: StepContext, group: GroupRecord, text: string, resource: string | null = null): EventId {
-  return group.instance === undefined ? sayChanged(context, group.name, text, resource) : context.entry;
+function logWantedState(
+  context: StepContext,
+  group: GroupRecord,
+  text: string,
+  resource: string | null = null,
+): EventId {
+  return group.instance === undefined ? logChanged(context, group.name, text, resource) : context.entry;
 }
 
 /** Wanted online from now on, with every resource; a role that had failed gets a new attempt with counters at zero. */
 function groupOnline({ state }: Configuring, command: CommandOf<"group.online">): Reaction {
-  const group = wish(state, findGroup(state, command.group), 1);
+  const group = withWantedState(state, findGroup(state, command.group), 1);
   const node = command.node === undefined ? null : findNode(state, command.node);
   return (context) => {
     askForStart(context, group);
@@ -62,7 +67,7 @@ function groupOnline({ state }: Configuring, command: CommandOf<"group.online">)
       row.announced === "Online" &&
       context.resourcesOf(group.id).every((resource) => context.resource(resource.id).state === "Online");
     if (busy && row.owner !== null) return `Role '${group.name}' is already online.`;
-    const cause = sayWish(context, group, `Role '${group.name}' is set to online.`);
+    const cause = logWantedState(context, group, `Role '${group.name}' is set to online.`);
     restartHere(context, group);
     context.setGroup(group.id, {
       failoversMs: [],
@@ -78,11 +83,12 @@ function groupOnline({ state }: Configuring, command: CommandOf<"group.online">)
  * Moves the role to the named or best node before it starts. Its desired state is already written, so an unsuitable
  * node only causes a remark here. The caller gets an error earlier (`service/admission/command-check.ts`).
  */
-function moveBefore(context: StepContext, group: GroupRecord, wished: string | undefined, flags: MoveFlags): void {
+function moveBefore(context: StepContext, group: GroupRecord, requested: string | undefined, flags: MoveFlags): void {
   const { owner } = context.group(group.id);
   // The best one may be the one where it is.
-  const best = wished === undefined && owner !== null ? choose(context, group, { situation: "best", ...flags }) : null;
-  const node = wished ?? (best === null ? undefined : context.nodeName(best));
+  const best =
+    requested === undefined && owner !== null ? choose(context, group, { situation: "best", ...flags }) : null;
+  const node = requested ?? (best === null ? undefined : context.nodeName(best));
   if (node !== undefined && owner !== null && context.nodeName(owner) === node) return;
   try {
     moveAsAsked(context, group, node, flags);
@@ -99,18 +105,17 @@ function moveBefore(context: StepContext, group: GroupRecord, wished: string | u
 }
 
 function groupOffline({ state }: Configuring, command: CommandOf<"group.offline">): Reaction {
-  const group = wish(state, findGroup(state, command.group), 0);
+  const group = withWantedState(state, findGroup(state, command.group), 0);
   const { mode = null } = command;
-  const machine = machineOf(state, group.id);
+  const vm = vmOf(state, group.id);
   if (mode !== null && !STOP_MODES.includes(mode)) throw invalid("mode", `one of ${STOP_MODES.join(", ")} is required`);
-  if (mode !== null && machine === undefined) throw invalid("mode", `'${group.name}' is not a virtual machine`);
-  if (mode === "save" && machine?.privateProperties["StateDirectory"] === undefined)
+  if (mode !== null && vm === undefined) throw invalid("mode", `'${group.name}' is not a virtual machine`);
+  if (mode === "save" && vm?.privateProperties["StateDirectory"] === undefined)
     throw invalid("mode", `'${group.name}' has no StateDirectory to be saved in`);
   return (context) => {
-    if (machine !== undefined) context.setGroup(group.id, { stopMode: mode });
+    if (vm !== undefined) context.setGroup(group.id, { stopMode: mode });
     // An impatient administrator does not wait for a shutdown that is under way.
-    if (mode === "turnOff" && context.resource(machine!.id).state === "OfflinePending")
-      turnOff(context, group, machine!);
+    if (mode === "turnOff" && context.resource(vm!.id).state === "OfflinePending") turnOff(context, group, vm!);
     if (
       context.resourcesOf(group.id).every((resource) => context.resource(resource.id).state === "Offline") &&
       context.group(group.id).announced === "Offline"
@@ -118,7 +123,7 @@ function groupOffline({ state }: Configuring, command: CommandOf<"group.offline"
       context.setGroup(group.id, { reason: offlineReason(context, group) });
       return `Role '${group.name}' is already offline.`;
     }
-    const cause = sayWish(context, group, `Role '${group.name}' is set to offline.`);
+    const cause = logWantedState(context, group, `Role '${group.name}' is set to offline.`);
     context.setGroup(group.id, {
       cause,
       ignoreLocked: command.ignoreLocked === true,
@@ -137,7 +142,7 @@ function turnOff(context: StepContext, group: GroupRecord, resource: ResourceRec
 }
 
 /** Setting the desired state of the group clears that of its resources. */
-function wish(state: ClusterState, before: GroupRecord, value: 0 | 1): GroupRecord {
+function withWantedState(state: ClusterState, before: GroupRecord, value: 0 | 1): GroupRecord {
   const group =
     groupWantedOnline(before) === (value === 1)
       ? before
@@ -159,11 +164,11 @@ function resourceOnline({ state }: Configuring, command: CommandOf<"resource.onl
   const resource = findResource(state, command.resource);
   const group = groupOf(state, resource);
   const all = [...allProviders(state, resource), resource];
-  for (const wanted of all) setWish(state, group, wanted, 1);
+  for (const wanted of all) setWantedState(state, group, wanted, 1);
   return (context) => {
     askForStart(context, group);
     if (context.resource(resource.id).state === "Online") return `Resource '${resource.name}' is already online.`;
-    const cause = sayWish(context, group, `Resource '${resource.name}' is set to online.`, resource.name);
+    const cause = logWantedState(context, group, `Resource '${resource.name}' is set to online.`, resource.name);
     for (const { id } of all) {
       const row = context.resource(id);
       if (row.state === "Failed" || row.failuresMs.length > 0) {
@@ -189,10 +194,10 @@ function resourceOnline({ state }: Configuring, command: CommandOf<"resource.onl
 function resourceOffline({ state }: Configuring, command: CommandOf<"resource.offline">): Reaction {
   const resource = findResource(state, command.resource);
   const group = groupOf(state, resource);
-  setWish(state, group, resource, 0);
+  setWantedState(state, group, resource, 0);
   return (context) => {
     if (context.resource(resource.id).state === "Offline") return `Resource '${resource.name}' is already offline.`;
-    const cause = sayWish(context, group, `Resource '${resource.name}' is set to offline.`, resource.name);
+    const cause = logWantedState(context, group, `Resource '${resource.name}' is set to offline.`, resource.name);
     context.setGroup(group.id, {
       cause,
       ignoreLocked: command.ignoreLocked === true,
@@ -208,7 +213,7 @@ function resourceOffline({ state }: Configuring, command: CommandOf<"resource.of
 }
 
 /** A desired state that equals the group's is not stored on the resource (Windows: group properties). */
-function setWish(state: ClusterState, group: GroupRecord, resource: ResourceRecord, value: 0 | 1): void {
+function setWantedState(state: ClusterState, group: GroupRecord, resource: ResourceRecord, value: 0 | 1): void {
   const own = groupWantedOnline(group) === (value === 1) ? undefined : value;
   if (ownPropertyOf(resourceProperties, resource.properties, "PersistentState") === own) return;
   state.tables.resources.put(resource.id, {
@@ -249,7 +254,7 @@ function groupRestart(configuring: Configuring, command: CommandOf<"group.restar
     if (resources.length === 0) return start(context);
     refuseRestartBesideCopy(context, group, context.resourcesOf(group.id));
     restartHere(context, group);
-    const cause = sayChanged(context, group.name, `An administrator is restarting role '${group.name}'.`);
+    const cause = logChanged(context, group.name, `An administrator is restarting role '${group.name}'.`);
     return restart(context, { group, resources, cause, ignoreLocked: command.ignoreLocked === true });
   };
 }
@@ -264,7 +269,7 @@ function resourceRestart(configuring: Configuring, command: CommandOf<"resource.
     if (resources.length === 0) return start(context);
     refuseRestartBesideCopy(context, group, resources);
     const text = `An administrator is restarting resource '${resource.name}'.`;
-    const cause = sayChanged(context, group.name, text, resource.name);
+    const cause = logChanged(context, group.name, text, resource.name);
     return restart(context, { group, resources, cause, ignoreLocked: command.ignoreLocked === true });
   };
 }

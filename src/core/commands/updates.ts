@@ -14,7 +14,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodesOfRun, nodeUpdateKey, numberOption, restartOf, runningUpdate } from "../state/updates.ts";
 import { updateRuns, updateSettings } from "../state/updates.ts";
-import { NO_REACTION, sayChanged } from "./handler.ts";
+import { NO_REACTION, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { nodesHandlers } from "./nodes.ts";
 import { addOperation, stopUpdate } from "./operations.ts";
@@ -64,7 +64,7 @@ function setOptions({ state, stamp }: Configuring, command: CommandOf<"update.se
   const dueUntilWallMs = isSameSchedule ? before.dueUntilWallMs : stamp.wallTimeMs;
   state.tables.updateSettings.put(ONLY, { properties, dueUntilWallMs });
   return (context) => {
-    sayChanged(context, null, "The options of update runs were changed.");
+    logChanged(context, null, "The options of update runs were changed.");
     return runningUpdate(state) === null ? null : "The run in progress keeps its options.";
   };
 }

@@ -8,7 +8,7 @@ import { foldName } from "../state/order.ts";
 import { checkName, findGroup, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { findUser, userNamed } from "../state/users.ts";
-import { renamed, sayChanged } from "./handler.ts";
+import { renamed, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
 /** Commands on users (Windows: access rights). Permissions are checked in src/core/answers/access.ts. */
@@ -38,7 +38,7 @@ function createUser({ state, stamp }: Configuring, command: CommandOf<"user.crea
     ...(login === null ? {} : { login }),
   };
   state.tables.users.put(user.id, user);
-  return said(`User '${name}' was created. ${mayDo(state, user)}`);
+  return logged(`User '${name}' was created. ${mayDo(state, user)}`);
 }
 
 function setUser({ state }: Configuring, command: CommandOf<"user.set">): Reaction {
@@ -57,13 +57,13 @@ function setUser({ state }: Configuring, command: CommandOf<"user.set">): Reacti
   };
   state.tables.users.put(user.id, user);
   const text = `User '${before.name}' was changed.${renamed(before.name, user.name)} ${mayDo(state, user)}`;
-  return said(text);
+  return logged(text);
 }
 
 function deleteUser({ state }: Configuring, command: CommandOf<"user.delete">): Reaction {
   const { id, name } = findUser(state, command.user);
   state.tables.users.remove(id);
-  return said(`User '${name}' was deleted.`);
+  return logged(`User '${name}' was deleted.`);
 }
 
 function setToken({ state }: Configuring, command: CommandOf<"user.token">): Reaction {
@@ -71,12 +71,12 @@ function setToken({ state }: Configuring, command: CommandOf<"user.token">): Rea
   if (!FINGERPRINT.test(requireText(command.hash, "hash"))) throw invalid("hash", "64 hexadecimal digits are required");
   if (!Number.isSafeInteger(command.untilWallMs)) throw invalid("untilWallMs", "a whole number is required");
   state.tables.users.put(user.id, { ...user, token: { hash: command.hash, untilWallMs: command.untilWallMs } });
-  return said(`User '${user.name}' has a new token.`);
+  return logged(`User '${user.name}' has a new token.`);
 }
 
-function said(text: string): Reaction {
+function logged(text: string): Reaction {
   return (context) => {
-    sayChanged(context, null, text);
+    logChanged(context, null, text);
     return null;
   };
 }

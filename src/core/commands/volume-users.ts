@@ -1,7 +1,7 @@
 import { invalid } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { VOLUME_SERVER, volumeNameOf } from "../../model/volumes.ts";
-import { quote, quoted } from "../context/words.ts";
+import { quote, quoted } from "../context/text.ts";
 import { roleOf } from "../state/instances.ts";
 import { groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";

@@ -4,8 +4,8 @@ import { invalid, MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { GroupType } from "../../model/states.ts";
 import { checkVolumeName, COORDINATOR_ROOT, VOLUME_SERVER, VOLUMES_MAX } from "../../model/volumes.ts";
-import { quote } from "../context/words.ts";
-import { machinesOf } from "../networks/links.ts";
+import { quote } from "../context/text.ts";
+import { hostsOf } from "../networks/links.ts";
 import { addressesInNetwork, findNetworks } from "../networks/traffic.ts";
 import { findResource, groupOf, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -64,7 +64,7 @@ export function checkVolumeNetwork(state: ClusterState, list: unknown, field: st
   const networks = findNetworks(state, list, field);
   for (const { id, name } of networks) {
     const found = addressesInNetwork(state, id);
-    const missing = machinesOf(state).find((node) => !found.some((one) => one.id === node.id));
+    const missing = hostsOf(state).find((node) => !found.some((one) => one.id === node.id));
     if (missing !== undefined)
       throw invalid(field, `${missing.name} has no address in '${name}'. See: muster network list`);
     if (new Set(found.map(({ address }) => isVersion6(address))).size > 1)

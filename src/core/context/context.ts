@@ -142,7 +142,7 @@ export class StepContext {
     const ends = before.state === "Online" && change.state !== undefined && change.state !== "Online";
     const isBusy = (bits: number): boolean => (bits & ResourceStatus.Busy) !== 0;
     if (isBusy(before.status) && change.state !== undefined && !isBusy(change.status ?? before.status))
-      this.#sayInterrupted(id);
+      this.#logInterrupted(id);
     // A promise is about one start.
     const { freezeProblem: _, ...unpromised } = before;
     this.state.tables.resourceRuntime.put(id, {
@@ -152,7 +152,7 @@ export class StepContext {
   }
 
   /** Log an event, so that an administrator learns that unattended work was not finished. */
-  #sayInterrupted(id: ResourceId): void {
+  #logInterrupted(id: ResourceId): void {
     const resource = this.state.tables.resources.get(id);
     if (resource === undefined) return;
     const node = this.group(resource.group).owner;

@@ -69,7 +69,7 @@ export function lockedResources(context: StepContext, group: GroupRecord): Resou
   return context.resourcesOf(group.id).filter((resource) => isLocked(context.resource(resource.id)));
 }
 
-export function sayLocked(context: StepContext, resource: ResourceRecord): void {
+export function logLocked(context: StepContext, resource: ResourceRecord): void {
   const row = context.resource(resource.id);
   if (row.reason.rule !== "locked")
     context.setResource(resource.id, {

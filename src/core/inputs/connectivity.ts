@@ -38,7 +38,7 @@ export function reactToConnectivity(context: StepContext, input: ConnectivityInp
       .filter((one) => one.node === node)
       .map((one) => one.network),
   );
-  for (const network of allNetworks(context.state)) if (mine.has(network.id)) lookAt(context, network);
+  for (const network of allNetworks(context.state)) if (mine.has(network.id)) inspect(context, network);
 }
 
 /** The node's currently valid report of its interfaces; null = none. */
@@ -47,7 +47,7 @@ export function connectivityOf(state: ClusterState, node: NodeId): ConnectivityR
 }
 
 /** The nodes or networks have changed, so earlier reports are void and every node reports again. */
-export function lookAtNetworksAgain(context: StepContext): void {
+export function recheckNetworks(context: StepContext): void {
   const { connectivity, interfaceRuntime, networkRuntime, networkInterfaces, networks } = context.state.tables;
   for (const key of connectivity.keys()) connectivity.remove(key);
   for (const key of interfaceRuntime.keys()) if (!networkInterfaces.has(key)) interfaceRuntime.remove(key);
@@ -57,7 +57,7 @@ export function lookAtNetworksAgain(context: StepContext): void {
     const row = interfaceRuntime.get(key)!;
     if (row.settlesAtMs !== null) interfaceRuntime.put(key, { ...row, settlesAtMs: context.now + INTERFACE_SETTLE_MS });
   }
-  for (const network of allNetworks(context.state)) lookAt(context, network);
+  for (const network of allNetworks(context.state)) inspect(context, network);
   context.touchWaiting();
 }
 
@@ -69,13 +69,13 @@ export function interfaceSettled(context: StepContext, id: string): void {
   context.touchWaiting();
 }
 
-function lookAt(context: StepContext, network: NetworkRecord): void {
+function inspect(context: StepContext, network: NetworkRecord): void {
   const interfaces = allInterfaces(context.state).filter((one) => one.network === network.id);
   const seen = interfaces.map((one) => {
     const { state, incarnation } = context.node(one.node);
     const row = context.state.tables.connectivity.get(String(one.node));
     const report =
-      row?.incarnation === incarnation ? row.interfaces.find((told) => told.interface === one.id) : undefined;
+      row?.incarnation === incarnation ? row.interfaces.find((reported) => reported.interface === one.id) : undefined;
     // A node that is catching up does not take part yet.
     return {
       id: one.id,
@@ -217,9 +217,9 @@ function whyNetwork(
     ["Failed", "failed"],
     ["Unreachable", "not reached by all"],
   ]
-    .map(([name = "", words]) => ({ names: bad(name), words }))
+    .map(([name = "", text]) => ({ names: bad(name), text }))
     .filter(({ names }) => names.length > 0);
-  return `${parts.map(({ names, words }) => `${words}: ${names.join(", ")}`).join("; ")}.`;
+  return `${parts.map(({ names, text }) => `${text}: ${names.join(", ")}`).join("; ")}.`;
 }
 
 function namesOf(context: StepContext, nodes: readonly NodeId[]): string {

@@ -20,7 +20,7 @@ import { openWhenAllReported } from "./view.ts";
 const reactions: Readonly<Record<DeadlineKind, (context: StepContext, id: string) => void>> = {
   balancing: rebalancingDue,
   failback: failBackDue,
-  group: lookAtGroup,
+  group: checkGroup,
   hold: takeoverWaitDue,
   holdEnd: holdEndDue,
   interface: interfaceSettled,
@@ -39,7 +39,7 @@ export function reactToDue(context: StepContext, input: DueInput): void {
 }
 
 /** Clear the deadline; the group sets it again if needed. A deadline left in the past would be the next one forever. */
-function lookAtGroup(context: StepContext, id: GroupId): void {
+function checkGroup(context: StepContext, id: GroupId): void {
   context.setGroup(id, { lookAtMs: null });
   const group = context.state.tables.groups.get(id);
   if (group !== undefined) leaveMissingAdapter(context, group);

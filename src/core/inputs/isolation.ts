@@ -3,7 +3,7 @@ import type { InventoryInput, ReleasedMember, ViewInput } from "../../model/inpu
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { Periods } from "../../model/resiliency.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoted } from "../context/words.ts";
+import { quote, quoted } from "../context/text.ts";
 import { ownerLostOrHeld } from "../roles/on-hold.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { clusterHold, mayRunOn } from "../state/on-hold.ts";
@@ -35,7 +35,7 @@ export function noteIsolations(context: StepContext, input: ViewInput): void {
     // Later incarnations do not move this moment, because they have announced nothing.
     const permitUntilMs = row.permitUntilMs ?? (isInView ? null : context.now + permitWaitMs(input, node));
     store(context, node, { ...row, isInView, permitUntilMs });
-    if (!wasIsolated && isIsolated(state, node)) sayIsolated(context, node);
+    if (!wasIsolated && isIsolated(state, node)) logIsolated(context, node);
   }
 }
 
@@ -88,7 +88,7 @@ function store(context: StepContext, node: NodeId, row: IsolationRow): void {
     context.requests.push({ verb: "node.resiliency", node, incarnation: announced.incarnation, periods: {} });
 }
 
-function sayIsolated(context: StepContext, node: NodeId): void {
+function logIsolated(context: StepContext, node: NodeId): void {
   const { groups, isolations, resources } = context.state.tables;
   const ids = Object.keys(isolations.get(String(node))!.periods).flatMap((id) => resources.get(id)?.group ?? []);
   if (ids.length === 0) return;
@@ -116,11 +116,14 @@ export function isolationDue(context: StepContext, key: string): void {
 }
 
 /** A monitor or a fence agent reports that an incarnation has stopped. That can precede the view without it. */
-export function isolationReleased(context: StepContext, { node, incarnation, keepsMachines }: ReleasedMember): void {
+export function isolationReleased(
+  context: StepContext,
+  { node, incarnation, keepsMachines: keepsVms }: ReleasedMember,
+): void {
   const { isolations, resiliency } = context.state.tables;
   const row = isolations.get(String(node));
   const announced = resiliency.get(String(node));
-  if (keepsMachines === true || incarnation < Math.max(row?.incarnation ?? 0, announced?.incarnation ?? 0)) return;
+  if (keepsVms === true || incarnation < Math.max(row?.incarnation ?? 0, announced?.incarnation ?? 0)) return;
   if (row !== undefined) endWaits(context, node, () => true, `nothing is left running on ${context.nodeName(node)}`);
   else if (announced !== undefined)
     store(context, node, { ...announced, incarnation, periods: {}, isInView: true, permitUntilMs: null, nextMs: null });
@@ -134,7 +137,7 @@ export function isolatedNodeOff(context: StepContext, node: NodeId): boolean {
 }
 
 /** A member runs the machine, so its copies on other nodes have stopped. */
-export function machineSeenRunning(context: StepContext, { id }: ResourceRecord): void {
+export function vmSeenRunning(context: StepContext, { id }: ResourceRecord): void {
   const { isolations } = context.state.tables;
   for (const key of isolations.keys()) {
     const { periods, generation } = isolations.get(key)!;
@@ -189,11 +192,10 @@ export function isolatedNodeReturned(context: StepContext, { from: { node }, res
   for (const id of sortedText(Object.keys(row.periods))) resume(context, id);
   for (const group of context.state.groupIdsOwnedBy(node)) {
     if (context.group(group).reason.rule !== "isolated") continue;
-    const [machine] = context.resourcesOf(group).filter(({ id }) => context.resource(id).state === "StateUnknown");
-    const isGone =
-      machine !== undefined && !resources.some((one) => one.resource === machine.id && one.state !== "offline");
+    const [vm] = context.resourcesOf(group).filter(({ id }) => context.resource(id).state === "StateUnknown");
+    const isGone = vm !== undefined && !resources.some((one) => one.resource === vm.id && one.state !== "offline");
     const text = isGone ? `It stopped while ${name} was isolated.` : `It is monitored again on ${name}.`;
-    if (isGone) context.setResource(machine.id, { state: "Offline", reason: context.reason("permit", text) });
+    if (isGone) context.setResource(vm.id, { state: "Offline", reason: context.reason("permit", text) });
     const role = groups.get(group)!.name;
     const cause = context.event("GroupMonitored", { node, group: role, text: `Role '${role}': ${text}` });
     context.setGroup(group, { cause, reason: context.reason("adopted", text) });

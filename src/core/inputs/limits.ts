@@ -5,7 +5,7 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { writeSize } from "../../model/sizes.ts";
 import type { StepContext } from "../context/context.ts";
-import { duration, quote, quoteWhole } from "../context/words.ts";
+import { duration, quote, quoteWhole } from "../context/text.ts";
 import type { ResourceRow } from "../state/records.ts";
 import { findType } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -25,7 +25,7 @@ export function wasKilled(context: StepContext, resource: ResourceRecord, node: 
   const where = context.nodeName(node);
   const how = isTime(limit)
     ? `did not stop within ${limit} (${duration(allowed)}) on ${where} and was killed`
-    : `was killed on ${where} because it reached ${limit} (${inWords(allowed, limit)})`;
+    : `was killed on ${where} because it reached ${limit} (${asText(allowed, limit)})`;
   context.event("ResourceKilled", {
     node,
     group: context.state.tables.groups.get(resource.group)?.name ?? null,
@@ -52,7 +52,7 @@ export function stopFailed(context: StepContext, resource: ResourceRecord, node:
 
 /** The command that allows twice as much. */
 export function raise(state: ClusterState, resource: ResourceRecord, limit: ExceededLimit): string {
-  const doubled = inWords(2 * limitOf(state, resource, limit), limit);
+  const doubled = asText(2 * limitOf(state, resource, limit), limit);
   return `muster resource set ${quoteWhole(resource.name)} ${limit}=${doubled}`;
 }
 
@@ -61,7 +61,7 @@ function isTime(limit: ExceededLimit): boolean {
 }
 
 /** As it is written on the command line. */
-function inWords(value: number, limit: ExceededLimit): string {
+function asText(value: number, limit: ExceededLimit): string {
   if (limit === "MemoryMax") return writeSize(value);
   return isTime(limit) ? writeDuration(value) : String(value);
 }

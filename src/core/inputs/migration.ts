@@ -35,29 +35,28 @@ export function noteIncoming(
   return true;
 }
 
-/** Records the owner's migration report for an online machine. */
-export function noteSending(context: StepContext, machine: ResourceRecord, sending: SendingStatus | undefined): void {
-  if (sending === undefined || context.resource(machine.id).state !== "Online") return;
-  const row = activeMigration(context.state, machine.group);
+/** Records the owner's migration report for an online VM. */
+export function noteSending(context: StepContext, vm: ResourceRecord, sending: SendingStatus | undefined): void {
+  if (sending === undefined || context.resource(vm.id).state !== "Online") return;
+  const row = activeMigration(context.state, vm.group);
   if (row?.attempt === sending.attempt) {
-    context.state.tables.migrations.put(machine.group, { ...row, sending });
+    context.state.tables.migrations.put(vm.group, { ...row, sending });
     return;
   }
   // The run-time state was rebuilt during a migration, so its other side is not known.
-  if (sending.phase === "sent")
-    discardPausedCopy(context, machine, "it was paused by a migration whose outcome is unknown");
+  if (sending.phase === "sent") discardPausedCopy(context, vm, "it was paused by a migration whose outcome is unknown");
   // The source ignores a new attempt while it is busy with an earlier one.
   if (sending.phase === "failed" && row?.phase === "copying")
-    for (const order of unansweredOrders(context.state, machine.group)) context.orderAgain(order);
+    for (const order of unansweredOrders(context.state, vm.group)) context.orderAgain(order);
   if (sending.phase !== "sending") return;
-  const { owner, generation } = context.group(machine.group);
+  const { owner, generation } = context.group(vm.group);
   context.order({
     node: owner!,
     action: "cancel",
-    group: machine.group,
-    groupName: context.state.tables.groups.get(machine.group)!.name,
+    group: vm.group,
+    groupName: context.state.tables.groups.get(vm.group)!.name,
     generation,
-    resource: machine,
+    resource: vm,
     migration: { attempt: sending.attempt },
     reason: "Its migration is no longer known.",
   });

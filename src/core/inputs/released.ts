@@ -3,16 +3,16 @@ import type { ViewInput, ReleasedInput, UnreachableInput } from "../../model/inp
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { TakeoverWait } from "../../model/votes.ts";
 import type { StepContext } from "../context/context.ts";
-import { areOrIs } from "../context/words.ts";
+import { areOrIs } from "../context/text.ts";
 import { promisedBy } from "../roles/frozen-programs.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { tenths } from "../roles/takeover-waits.ts";
 import { startsBehindFence } from "../state/disks.ts";
-import { machineOf } from "../state/machines.ts";
 import type { TakeoverWaitRow } from "../state/records.ts";
+import { vmOf } from "../state/vms.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { endClaims } from "../storage/claims.ts";
-import { isolationReleased, machineSeenRunning } from "./isolation.ts";
+import { isolationReleased, vmSeenRunning } from "./isolation.ts";
 import { noteEndOfIncarnation } from "./on-hold.ts";
 
 /** Takes over the waits that ACTIVE lists for nodes outside the view. This never shortens a running takeover wait. */
@@ -25,14 +25,14 @@ export function noteTakeoverWaits(context: StepContext, input: ViewInput): void 
     const absent = context.state.nodeIds().filter((id) => !present.has(id));
     const permitMs = holdAbsentPermitMs ?? holdAbsentMs;
     for (const id of absent) addTakeoverWait(context, { node: id, incarnation: null, leaseMs: holdAbsentMs, permitMs });
-    sayRolesWait(context, absent, Math.max(holdAbsentMs, permitMs));
+    logRolesWait(context, absent, Math.max(holdAbsentMs, permitMs));
   }
   // A role that was seen running in an earlier epoch may have been given to another node since.
   for (const group of tables.holdFree.keys()) tables.holdFree.remove(group);
 }
 
 /** After a cold start no other event explains why nothing starts. */
-function sayRolesWait(context: StepContext, absent: readonly NodeId[], waitMs: number): void {
+function logRolesWait(context: StepContext, absent: readonly NodeId[], waitMs: number): void {
   const { state } = context;
   if (absent.length === 0 || waitMs === 0 || !state.tables.groups.keys().some((id) => wantsAnything(state, id))) return;
   const names = absent.map((id) => context.nodeName(id));
@@ -150,12 +150,12 @@ function resumeWaitingRoles(context: StepContext): void {
 
 /** A member of this view has a resource online: then none of those that were left out has its role. */
 export function seenRunning(context: StepContext, resource: ResourceRecord): void {
-  machineSeenRunning(context, resource);
+  vmSeenRunning(context, resource);
   const { holds, holdFree } = context.state.tables;
   // A resource covered by a fence has started without waiting, so it proves nothing about the rest of its role. Its
   // declaration may have been withdrawn since.
   if (holds.size === 0 || holdFree.has(resource.group) || startsBehindFence(context.state, resource)) return;
   // The source of a migration is online too, while a lost target may have taken over.
-  if (machineOf(context.state, resource.group) !== undefined) return;
+  if (vmOf(context.state, resource.group) !== undefined) return;
   holdFree.put(resource.group, { epoch: context.stamp.epoch });
 }

@@ -19,7 +19,7 @@ import { compareStart } from "../state/start-priority.ts";
 import { ONLY } from "../state/state.ts";
 import { recordForcedStart } from "../storage/lost-claims.ts";
 import { startResetTimes } from "../storage/watchdogs.ts";
-import { lookAtNetworksAgain } from "./connectivity.ts";
+import { recheckNetworks } from "./connectivity.ts";
 import { forgetFindings } from "./findings.ts";
 import { noteIsolations } from "./isolation.ts";
 import { account, expectHoldEnd } from "./on-hold.ts";
@@ -37,7 +37,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
     .sort((left, right) => left.node - right.node);
   const learners = [...input.learners].sort((left, right) => left - right);
 
-  const cause = sayViewActive(context, input);
+  const cause = logViewActive(context, input);
   if (before === undefined) {
     restoreQuarantines(context);
     expectHoldEnd(context);
@@ -87,7 +87,7 @@ export function reactToView(context: StepContext, input: ViewInput): void {
   recordForcedStart(context);
   forgetFindings(context);
   touchRolesWithCopies(context);
-  lookAtNetworksAgain(context);
+  recheckNetworks(context);
   touchWaitingGroups(context);
   openWhenAllReported(context);
   askAgain(context);
@@ -129,7 +129,7 @@ function inPriority(context: StepContext, ids: readonly GroupId[]): GroupRecord[
   return context.groupsByName(ids).sort(compareStart);
 }
 
-function sayViewActive(context: StepContext, input: ViewInput): EventId {
+function logViewActive(context: StepContext, input: ViewInput): EventId {
   const names = input.members
     .filter((member) => !input.learners.includes(member.node))
     .map((member) => context.nodeName(member.node))
@@ -150,8 +150,8 @@ function statedReason(context: StepContext, { diverged, departures }: ViewInput,
 }
 
 function nodeLost(context: StepContext, id: NodeId, present: boolean, cause: EventId, stated: string | null): EventId {
-  const { leaving, keepsMachines } = context.node(id);
-  if (keepsMachines === true) context.setNode(id, { keepsMachines: false });
+  const { leaving, keepsMachines: keepsVms } = context.node(id);
+  if (keepsVms === true) context.setNode(id, { keepsMachines: false });
   context.setNode(id, { leaving: false, stops: false, drain: null, failbackStatus: "NotInitiated" });
   if (leaving && !present) {
     const left = `${context.nodeName(id)} left: its Cluster Service was stopped.`;

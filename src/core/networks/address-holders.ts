@@ -3,7 +3,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, NetworkInterfaceRecord, NodeRecord, ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
-import { quoteWhole } from "../context/words.ts";
+import { quoteWhole } from "../context/text.ts";
 import type { ClusterState } from "../state/state.ts";
 import { allInterfaces } from "./networks.ts";
 
@@ -16,7 +16,7 @@ import { allInterfaces } from "./networks.ts";
  * Whether the nodes are machines. With the embedded engine they share one, and a log of the first release may hold what
  * is refused here: so nothing of it counts there.
  */
-export function areMachines(state: ClusterState): boolean {
+export function areHosts(state: ClusterState): boolean {
   return state.nodeIds().some((id) => state.tables.nodes.get(String(id))?.addresses !== undefined);
 }
 
@@ -63,7 +63,7 @@ export function newDuplicates(
   node: NodeId,
   found: readonly Pick<NetworkInterfaceRecord, "adapter" | "addresses">[],
 ): DuplicateAddress[] {
-  if (!areMachines(state)) return [];
+  if (!areHosts(state)) return [];
   const known = new Set(allInterfaces(state).flatMap((one) => (one.node === node ? one.addresses : [])));
   return found.flatMap(({ adapter, addresses }) =>
     addresses.flatMap((text) => {
@@ -74,7 +74,7 @@ export function newDuplicates(
   );
 }
 
-export function sayDuplicate(context: StepContext, node: NodeRecord, duplicate: DuplicateAddress): void {
+export function logDuplicate(context: StepContext, node: NodeRecord, duplicate: DuplicateAddress): void {
   const { address, adapter, resource } = duplicate;
   context.event("DuplicateAddress", {
     node: node.id,

@@ -4,9 +4,9 @@ import type { PropertyBag, PropertyValue } from "../../model/property-definition
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
 import { fitsSubnet, isInside, lengthOfMask, parseSubnet, refuseReservedAddress } from "../../model/subnets.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import type { ClusterState } from "../state/state.ts";
-import { areMachines, holderText, nodeWithAddress, resourceWithAddress } from "./address-holders.ts";
+import { areHosts, holderText, nodeWithAddress, resourceWithAddress } from "./address-holders.ts";
 import { allInterfaces, allNetworks, findNetwork, roleOf } from "./networks.ts";
 
 /** The networks that the addresses of roles belong to (Windows: properties of nodes, networks and sets). */
@@ -45,7 +45,7 @@ export function checkNewAddress(
   isForced: boolean,
 ): void {
   const address = clientAddressOf(resource);
-  if (address === null || !areMachines(state)) return;
+  if (address === null || !areHosts(state)) return;
   checkDestinations(state, resource.privateProperties["SourceFor"]);
   if (before !== null && clientAddressOf(before) === address) return;
   const other = resourceWithAddress(state, address, before?.id);

@@ -19,7 +19,7 @@ export function linkNumbers({ addresses = [], links }: Pick<NodeRecord, "address
 }
 
 /** The nodes that are machines, by id. */
-export function machinesOf(state: ClusterState): NodeRecord[] {
+export function hostsOf(state: ClusterState): NodeRecord[] {
   return state
     .nodeIds()
     .map((id) => state.tables.nodes.get(String(id)) as NodeRecord)
@@ -28,9 +28,9 @@ export function machinesOf(state: ClusterState): NodeRecord[] {
 
 /** Positions of the links whose addresses are in the network; the same on all nodes. */
 export function placesIn(state: ClusterState, network: NetworkRecord): readonly number[] {
-  const machines = machinesOf(state);
-  return (machines[0]?.addresses ?? []).flatMap((_, place) =>
-    machines.some(({ addresses = [] }) => network.prefixes.some((prefix) => isInside(addresses[place]!, prefix)))
+  const hosts = hostsOf(state);
+  return (hosts[0]?.addresses ?? []).flatMap((_, place) =>
+    hosts.some(({ addresses = [] }) => network.prefixes.some((prefix) => isInside(addresses[place]!, prefix)))
       ? [place]
       : [],
   );
@@ -40,14 +40,14 @@ export function placesIn(state: ClusterState, network: NetworkRecord): readonly 
  * Adds a link, using the first address that each node has in the network. @throws MusterError naming what is missing
  */
 export function addLink(state: ClusterState, network: NetworkRecord): void {
-  const machines = machinesOf(state);
-  if (machines.length === 0) throw new MusterError("MUSTER_NO_HOST_CLUSTER", {});
+  const hosts = hostsOf(state);
+  if (hosts.length === 0) throw new MusterError("MUSTER_NO_HOST_CLUSTER", {});
   if (placesIn(state, network).length > 0) throw invalid("network", `'${network.name}' is already a link`);
-  const found = [4, 6].map((version) => ownAddresses(state, network, machines, version === 6));
-  const addresses = found.find((all) => all.size === machines.length);
+  const found = [4, 6].map((version) => ownAddresses(state, network, hosts, version === 6));
+  const addresses = found.find((all) => all.size === hosts.length);
   if (addresses === undefined) {
     const most = found[0]!.size >= found[1]!.size ? found[0]! : found[1]!;
-    const missing = machines.filter(({ id }) => !most.has(id)).map(({ name }) => name);
+    const missing = hosts.filter(({ id }) => !most.has(id)).map(({ name }) => name);
     throw invalid(
       "network",
       `${missing.join(", ")} ${missing.length === 1 ? "has" : "have"} no address of its own in '${network.name}'. ` +
@@ -60,8 +60,8 @@ export function addLink(state: ClusterState, network: NetworkRecord): void {
       "network",
       `several nodes have the address ${taken} in '${network.name}', so it does not connect them`,
     );
-  const [number] = freeNumbers(machines[0]!, 1);
-  for (const node of machines)
+  const [number] = freeNumbers(hosts[0]!, 1);
+  for (const node of hosts)
     put(state, node, [...node.addresses!, addresses.get(node.id)!], [...linkNumbers(node), number!]);
 }
 
@@ -70,7 +70,7 @@ export function removeLinks(state: ClusterState, network: NetworkRecord): void {
   const places = placesIn(state, network);
   if (places.length === 0) throw invalid("network", `'${network.name}' is not a link`);
   const stays = (_: unknown, place: number): boolean => !places.includes(place);
-  for (const node of machinesOf(state)) {
+  for (const node of hostsOf(state)) {
     const addresses = node.addresses!.filter(stays);
     if (addresses.length === 0) throw new MusterError("MUSTER_ONLY_LINK", { field: "network", name: network.name });
     put(state, node, addresses, linkNumbers(node).filter(stays));
@@ -83,7 +83,7 @@ export function changeAddresses(state: ClusterState, node: NodeRecord, given: re
   const addresses = checkAddresses(state, given, node);
   const changed = addresses.flatMap((address, place) => (address === node.addresses![place] ? [] : [place]));
   const numbers = freeNumbers(node, changed.length);
-  for (const one of machinesOf(state)) {
+  for (const one of hostsOf(state)) {
     const links = linkNumbers(one).map((number, place) => numbers[changed.indexOf(place)] ?? number);
     put(state, one, one.id === node.id ? addresses : one.addresses!, links);
   }
@@ -94,7 +94,7 @@ export function changeAddresses(state: ClusterState, node: NodeRecord, given: re
 export function ownAddresses(
   state: ClusterState,
   network: NetworkRecord,
-  machines: readonly NodeRecord[],
+  hosts: readonly NodeRecord[],
   isV6: boolean,
 ): ReadonlyMap<NodeId, string> {
   const found = new Map<NodeId, string>();
@@ -102,7 +102,7 @@ export function ownAddresses(
     const address = one.addresses.find((text) => text.includes(":") === isV6)?.split("/")[0];
     if (one.network === network.id && address !== undefined && !found.has(one.node)) found.set(one.node, address);
   }
-  return new Map([...found].filter(([id]) => machines.some((node) => node.id === id)));
+  return new Map([...found].filter(([id]) => hosts.some((node) => node.id === id)));
 }
 
 /**

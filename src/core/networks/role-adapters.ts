@@ -67,26 +67,27 @@ interface Carriers {
 /** The adapters with an address in the same subnet; null = the address does not ask for one, or it cannot be known. */
 function carriersOf(context: StepContext, resource: ResourceRecord): Carriers | null {
   return context.once(`carriers of ${resource.id}`, () => {
-    const wish = wishOf(resource);
-    if (wish === null) return null;
+    const request = requestOf(resource);
+    if (request === null) return null;
     const { byPrefix } = adaptersOf(context);
-    const prefixes = [...byPrefix.keys()].filter((prefix) => fitsSubnet(wish.address, wish.length, prefix));
+    const prefixes = [...byPrefix.keys()].filter((prefix) => fitsSubnet(request.address, request.length, prefix));
     const byNode = new Map<NodeId, NetworkInterfaceRecord[]>();
     for (const one of new Set(prefixes.flatMap((prefix) => byPrefix.get(prefix) ?? [])))
       byNode.set(one.node, [...(byNode.get(one.node) ?? []), one]);
-    const subnet = prefixes[0] ?? (wish.length === null ? null : parseSubnet(`${wish.address}/${wish.length}`)?.prefix);
-    return { where: subnet === null ? `for ${wish.address}` : `in ${subnet}`, byNode };
+    const subnet =
+      prefixes[0] ?? (request.length === null ? null : parseSubnet(`${request.address}/${request.length}`)?.prefix);
+    return { where: subnet === null ? `for ${request.address}` : `in ${subnet}`, byNode };
   });
 }
 
-interface Wish {
+interface AddressRequest {
   readonly address: string;
   /** null = that of the adapter. */
   readonly length: number | null;
 }
 
 /** Loopback addresses need no adapter, and addresses of a link alone are not among those that nodes report. */
-function wishOf(resource: ResourceRecord): Wish | null {
+function requestOf(resource: ResourceRecord): AddressRequest | null {
   const address = parseAddress(clientAddressOf(resource) ?? "");
   const { OverrideAddressMatch: override, SubnetMask: mask, PrefixLength: length } = resource.privateProperties;
   if (address === null || override === 1 || ["loopback", "linkLocal"].includes(address.range())) return null;

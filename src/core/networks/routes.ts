@@ -2,7 +2,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { NetworkRecord } from "../../model/objects.ts";
 import type { ConnectivityRow } from "../state/records.ts";
 import type { ClusterState } from "../state/state.ts";
-import { machinesOf } from "./links.ts";
+import { hostsOf } from "./links.ts";
 import { attachmentsOf } from "./traffic.ts";
 import type { Attachment, DataPath, NodeAddress } from "./traffic.ts";
 
@@ -32,7 +32,7 @@ export function chooseRoute(state: ClusterState, path: DataPath, left: NodeId, r
 
 /** For each link, the addresses that two nodes have in it. */
 export function linksBetween(state: ClusterState, left: NodeId, right: NodeId): NodeAddress[][] {
-  const nodes = machinesOf(state).filter(({ id }) => id === left || id === right);
+  const nodes = hostsOf(state).filter(({ id }) => id === left || id === right);
   return (nodes[0]?.addresses ?? []).map((_, at) =>
     nodes.map(({ id, addresses }) => ({ id, address: addresses![at]! })),
   );
@@ -62,7 +62,7 @@ export function pairIn(nodes: readonly Attachment[], left: NodeId, right: NodeId
 
 function reportsOf(state: ClusterState, pair: Pair): (ConnectivityRow["interfaces"][number] | undefined)[] {
   return pair.map(({ id, interface: own }) =>
-    state.tables.connectivity.get(String(id))?.interfaces.find((told) => told.interface === own.id),
+    state.tables.connectivity.get(String(id))?.interfaces.find((reported) => reported.interface === own.id),
   );
 }
 

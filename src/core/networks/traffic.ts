@@ -11,7 +11,7 @@ import { foldName } from "../state/order.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
-import { machinesOf } from "./links.ts";
+import { hostsOf } from "./links.ts";
 import { allInterfaces, allNetworks, findNetwork, roleOf } from "./networks.ts";
 
 /** The addresses and adapters that carry the traffic of storage between the nodes. */
@@ -73,7 +73,7 @@ export function addressesInNetwork(state: ClusterState, list: string): NodeAddre
   const [network = ""] = splitNetworks(state, list);
   const found = networkCalled(state, network);
   const interfaces = allInterfaces(state).filter((one) => one.network === found?.id);
-  return machinesOf(state).flatMap(({ id, addresses: links = [] }) => {
+  return hostsOf(state).flatMap(({ id, addresses: links = [] }) => {
     const own = network === "" ? links.slice(0, 1) : interfaces.filter(({ node }) => node === id).flatMap(addressesOf);
     const address = own.find((one) => links.includes(one)) ?? own[0];
     return address === undefined ? [] : [{ id, address }];
@@ -101,9 +101,7 @@ export function replicationAddresses(
 /** Every address from which a node may connect, if the kernel chooses it. */
 export function sourceAddresses(state: ClusterState): string[] {
   const outward = allInterfaces(state).filter(({ isLocal }) => isLocal !== true);
-  return [
-    ...new Set([...machinesOf(state).flatMap(({ addresses = [] }) => addresses), ...outward.flatMap(addressesOf)]),
-  ];
+  return [...new Set([...hostsOf(state).flatMap(({ addresses = [] }) => addresses), ...outward.flatMap(addressesOf)])];
 }
 
 /** The network of a node's address, and the node's adapters in it; null = none that leads to other machines. */
@@ -132,7 +130,7 @@ function networksOf(state: ClusterState, nodes: readonly Attachment[]): NetworkR
 
 /** The networks of the links that the cluster may use, in the order of the links. */
 export function linkNetworks(state: ClusterState): NetworkRecord[] {
-  const all = machinesOf(state).flatMap(({ id, addresses = [] }) => addresses.map((address) => ({ id, address })));
+  const all = hostsOf(state).flatMap(({ id, addresses = [] }) => addresses.map((address) => ({ id, address })));
   return networksOf(state, attachmentsOf(state, all)).filter((one) => (roleOf(one) & NetworkRole.InternalUse) !== 0);
 }
 

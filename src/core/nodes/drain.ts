@@ -1,7 +1,7 @@
 import type { EventId, GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoted } from "../context/words.ts";
+import { quote, quoted } from "../context/text.ts";
 import { isEnding } from "../placement/instances.ts";
 import { whyCompanionStays, whyLocked, whyOnHold } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
@@ -162,8 +162,8 @@ function notBackYet(context: StepContext, id: NodeId): GroupRecord[] {
 
 /** Whether the role starts, moves or restarts. A retry after its RetryPeriodOnFailure is not waited for. */
 function isComingUp(context: StepContext, { id }: GroupRecord): boolean {
-  const { movingTo, lookAtMs } = context.group(id);
-  if (movingTo !== null || lookAtMs !== null || context.state.tables.copyChecks.has(id)) return true;
+  const { movingTo, lookAtMs: checkAtMs } = context.group(id);
+  if (movingTo !== null || checkAtMs !== null || context.state.tables.copyChecks.has(id)) return true;
   return context.state.someResourceOf(id, (resource) => {
     const row = context.resource(resource);
     const waitsForLease = row.waitsFor === "copy" && context.state.tables.held.has(id);

@@ -5,7 +5,7 @@ import { groupProperties } from "../../model/properties/group.ts";
 import { nodeProperties } from "../../model/properties/node.ts";
 import { UNSET } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { quoted } from "../context/words.ts";
+import { quoted } from "../context/text.ts";
 import { isRunning } from "../state/group-state.ts";
 import { LIMITED } from "../state/placement-indices.ts";
 import type { ClusterState } from "../state/state.ts";

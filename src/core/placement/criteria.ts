@@ -10,11 +10,8 @@ import { wantsAnything } from "../state/wanted.ts";
 import { capacitiesOf, loadsOf, ownLoad, weightOfAll } from "./capacity.ts";
 import { faultDomainOf } from "./fault-domains.ts";
 import { followersOf } from "./following.ts";
-import { bySize } from "./machines.ts";
 import { isComing, whyNeverOn, whyNotNow } from "./obstacles.ts";
-import type { Company, PartyRules } from "./obstacles.ts";
-import { isElected, isServedOn, scoreOn } from "./primary.ts";
-import type { PlacementRequest } from "./request.ts";
+import type { Companions, PartyRules } from "./obstacles.ts";
 import {
   byPreferredOwners,
   bySites,
@@ -24,8 +21,11 @@ import {
   onSameNode,
   softPartnersOf,
   yesOrNo,
-} from "./wishes.ts";
-import type { Criterion, Member } from "./wishes.ts";
+} from "./preferences.ts";
+import type { Criterion, Member } from "./preferences.ts";
+import { isElected, isServedOn, scoreOn } from "./primary.ts";
+import type { PlacementRequest } from "./request.ts";
+import { bySize } from "./vms.ts";
 
 /**
  * The criteria for comparing the nodes that can host a group, most important first. Criteria that cannot make a
@@ -36,7 +36,7 @@ import type { Criterion, Member } from "./wishes.ts";
  * owners: both are settings of the role, and a site that yielded to every list would be useless.
  */
 export function criteriaOf(context: StepContext, request: PlacementRequest, party: PartyRules): Criterion[] {
-  const { groups, company = null } = party;
+  const { groups, companions = null } = party;
   const first = groups[0]!;
   const isAlone = request.ignoreAffinity === true;
   const isOpen = (node: NodeId): boolean => whyNotNow(context, node) === null || isComing(context, node);
@@ -47,7 +47,7 @@ export function criteriaOf(context: StepContext, request: PlacementRequest, part
   ];
   return [
     ...(isOfPrimary(first) ? byInstance(context, first) : []),
-    ...(company === null ? [] : byCompany(context, request, groups, company)),
+    ...(companions === null ? [] : byCompanions(context, request, groups, companions)),
     ...byFollowers(context, first),
     ...bySites(context, members, request.from ?? null),
     ...bySoftRules(members),
@@ -62,8 +62,8 @@ function byInstance(context: StepContext, primary: GroupRecord): Criterion[] {
   const isOnline = (node: NodeId): boolean => isServedOn(context, primary, node);
   const online = yesOrNo(isOnline, "its instance is already online", "its instance is not online yet");
   if (!isElected(context, primary)) return [online];
-  const say = (node: NodeId): string => `its score is ${scoreOn(context, primary, node)}`;
-  return [online, { value: (node) => -scoreOn(context, primary, node), better: say, worse: say }];
+  const explain = (node: NodeId): string => `its score is ${scoreOn(context, primary, node)}`;
+  return [online, { value: (node) => -scoreOn(context, primary, node), better: explain, worse: explain }];
 }
 
 /** An instance goes to a possible owner of a role that follows it, if that role has no other instance. */
@@ -90,11 +90,11 @@ function byFollowers(context: StepContext, instance: GroupRecord): Criterion[] {
  * Avoid interrupting other roles. A failback interrupts them anyway, so there the preferences of more important roles
  * come first.
  */
-function byCompany(
+function byCompanions(
   context: StepContext,
   { situation }: PlacementRequest,
   party: readonly GroupRecord[],
-  { home, units }: Company,
+  { home, units }: Companions,
 ): readonly Criterion[] {
   const first = units.flat().find((one) => situation !== "failback" || compareStart(one, party[0]!) < 0);
   if (situation !== "failback")
@@ -105,9 +105,9 @@ function byCompany(
         `'${first!.name}' would have to leave its fault domain, too`,
       ),
     ];
-  const wished = first?.preferredOwners[0];
-  if (first === undefined || wished === undefined) return [];
-  const domain = faultDomainOf(context, wished);
+  const requested = first?.preferredOwners[0];
+  if (first === undefined || requested === undefined) return [];
+  const domain = faultDomainOf(context, requested);
   const where = `the fault domain that '${first.name}' prefers`;
   return [yesOrNo((node) => faultDomainOf(context, node) === domain, `it is in ${where}`, `it is not in ${where}`)];
 }
@@ -163,12 +163,12 @@ function byLoad(context: StepContext, party: readonly GroupRecord[]): Criterion 
     own.reduce((load, { weight, nodes }) => (nodes.includes(node) ? load - weight : load), loads.get(node) ?? 0);
   const capacities = context.once("capacities", () => capacitiesOf(context.state));
   if (capacities === null) {
-    const say = (node: NodeId): string => `the load of its other roles is ${others(node)}`;
-    return { value: others, better: say, worse: say };
+    const explain = (node: NodeId): string => `the load of its other roles is ${others(node)}`;
+    return { value: others, better: explain, worse: explain };
   }
   const value = (node: NodeId): number => (others(node) + weightOfAll(party)) / Math.max(1, capacities.get(node) ?? 1);
-  const say = (node: NodeId): string => `${Math.round(100 * value(node))} % of its capacity would be in use`;
-  return { value, better: say, worse: say };
+  const explain = (node: NodeId): string => `${Math.round(100 * value(node))} % of its capacity would be in use`;
+  return { value, better: explain, worse: explain };
 }
 
 /** Spreads groups over equally loaded nodes without any order of nodes being favoured; the same on every node. */

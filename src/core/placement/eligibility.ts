@@ -2,12 +2,12 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { capacityProblem } from "./capacity.ts";
-import { canLeaveWith, companyOf } from "./company.ts";
-import { sizeObstacle } from "./machines.ts";
+import { canLeaveWith, companionsOf } from "./companions.ts";
 import { ownObstacle, partyWith, whyNotNow } from "./obstacles.ts";
 import type { Obstacle, PartyRules } from "./obstacles.ts";
 import { readinessObstacle } from "./readiness.ts";
 import { isThere, partyOf } from "./units.ts";
+import { sizeObstacle } from "./vms.ts";
 
 /** Which nodes can host a group at all (Windows: choice of a node "Possible owners"). */
 
@@ -17,7 +17,7 @@ export function partyFor(context: StepContext, group: GroupRecord, ignoreAffinit
   const party = partyOf(context, group);
   // A role that waits for its first start does not pull other roles away.
   const leaves = context.group(group.id).owner !== null && isThere(context, group);
-  return { ...partyWith(context, party), company: leaves ? companyOf(context, party) : null };
+  return { ...partyWith(context, party), companions: leaves ? companionsOf(context, party) : null };
 }
 
 /** The obstacle on a node for the role, or for one that must move with it. */
@@ -28,8 +28,8 @@ export function obstacleOf(context: StepContext, group: GroupRecord, node: NodeI
 
 function firmObstacle(context: StepContext, group: GroupRecord, node: NodeId, party: PartyRules): Obstacle | null {
   const obstacle = obstacleThere(context, group, node, party);
-  const { groups, company = null } = party;
-  return obstacle?.code === "affinity" && company !== null && canLeaveWith(context, groups, company, node)
+  const { groups, companions = null } = party;
+  return obstacle?.code === "affinity" && companions !== null && canLeaveWith(context, groups, companions, node)
     ? null
     : obstacle;
 }

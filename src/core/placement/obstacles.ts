@@ -26,7 +26,7 @@ export interface Obstacle {
  * Roles that hard rules keep in the fault domain of others, on nodes of their own. When one of them has no place left
  * there, all leave it together.
  */
-export interface Company {
+export interface Companions {
   /** The fault domain that all of them are in. */
   readonly home: string;
   /** Most important first; each unit has one node. */
@@ -38,7 +38,7 @@ export interface PartyRules {
   readonly groups: readonly GroupRecord[];
   readonly affinities: readonly (AffinityView | null)[];
   /** The roles that leave the fault domain with them; absent = none. */
-  readonly company?: Company | null;
+  readonly companions?: Companions | null;
 }
 
 /** @param free see {@link affinityOf} */

@@ -3,16 +3,16 @@ import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { surelyReached } from "./adapters.ts";
 import { lackingCapacity } from "./capacity.ts";
-import { placesOfCompany } from "./company.ts";
+import { placesOfCompanions } from "./companions.ts";
 import { criteriaOf } from "./criteria.ts";
 import { obstacleFor, obstacleOf, partyFor } from "./eligibility.ts";
 import { faultDomainOf } from "./fault-domains.ts";
+import { chooseForAll, needsLookahead } from "./lookahead.ts";
 import { isComing, isOpenTo, partyWith } from "./obstacles.ts";
 import type { Obstacle, PartyRules } from "./obstacles.ts";
-import { chooseForAll, needsOutlook } from "./outlook.ts";
+import { compareBy } from "./preferences.ts";
+import type { Criterion } from "./preferences.ts";
 import type { PlacementRequest } from "./request.ts";
-import { compareBy } from "./wishes.ts";
-import type { Criterion } from "./wishes.ts";
 
 /**
  * Choosing a node for a group (Windows: choice of a node, fault domains): the one place that decides where a role goes.
@@ -34,7 +34,7 @@ export function choose(context: StepContext, group: GroupRecord, request: Placem
   const party = partyFor(context, group, request.ignoreAffinity === true);
   const isPlaced = request.situation === "start" || request.situation === "nodeLost";
   const candidates = new Candidates(context, group, request, party);
-  if (!isPlaced || !needsOutlook(context, party.groups)) return candidates.best();
+  if (!isPlaced || !needsLookahead(context, party.groups)) return candidates.best();
   const able = nearest(context, party, candidates);
   const coming = candidates.nodes().filter((node) => candidates.mayBeAbleSoon(node));
   able.sort((left, right) => candidates.compare(left, right));
@@ -44,9 +44,9 @@ export function choose(context: StepContext, group: GroupRecord, request: Placem
 }
 
 /** The eligible nodes. If some of them force no other role out of a fault domain, only those. */
-function nearest(context: StepContext, { company = null }: PartyRules, candidates: Candidates): NodeId[] {
+function nearest(context: StepContext, { companions = null }: PartyRules, candidates: Candidates): NodeId[] {
   const able = candidates.nodes().filter((node) => candidates.obstacle(node) === null);
-  const near = company === null ? able : able.filter((node) => faultDomainOf(context, node) === company.home);
+  const near = companions === null ? able : able.filter((node) => faultDomainOf(context, node) === companions.home);
   return near.length > 0 ? near : able;
 }
 
@@ -64,9 +64,9 @@ export function nodesByPreference(context: StepContext, group: GroupRecord, part
 }
 
 /** Where those go that leave their fault domain with the role, when it goes to the node. */
-export function companyAlong(context: StepContext, group: GroupRecord, to: NodeId): ReadonlyMap<GroupId, NodeId> {
+export function companionsAlong(context: StepContext, group: GroupRecord, to: NodeId): ReadonlyMap<GroupId, NodeId> {
   const inOrder = (unit: PartyRules): readonly NodeId[] => nodesByPreference(context, unit.groups[0]!, unit);
-  return placesOfCompany(context, partyFor(context, group, false), to, inOrder);
+  return placesOfCompanions(context, partyFor(context, group, false), to, inOrder);
 }
 
 /**

@@ -7,7 +7,7 @@ import { PLACEMENT_STEPS_MAX, REARRANGED_MAX } from "../state/limits.ts";
 import { compareStart, priorityOf } from "../state/start-priority.ts";
 import type { Steps } from "./assignment.ts";
 import { rolesThatNeed } from "./following.ts";
-import { unitsWithoutNode } from "./outlook.ts";
+import { unitsWithoutNode } from "./lookahead.ts";
 import { placeTogether } from "./together.ts";
 import type { Party } from "./together.ts";
 import { unitOf } from "./units.ts";
@@ -58,7 +58,7 @@ function search(
 ): ReadonlyMap<GroupId, NodeId> | null {
   const [unit = []] = wanted;
   const running = unit.filter(({ id }) => hasRunning(context.state, id)).map(({ id }) => context.group(id).owner!);
-  const wishes = [
+  const preferences = [
     ...[...Map.groupBy(running, (node) => node)].map(([node, there]) => ({
       moved: running.length - there.length,
       only: new Map([[unit[0]!.id, node]]),
@@ -66,7 +66,7 @@ function search(
     { moved: running.length, only: new Map<GroupId, NodeId>() },
   ];
   for (let roles = 0; roles <= REARRANGED_MAX; roles++)
-    for (const { moved, only } of wishes)
+    for (const { moved, only } of preferences)
       for (const chosen of roles < moved ? [] : combinations(others, roles - moved)) {
         if (steps.left <= 0) return null;
         const { places, nowhere } = placeTogether(context, [...wanted, ...chosen], steps, undefined, only);

@@ -1,9 +1,9 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
-import { machineOf } from "../state/machines.ts";
+import { vmOf } from "../state/vms.ts";
 import { capacitiesOf, loadsOf, takesCapacity, weightOfAll } from "./capacity.ts";
-import { sizeOf } from "./machines.ts";
+import { sizeOf } from "./vms.ts";
 
 /** How the balancer measures the load of nodes while it plans. */
 export interface Scale {
@@ -46,7 +46,7 @@ export function measuredScale(context: StepContext): Scale | null {
   for (const report of reports.values())
     for (const [id, used] of Object.entries(report!.machines)) measured.set(id, Math.max(used, measured.get(id) ?? 0));
   const usageOf = (groups: readonly string[]): [number, number] => [
-    groups.reduce((sum, id) => sum + (measured.get(machineOf(state, id)?.id ?? "") ?? 0), 0),
+    groups.reduce((sum, id) => sum + (measured.get(vmOf(state, id)?.id ?? "") ?? 0), 0),
     groups.reduce((sum, id) => sum + sizeOf(state, id).memoryMib, 0),
   ];
   const staying = (node: NodeId): string[] =>

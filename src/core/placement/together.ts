@@ -36,9 +36,9 @@ export function placeTogether(
   const placed: Party[] = [];
   const nowhere: GroupId[] = [];
   for (const party of parties) {
-    const wish = only.get(party[0]!.id);
+    const wanted = only.get(party[0]!.id);
     const open = possible.get(party[0]!.id) ?? nodesFor(context, party, free);
-    const nodes = wish === undefined ? open : open.filter((node) => node === wish);
+    const nodes = wanted === undefined ? open : open.filter((node) => node === wanted);
     steps.left -= nodes.length;
     if (nodes.length === 0) nowhere.push(...party.map(({ id }) => id));
     else {

@@ -4,8 +4,8 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
 import type { StepContext } from "../context/context.ts";
 import { handoverOf } from "../context/handover.ts";
-import { isLocked, sayLocked } from "../context/status-bits.ts";
-import { areOrIs, quote, quoteWhole } from "../context/words.ts";
+import { isLocked, logLocked } from "../context/status-bits.ts";
+import { areOrIs, quote, quoteWhole } from "../context/text.ts";
 import { isOfOtherSubnet } from "../placement/adapters.ts";
 import { waitsForTurn } from "../placement/instances.ts";
 import { bestNode, whyNot } from "../placement/placement.ts";
@@ -31,8 +31,8 @@ import { followInstance, leaveWithInstance, touchWaitingInstance, waitsForPrimar
 import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { isMigrating, superviseMigration } from "./migration.ts";
 import { changeOwner, finishMove, isStopped, offlineReason } from "./moving.ts";
-import { isLeftAlone, settleUnderWay } from "./on-hold.ts";
-import { endWaiting, placeGroup, sayWaiting } from "./placing.ts";
+import { isLeftAlone, settleInProgress } from "./on-hold.ts";
+import { endWaiting, placeGroup, logWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
 import { leaveUnfitNode, leaveUnreadyNode } from "./readiness.ts";
@@ -52,7 +52,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   const group = context.state.tables.groups.get(id);
   if (group === undefined) return;
   superviseMigration(context, id);
-  if (isClusterStopped(context.state)) sayClusterStopped(context, group);
+  if (isClusterStopped(context.state)) logClusterStopped(context, group);
   else if (context.view?.open === true && !isLeftAlone(context, group)) {
     for (let round = 0; advanceOnce(context, group); round++) {
       if (round === ROUNDS_MAX)
@@ -62,7 +62,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   }
   endCopyCheck(context, id);
   settleClaims(context, group);
-  settleUnderWay(context, group);
+  settleInProgress(context, group);
   logGroupState(context, group);
   const primary = primaryOf(context.state, roleOf(group));
   if (primary !== undefined) context.touched.add(primary.id);
@@ -71,7 +71,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   touchVolumeUsers(context, group);
 }
 
-function sayClusterStopped(context: StepContext, group: GroupRecord): void {
+function logClusterStopped(context: StepContext, group: GroupRecord): void {
   const { reason, startGate } = context.group(group.id);
   if (reason.rule === "cluster stopped" || startGate === "byHand" || !wantsAnything(context.state, group.id)) return;
   context.setGroup(group.id, {
@@ -109,7 +109,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     return true;
   }
   if (leaveWithInstance(context, group)) return true;
-  if (row.movingTo === null && mustBePlacedAnew(context, group, row)) return replace(context, group, row);
+  if (row.movingTo === null && mustBePlacedAgain(context, group, row)) return replace(context, group, row);
   endWaiting(context, group);
   if (followInstance(context, group) || leaveLostInstance(context, group) || failBackToInstance(context, group))
     return true;
@@ -123,7 +123,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
   // A migration may have finished just now, and its move with it.
   if (context.group(group.id).movingTo !== row.movingTo) return true;
   const resources = providersFirst(context.resourcesOf(group.id));
-  forgetFailuresNobodyMinds(context, group, resources);
+  forgetIrrelevantFailures(context, group, resources);
   const staying = decideWhatStays(context, group, row, resources);
   stopTheRest(context, group, row, resources, staying);
   if (row.movingTo !== null) {
@@ -146,7 +146,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
  * The role is set to online, none of it runs, and its owner may not start anything (it is paused, or no longer a
  * possible owner).
  */
-function mustBePlacedAnew(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
+function mustBePlacedAgain(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
   if (row.owner === null || !wantsAnything(context.state, group.id) || whyNot(context, group, row.owner) === null)
     return false;
   // A role that was not drained gets another owner when its node has left.
@@ -160,7 +160,7 @@ function mustBePlacedAnew(context: StepContext, group: GroupRecord, row: GroupRo
 
 function replace(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
   if (bestNode(context, group, row.owner) === null && freeCapacity(context, group) === null) {
-    sayWaiting(context, group);
+    logWaiting(context, group);
     // No start is in progress now, so the group is not pending.
     for (const { id } of context.resourcesOf(group.id))
       if (context.resource(id).waitsFor === "copy") context.setResource(id, { waitsFor: null });
@@ -172,7 +172,7 @@ function replace(context: StepContext, group: GroupRecord, row: GroupRow): boole
 }
 
 /** A failed resource that is set to offline counts as offline: its monitor has stopped it. */
-function forgetFailuresNobodyMinds(
+function forgetIrrelevantFailures(
   context: StepContext,
   group: GroupRecord,
   resources: readonly ResourceRecord[],
@@ -240,7 +240,7 @@ function stopTheRest(
     if (waits || (!broken.has(resource.id) && waitsForUnmounts(context, group, resource))) continue;
     // A locked resource keeps running, unless the stop is forced or its provider has failed.
     if (isLocked(context.resource(resource.id)) && !row.ignoreLocked && !broken.has(resource.id)) {
-      sayLocked(context, resource);
+      logLocked(context, resource);
       continue;
     }
     stop(context, group, resource, howItStops(context, group, resource, broken.has(resource.id)));
@@ -328,7 +328,7 @@ function startWhatCan(
     const resourceRow = context.resource(resource.id);
     if (resourceRow.state !== "Offline" || !resourceWantedOnline(group, resource)) continue;
     if (isOfOtherSubnet(context, group, resource, row.owner!)) {
-      sayResourceWaits(
+      logResourceWaits(
         context,
         resourceRow,
         `it is for another subnet than that of ${context.nodeName(row.owner!)}`,
@@ -341,8 +341,8 @@ function startWhatCan(
       provider === null
         ? (whyStartWaits(context, resource.id) ?? whyCapacityIsTaken(context, group) ?? whyNotServed(context, group))
         : null;
-    if (provider !== null) sayResourceWaits(context, resourceRow, provider, null);
-    else if (copy !== null) sayResourceWaits(context, resourceRow, copy, "copy");
+    if (provider !== null) logResourceWaits(context, resourceRow, provider, null);
+    else if (copy !== null) logResourceWaits(context, resourceRow, copy, "copy");
     else if (!hasCompleteCopy(context, group, resource) || !hasVolumes(context, group, resource)) continue;
     // The claim comes before the check for copies, which is valid only in the step that completes it.
     else if (blockingCopy(context.state, group) === null && !hasClaim(context, group, resource)) continue;
@@ -361,7 +361,7 @@ function whyWaits(context: StepContext, resource: ResourceRecord, staying: Reado
   return `${names.join(" or ")} must be online first`;
 }
 
-function sayResourceWaits(
+function logResourceWaits(
   context: StepContext,
   row: ResourceRow,
   waits: string,

@@ -1,6 +1,6 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { bestNode } from "../placement/placement.ts";
 import { describeCopies, incompleteDiskOn } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";

@@ -2,7 +2,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import type { StepContext } from "../context/context.ts";
-import { duration } from "../context/words.ts";
+import { duration } from "../context/text.ts";
 import { isStarting, works } from "../placement/instances.ts";
 import { whyLocked } from "../placement/locks.ts";
 import { bestNode } from "../placement/placement.ts";
@@ -21,12 +21,12 @@ import { move, whyCopyForbidsMove } from "./moving.ts";
 /** Keeps the phase of the election, and its deadline, in step with the group. */
 export function noteElection(context: StepContext, group: GroupRecord): void {
   if (!isElected(context, group)) return;
-  const { election: before = "first", lookAtMs, outscoredSinceMs = null } = context.group(group.id);
+  const { election: before = "first", lookAtMs: checkAtMs, outscoredSinceMs = null } = context.group(group.id);
   const election = nextPhase(context, group, before);
   if (election !== before) context.setGroup(group.id, { election, outscoredSinceMs: null });
   const leadEndsMs = outscoredSinceMs === null || election !== before ? 0 : outscoredSinceMs + leadMs(context, group);
   const dueMs = typeof election === "number" ? election : leadEndsMs;
-  if (dueMs > context.now && dueMs < (lookAtMs ?? Infinity)) context.setGroup(group.id, { lookAtMs: dueMs });
+  if (dueMs > context.now && dueMs < (checkAtMs ?? Infinity)) context.setGroup(group.id, { lookAtMs: dueMs });
 }
 
 function nextPhase(context: StepContext, group: GroupRecord, before: Election): Election {

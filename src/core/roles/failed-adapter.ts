@@ -3,7 +3,7 @@ import type { GroupRecord, NetworkInterfaceRecord } from "../../model/objects.ts
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { RestartAction } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { HOUR_MS, duration, times } from "../context/words.ts";
+import { HOUR_MS, duration, times } from "../context/text.ts";
 import { belongsOn } from "../networks/role-adapters.ts";
 import { cutOffAddress } from "../placement/adapters.ts";
 import type { CutOffAddress } from "../placement/adapters.ts";

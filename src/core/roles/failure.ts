@@ -4,9 +4,9 @@ import { groupProperties, numberPropertyOf, resourceProperties } from "../../mod
 import { RestartAction, UNSET } from "../../model/states.ts";
 import { STORAGE_RETRY_MS } from "../../model/storage-outage.ts";
 import type { StepContext } from "../context/context.ts";
-import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/words.ts";
+import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/text.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
-import { choose, companyAlong, nextNode, whyNot, whyNowhere } from "../placement/placement.ts";
+import { choose, companionsAlong, nextNode, whyNot, whyNowhere } from "../placement/placement.ts";
 import { hasRunning, standInsFor } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { FAILOVERS_KEPT, FAILURES_KEPT } from "../state/limits.ts";
@@ -292,8 +292,8 @@ function withoutVainMove(context: StepContext, group: GroupRecord, to: NodeId): 
 
 /** The online roles that would have to move too. */
 function interruptedBy(context: StepContext, group: GroupRecord, to: NodeId): GroupRecord[] {
-  const company = context.groupsByName([...companyAlong(context, group, to).keys()]);
-  return [...companionsOf(context, group), ...company].filter(({ id }) => hasRunning(context.state, id));
+  const companions = context.groupsByName([...companionsAlong(context, group, to).keys()]);
+  return [...companionsOf(context, group), ...companions].filter(({ id }) => hasRunning(context.state, id));
 }
 
 /** Why a failed role stays on its node, as a clause; null = it may move. */
@@ -321,7 +321,7 @@ function strand(
     context.setResource(resource.id, { restartAtMs: context.now + pauseMs, waitsFor: "retry", pauseMs });
     next = ` The next attempt is in ${duration(pauseMs)}.`;
   }
-  sayStaysFailed(context, failure, { text: `${why}, and ${obstacle}.${next}`, rule: STRANDED });
+  logStaysFailed(context, failure, { text: `${why}, and ${obstacle}.${next}`, rule: STRANDED });
 }
 
 /** Called whenever another node may have become able to take it. @returns whether it leaves */
@@ -371,10 +371,10 @@ function stayFailed(
   end: { readonly why: string; readonly retries: boolean; readonly event?: "FailoverThresholdExceeded" },
 ): void {
   const text = `${end.why}.${end.retries ? planRetry(context, failure.resource) : ""}`;
-  sayStaysFailed(context, failure, { text, rule: "failed", event: end.event });
+  logStaysFailed(context, failure, { text, rule: "failed", event: end.event });
 }
 
-function sayStaysFailed(
+function logStaysFailed(
   context: StepContext,
   { group, resource, event }: Failure,
   end: {

@@ -4,19 +4,19 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { migrationAddressOf } from "../networks/migration-path.ts";
 import { whyNot } from "../placement/placement.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { providersFirst } from "../state/dependency.ts";
 import { titleOf } from "../state/instances.ts";
-import { machineOf } from "../state/machines.ts";
 import { activeMigration, hasIncoming, receiveOrder } from "../state/migrations.ts";
 import { migrationRecordOf, sourceOrder } from "../state/migrations.ts";
 import { withProviders } from "../state/providers.ts";
 import type { MigrationRow } from "../state/records.ts";
 import { isClusterStopped } from "../state/shutdown.ts";
 import { asRunning } from "../state/started-values.ts";
+import { vmOf } from "../state/vms.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { failResource } from "./failure.ts";
 import { endCopy, leftoverOf, whyStartWaits } from "./leftovers.ts";
@@ -39,24 +39,24 @@ export function isMigrating(context: StepContext, group: GroupRecord): boolean {
   superviseMigration(context, group.id);
   if (activeMigration(context.state, group.id) !== undefined) return true;
   const { movingTo, migration } = context.group(group.id);
-  const machine = movingTo === null || migration !== "live" ? undefined : machineOf(context.state, group.id);
-  if (machine === undefined) return false;
+  const vm = movingTo === null || migration !== "live" ? undefined : vmOf(context.state, group.id);
+  if (vm === undefined) return false;
   const resources = context.resourcesOf(group.id).filter((one) => resourceWantedOnline(group, one));
   const isAboutToRun = ({ id }: ResourceRecord): boolean => {
     const { state, isRestarting } = context.resource(id);
     return (state === "Online" || state === "OnlinePending") && !isRestarting;
   };
-  if (!resources.includes(machine) || !resources.every(isAboutToRun)) return false;
+  if (!resources.includes(vm) || !resources.every(isAboutToRun)) return false;
   if (!hasTarget(context, group)) return true;
   const target = context.group(group.id).movingTo!;
-  const problem = whyNotMigrated(context.state, machine, "live", target);
+  const problem = whyNotMigrated(context.state, vm, "live", target);
   if (problem !== null) {
-    moveOtherwise(context, group, machine, `it cannot be migrated live, because ${problem}`);
+    moveOtherwise(context, group, vm, `it cannot be migrated live, because ${problem}`);
     return false;
   }
   const wait = whyMigrationWaits(context, group, resources, target);
-  if (wait === null) begin(context, group, machine, providersFirst(resources));
-  else say(context, group.id, `Its live migration to ${context.nodeName(target)} waits: ${wait}.`);
+  if (wait === null) begin(context, group, vm, providersFirst(resources));
+  else logNews(context, group.id, `Its live migration to ${context.nodeName(target)} waits: ${wait}.`);
   return true;
 }
 
@@ -93,9 +93,9 @@ function whyMigrationWaits(
 }
 
 /** The role is stopped and started as any other: saved if that is possible, and otherwise shut down. */
-function moveOtherwise(context: StepContext, group: GroupRecord, machine: ResourceRecord, why: string): void {
+function moveOtherwise(context: StepContext, group: GroupRecord, vm: ResourceRecord, why: string): void {
   const { movingTo, cause } = context.group(group.id);
-  const unsaved = whyNotMigrated(context.state, machine, "quick", movingTo!);
+  const unsaved = whyNotMigrated(context.state, vm, "quick", movingTo!);
   const how = unsaved === null ? "is saved and restored (quick migration)" : "is shut down and started";
   const also = unsaved === null || why.endsWith(unsaved) ? "" : `, and ${unsaved}`;
   const what = `${how} to move to ${context.nodeName(movingTo!)}: ${why}${also}.`;
@@ -125,7 +125,7 @@ function stay(context: StepContext, group: GroupRecord, why: string): void {
   context.relieved.add(owner!);
 }
 
-function say(context: StepContext, group: GroupId, text: string): void {
+function logNews(context: StepContext, group: GroupId, text: string): void {
   if (context.group(group).reason.text === text) return;
   const cancel = `muster role cancel ${quote(context.state.tables.groups.get(group)!.name)}`;
   context.setGroup(group, { reason: context.reason("moving", text, cancel) });
@@ -136,7 +136,7 @@ function say(context: StepContext, group: GroupId, text: string): void {
 function begin(
   context: StepContext,
   group: GroupRecord,
-  machine: ResourceRecord,
+  vm: ResourceRecord,
   resources: readonly ResourceRecord[],
 ): void {
   const { state } = context;
@@ -144,7 +144,7 @@ function begin(
   const row: MigrationRow = {
     attempt: context.generation,
     phase: "preparing",
-    machine,
+    machine: vm,
     source: owner!,
     generation,
     target: movingTo!,
@@ -175,15 +175,13 @@ export function superviseMigration(context: StepContext, id: GroupId): void {
   if (row.phase === "aborting") awaitSource(context, group, row);
   else if (row.phase === "preparing") prepare(context, group, row);
   else if (row.sending?.phase === "sent") switchOwner(context, group, row);
-  else say(context, id, `It is migrating live to ${context.nodeName(row.target)}: ${row.sending?.percent ?? 0} %.`);
+  else logNews(context, id, `It is migrating live to ${context.nodeName(row.target)}: ${row.sending?.percent ?? 0} %.`);
 }
 
-function isOnSource(context: StepContext, group: GroupId, { source, generation, machine }: MigrationRow): boolean {
+function isOnSource(context: StepContext, group: GroupId, { source, generation, machine: vm }: MigrationRow): boolean {
   const row = context.group(group);
-  const isThere = context.state.tables.resources.get(machine.id)?.group === group;
-  return (
-    isThere && row.owner === source && row.generation === generation && context.resource(machine.id).state === "Online"
-  );
+  const isThere = context.state.tables.resources.get(vm.id)?.group === group;
+  return isThere && row.owner === source && row.generation === generation && context.resource(vm.id).state === "Online";
 }
 
 function whyAborted(context: StepContext, group: GroupRecord, row: MigrationRow): [OperationOutcome, string] | null {
@@ -205,7 +203,7 @@ function whyAborted(context: StepContext, group: GroupRecord, row: MigrationRow)
 /** The target starts one paused copy after the other, providers first. Then the source sends. */
 function prepare(context: StepContext, group: GroupRecord, row: MigrationRow): void {
   const about = { group: group.id, groupName: group.name };
-  say(context, group.id, `It is migrating live to ${context.nodeName(row.target)}, which prepares for it.`);
+  logNews(context, group.id, `It is migrating live to ${context.nodeName(row.target)}, which prepares for it.`);
   if (row.copies.some(({ isReady }) => !isReady)) return;
   const resource = row.toReceive[row.copies.length];
   if (resource === undefined) {
@@ -324,12 +322,12 @@ function withReasonOfSource(context: StepContext, { outcome, text, sending, sour
 }
 
 /** The memory of a paused copy is older than the disks if the other copy has run. So it is never resumed. */
-export function discardPausedCopy(context: StepContext, machine: ResourceRecord, why: string): void {
-  const { owner, generation } = context.group(machine.group);
-  const groupName = context.state.tables.groups.get(machine.group)!.name;
-  const copy = { resource: machine, group: machine.group, groupName, generation };
-  context.setResource(machine.id, { lastEffect: endCopy(context, copy, owner!, sentence(why)) });
-  failResource(context, machine.id, why);
+export function discardPausedCopy(context: StepContext, vm: ResourceRecord, why: string): void {
+  const { owner, generation } = context.group(vm.group);
+  const groupName = context.state.tables.groups.get(vm.group)!.name;
+  const copy = { resource: vm, group: vm.group, groupName, generation };
+  context.setResource(vm.id, { lastEffect: endCopy(context, copy, owner!, sentence(why)) });
+  failResource(context, vm.id, why);
 }
 
 function finish(

@@ -3,16 +3,16 @@ import type { MoveFlags } from "../../model/inputs.ts";
 import type { GroupRecord, Reason, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
-import { quote, quoteWhole } from "../context/words.ts";
-import { bestNode, choose, companyAlong, nextNode, whyNot } from "../placement/placement.ts";
+import { quote, quoteWhole } from "../context/text.ts";
+import { bestNode, choose, companionsAlong, nextNode, whyNot } from "../placement/placement.ts";
 import { partyOf } from "../placement/units.ts";
 import { isRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
-import { machineOf } from "../state/machines.ts";
 import { unheardOwner } from "../state/on-hold.ts";
 import { initialResourceRow } from "../state/records.ts";
 import type { MoveKind } from "../state/records.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
+import { vmOf } from "../state/vms.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { freeCapacity } from "./preemption.ts";
 import { closeAfterLoss } from "./start-order.ts";
@@ -44,9 +44,9 @@ export function move(context: StepContext, group: GroupRecord, request: Move): r
   const isThere = ({ id }: GroupRecord): boolean =>
     context.group(id).owner === owner || (owner !== null && context.group(id).movingTo === owner);
   const along = companionsOf(context, group, request.flags).filter(isThere);
-  const company = request.flags?.ignoreAffinity === true ? new Map() : companyAlong(context, group, request.to);
+  const companions = request.flags?.ignoreAffinity === true ? new Map() : companionsAlong(context, group, request.to);
   // Roles that must run together must also arrive together.
-  const mayStay = (request.mayStay ?? request.kind === "failback") && along.length + company.size === 0;
+  const mayStay = (request.mayStay ?? request.kind === "failback") && along.length + companions.size === 0;
   setInMotion(context, group, { ...request, mayStay });
   for (const one of along)
     setInMotion(context, one, {
@@ -56,18 +56,18 @@ export function move(context: StepContext, group: GroupRecord, request: Move): r
       ...(request.cause === undefined ? {} : { cause: request.cause }),
       ...(request.flags === undefined ? {} : { flags: request.flags }),
     });
-  return [...along, ...takeCompany(context, group, company, request)];
+  return [...along, ...takeCompanions(context, group, companions, request)];
 }
 
 /** They leave the fault domain with the role, each for a node of its own. */
-function takeCompany(
+function takeCompanions(
   context: StepContext,
   group: GroupRecord,
   places: ReadonlyMap<GroupId, NodeId>,
   { kind, cause }: Pick<Move, "kind" | "cause">,
 ): readonly GroupRecord[] {
-  const company = context.groupsByName([...places.keys()]);
-  for (const one of company)
+  const companions = context.groupsByName([...places.keys()]);
+  for (const one of companions)
     setInMotion(context, one, {
       to: places.get(one.id)!,
       // Roles that leave the same node for the same reason return with it.
@@ -75,7 +75,7 @@ function takeCompany(
       why: `it must be in one fault domain with '${group.name}'`,
       ...(cause === undefined ? {} : { cause }),
     });
-  return company;
+  return companions;
 }
 
 /** The groups that move with this one; none if the administrator overrides the rules. */
@@ -119,7 +119,7 @@ function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, 
   logGroupNews(context, group, {
     event: isFailover ? "GroupFailover" : "GroupMoving",
     rule: isFailover ? "failover" : "moving",
-    what: `${way(context, kind, owner, to)}${before}: ${why}.`,
+    what: `${describeMove(context, kind, owner, to)}${before}: ${why}.`,
     node: to,
     resource: rest.resource?.name ?? null,
     cause: rest.cause ?? null,
@@ -132,12 +132,12 @@ function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, 
     returnTo: flags.returnToSource === true ? owner : null,
     queuedMove: null,
     startGate: flags.highPriorityStart === true ? "open" : startGate,
-    ...(machineOf(context.state, group.id) && { migration: flags.migration ?? "live", mayStay: rest.mayStay === true }),
+    ...(vmOf(context.state, group.id) && { migration: flags.migration ?? "live", mayStay: rest.mayStay === true }),
   });
   context.touched.add(group.id);
 }
 
-function way(context: StepContext, kind: MoveKind, from: NodeId | null, to: NodeId): string {
+function describeMove(context: StepContext, kind: MoveKind, from: NodeId | null, to: NodeId): string {
   if (kind === "return") return `moves back to ${context.nodeName(to)}`;
   const source = from === null ? "no node" : context.nodeName(from);
   return `${kind === "failover" ? "fails over" : "moves"} from ${source} to ${context.nodeName(to)}`;
@@ -151,18 +151,18 @@ export function isStopped(context: StepContext, group: GroupRecord): boolean {
 /** Hands the group to its new owner, or keeps it when that one is gone and no other node can run it. */
 export function finishMove(context: StepContext, group: GroupRecord): void {
   const row = context.group(group.id);
-  const wished = row.movingTo as NodeId;
+  const requested = row.movingTo as NodeId;
   const from = row.owner;
-  const problem = whyNot(context, group, wished);
+  const problem = whyNot(context, group, requested);
   const to =
     problem === null
-      ? wished
+      ? requested
       : from !== null && row.moveKind === "failover"
         ? nextNode(context, group, from)
         : bestNode(context, group, from);
   if (to === null) {
     const where = from === null ? "without a node" : `on ${context.nodeName(from)}`;
-    const why = `${context.nodeName(wished)} ${problem}, and no other node can run it`;
+    const why = `${context.nodeName(requested)} ${problem}, and no other node can run it`;
     const text = `${titleOf(context.state, group)} stays ${where}: ${why}.`;
     const event = context.event(row.moveKind === "drain" ? "DrainMoveFailed" : "GroupMoveGivenUp", {
       node: from,
@@ -274,11 +274,11 @@ export function targetLost(context: StepContext, group: GroupRecord, why: string
 export function ownerLost(context: StepContext, group: GroupRecord, why: string, cause: EventId): void {
   const row = context.group(group.id);
   const lost = row.owner as NodeId;
-  const wished = row.movingTo !== null && whyNot(context, group, row.movingTo) === null ? row.movingTo : null;
-  const to = wished ?? choose(context, group, { situation: "nodeLost", from: lost }) ?? freeCapacity(context, group);
-  const company = to === null ? new Map() : companyAlong(context, group, to);
+  const requested = row.movingTo !== null && whyNot(context, group, row.movingTo) === null ? row.movingTo : null;
+  const to = requested ?? choose(context, group, { situation: "nodeLost", from: lost }) ?? freeCapacity(context, group);
+  const companions = to === null ? new Map() : companionsAlong(context, group, to);
   changeOwner(context, group, to);
-  takeCompany(context, group, company, { kind: "move", cause });
+  takeCompanions(context, group, companions, { kind: "move", cause });
   context.setGroup(group.id, { returnTo: null, queuedMove: null, drainedFrom: null });
   if (row.election === "done") context.setGroup(group.id, { election: "due" });
   closeAfterLoss(context, group, row);
@@ -287,7 +287,7 @@ export function ownerLost(context: StepContext, group: GroupRecord, why: string,
     return;
   }
   if (context.group(group.id).startGate === "byHand") return;
-  const what = `${way(context, "failover", lost, to)}: ${why}.`;
+  const what = `${describeMove(context, "failover", lost, to)}: ${why}.`;
   logGroupNews(context, group, { event: "GroupFailover", rule: "node lost", what, node: to, cause });
 }
 

@@ -1,7 +1,7 @@
 import type { EventId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
-import { quoteWhole } from "../context/words.ts";
+import { quoteWhole } from "../context/text.ts";
 import { isPending, isRunning } from "../state/group-state.ts";
 import { clusterHold, isOnHold, mayRunOn, resourceOnHold, roleOnHold, unheardOwner } from "../state/on-hold.ts";
 import { isolationOfRole } from "../state/resiliency.ts";
@@ -16,7 +16,7 @@ export function isLeftAlone(context: StepContext, group: GroupRecord): boolean {
   if (isOnHold(context.state, group) || isolationOfRole(context.state, group.id) !== null) return true;
   const node = unheardOwner(context.state, group.id);
   if (node === null) return false;
-  if (clusterHold(context.state) === null) sayUnheard(context, group, node);
+  if (clusterHold(context.state) === null) logUnheard(context, group, node);
   return true;
 }
 
@@ -30,7 +30,7 @@ export function releaseOf(state: ClusterState, group: GroupRecord): string {
 }
 
 /** After a hold: a role that a node may still be running is started nowhere before that node is accounted for. */
-function sayUnheard(context: StepContext, group: GroupRecord, node: NodeId): void {
+function logUnheard(context: StepContext, group: GroupRecord, node: NodeId): void {
   const name = context.nodeName(node);
   const text =
     `${name} may still be running it: it has been unreachable since the cluster was on hold. ` +
@@ -41,18 +41,18 @@ function sayUnheard(context: StepContext, group: GroupRecord, node: NodeId): voi
 }
 
 /** The first check after the hold began: starts, stops and moves in progress are allowed to finish. */
-export function noteWhatIsUnderWay(context: StepContext): void {
+export function noteWhatIsInProgress(context: StepContext): void {
   const { groups, settling } = context.state.tables;
-  for (const id of groups.keys()) if (isUnderWay(context, id)) settling.put(id, { epoch: context.stamp.epoch });
+  for (const id of groups.keys()) if (isInProgress(context, id)) settling.put(id, { epoch: context.stamp.epoch });
 }
 
 /** Called after a group was advanced: its transition may have finished. */
-export function settleUnderWay(context: StepContext, group: GroupRecord): void {
+export function settleInProgress(context: StepContext, group: GroupRecord): void {
   const { settling } = context.state.tables;
-  if (settling.has(group.id) && !isUnderWay(context, group.id)) settling.remove(group.id);
+  if (settling.has(group.id) && !isInProgress(context, group.id)) settling.remove(group.id);
 }
 
-function isUnderWay(context: StepContext, id: string): boolean {
+function isInProgress(context: StepContext, id: string): boolean {
   if (context.group(id).movingTo !== null || context.state.tables.copyChecks.has(id)) return true;
   return context.resourcesOf(id).some((resource) => {
     const row = context.resource(resource.id);

@@ -2,10 +2,10 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { stopAskingIfDone } from "../context/recording.ts";
-import { quote, quoteWhole } from "../context/words.ts";
+import { quote, quoteWhole } from "../context/text.ts";
 import { hasPeers, peersOf } from "../placement/affinity.ts";
 import { capacityMatters } from "../placement/capacity.ts";
-import { makesPlace } from "../placement/company.ts";
+import { makesPlace } from "../placement/companions.ts";
 import { obstacleFor, obstacleOf } from "../placement/eligibility.ts";
 import { followedBy } from "../placement/following.ts";
 import { isComing, partyWith } from "../placement/obstacles.ts";
@@ -32,7 +32,7 @@ export function placeGroup(context: StepContext, group: GroupRecord): boolean {
   const restarted = restartedOwner(context, group);
   const awaited = wanted ? awaitedOwner(context, group) : null;
   if (awaited !== null) {
-    sayOwnerAwaited(context, group, awaited);
+    logOwnerAwaited(context, group, awaited);
     return false;
   }
   for (const one of unitOf(context, group)) placeFollowed(context, one);
@@ -40,7 +40,7 @@ export function placeGroup(context: StepContext, group: GroupRecord): boolean {
   if (to === null) {
     // A preempted role keeps that reason until it is back. If it is started again meanwhile, it waits and is rechecked
     // like any other.
-    if (wanted && context.group(group.id).reason.rule !== PREEMPTED) sayWaiting(context, group);
+    if (wanted && context.group(group.id).reason.rule !== PREEMPTED) logWaiting(context, group);
     return false;
   }
   const last = lastOwner(context.state, group);
@@ -90,7 +90,7 @@ function whyChosen(context: StepContext, group: GroupRecord, to: NodeId, last: N
 }
 
 /** No node may host it: logged once, and shown until one can. */
-export function sayWaiting(context: StepContext, group: GroupRecord): void {
+export function logWaiting(context: StepContext, group: GroupRecord): void {
   const row = context.group(group.id);
   // Stop waiting for a node that never sends its inventory.
   if (row.lookAtMs === null && context.state.nodeIds().some((node) => isComing(context, node)))
@@ -119,7 +119,7 @@ export function endWaiting(context: StepContext, group: GroupRecord): void {
   context.setGroup(group.id, { reason: context.reason("placed", `${context.nodeName(owner)} can run it again.`) });
 }
 
-function sayOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId): void {
+function logOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId): void {
   const row = context.group(group.id);
   if (row.reason.rule === "preferred owner") return;
   const isRestart = context.state.tables.ownerWaits.get(group.id)?.isRestart === true;

@@ -2,16 +2,16 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { lackingCapacity, weightOf } from "../placement/capacity.ts";
 import { obstacleOf, partyFor } from "../placement/eligibility.ts";
 import { rolesThatNeed } from "../placement/following.ts";
 import { whyLocked } from "../placement/locks.ts";
-import { lackingMemory, sizeOf } from "../placement/machines.ts";
 import type { PartyRules } from "../placement/obstacles.ts";
 import { nodesByPreference } from "../placement/placement.ts";
 import { rearrange } from "../placement/rearranging.ts";
 import { unitOf } from "../placement/units.ts";
+import { lackingMemory, sizeOf } from "../placement/vms.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { PREEMPTED } from "../state/placement-indices.ts";
@@ -85,9 +85,9 @@ function victimsOn(context: StepContext, group: GroupRecord, party: PartyRules, 
     return true;
   };
   for (const affinity of party.affinities) {
-    const inTheWay = affinity === null ? [] : affinity.keptAwayBy(node);
-    if (inTheWay === null) return null;
-    for (const id of inTheWay) if (!take(context.state.tables.groups.get(id)!)) return null;
+    const blockers = affinity === null ? [] : affinity.keptAwayBy(node);
+    if (blockers === null) return null;
+    for (const id of blockers) if (!take(context.state.tables.groups.get(id)!)) return null;
   }
   const candidates = context
     .groupsByName(context.state.groupIdsOwnedBy(node))

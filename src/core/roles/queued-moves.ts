@@ -1,7 +1,7 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { lockedResources } from "../context/status-bits.ts";
-import { areOrIs, quote, quoted } from "../context/words.ts";
+import { areOrIs, quote, quoted } from "../context/text.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
 import { bestNode, whyNot } from "../placement/placement.ts";
 import { titleOf } from "../state/instances.ts";

@@ -5,16 +5,16 @@ import type { StepContext } from "../context/context.ts";
 import { obstacleOf } from "../placement/eligibility.ts";
 import { whyLocked } from "../placement/locks.ts";
 import { partyWith } from "../placement/obstacles.ts";
+import { membersOf, prefers } from "../placement/preferences.ts";
 import { measuredScale, statedScale } from "../placement/scales.ts";
 import type { Scale } from "../placement/scales.ts";
 import { unitOf } from "../placement/units.ts";
-import { membersOf, prefers } from "../placement/wishes.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { BALANCING_MOVES_MAX } from "../state/limits.ts";
-import { machineOf } from "../state/machines.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { vmOf } from "../state/vms.ts";
 import { whyNotMigrated } from "./migration-obstacles.ts";
 import { move } from "./moving.ts";
 
@@ -52,10 +52,10 @@ export function balance(
 ): number {
   const { state } = context;
   const isChosen = (group: GroupRecord): boolean => options.chosen?.has(group.id) ?? mayBalance(state, group);
-  const hasMachine = ({ id }: GroupRecord): boolean => machineOf(state, id) !== undefined;
+  const hasVm = ({ id }: GroupRecord): boolean => vmOf(state, id) !== undefined;
   const measured = state.tables.loads.size === 0 ? null : measuredScale(context);
-  const plans = [new Plan(context, statedScale(context), (group) => isChosen(group) && !hasMachine(group))];
-  if (measured !== null) plans.push(new Plan(context, measured, (group) => isChosen(group) && hasMachine(group)));
+  const plans = [new Plan(context, statedScale(context), (group) => isChosen(group) && !hasVm(group))];
+  if (measured !== null) plans.push(new Plan(context, measured, (group) => isChosen(group) && hasVm(group)));
   let count = 0;
   for (const plan of plans)
     for (; count < BALANCING_MOVES_MAX; count++) {
@@ -145,11 +145,10 @@ class Plan {
 /** A machine that migrates live needs no permission. PlacementOptions=1 excludes it, as on Windows. */
 export function mayBalance(state: ClusterState, group: GroupRecord): boolean {
   if (numberPropertyOf(groupProperties, group.properties, "AutoBalance") === 1) return true;
-  const machine = state.tables.loads.size === 0 ? undefined : machineOf(state, group.id);
+  const vm = state.tables.loads.size === 0 ? undefined : vmOf(state, group.id);
   const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;
-  if (machine === undefined || numberPropertyOf(groupProperties, group.properties, "PlacementOptions") === 1)
-    return false;
-  return whyNotMigrated(state, machine, "live", owner ?? state.nodeIds()[0]!) === null;
+  if (vm === undefined || numberPropertyOf(groupProperties, group.properties, "PlacementOptions") === 1) return false;
+  return whyNotMigrated(state, vm, "live", owner ?? state.nodeIds()[0]!) === null;
 }
 
 /** A node has come up: what it can take comes when it has been steady for a while. */

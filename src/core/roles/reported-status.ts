@@ -6,7 +6,7 @@ import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { EmbeddedFailureAction, ResourceStatus } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { withReported } from "../context/status-bits.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { embeddedFailureAction } from "../state/embedded-failure.ts";
 import { isRunning } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";

@@ -4,7 +4,7 @@ import { groupProperties, groupSetProperties, numberPropertyOf } from "../../mod
 import type { ReasonRule } from "../../model/reasons.ts";
 import { ColdStartSetting, ReadySetting, ResourceStatus, UNSET } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
-import { quote, quoteWhole } from "../context/words.ts";
+import { quote, quoteWhole } from "../context/text.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
 import { isRunning } from "../state/group-state.ts";
 import { instancesOf, roleOf, titleOf } from "../state/instances.ts";
@@ -95,7 +95,11 @@ interface Wait {
   readonly text: string;
 }
 
-function wait(context: StepContext, group: GroupRecord, { sinceMs, waitsFor, lookAtMs, rule, text }: Wait): void {
+function wait(
+  context: StepContext,
+  group: GroupRecord,
+  { sinceMs, waitsFor, lookAtMs: checkAtMs, rule, text }: Wait,
+): void {
   const row = context.group(group.id);
   const isNews = row.reason.rule !== rule;
   const cause = isNews
@@ -117,10 +121,10 @@ function wait(context: StepContext, group: GroupRecord, { sinceMs, waitsFor, loo
   // The same list keeps the index of those who wait as it is.
   const same =
     row.waitsFor.length === waitsFor.length && row.waitsFor.every((id, position) => id === waitsFor[position]);
-  if (same && row.gateSinceMs === sinceMs && row.lookAtMs === lookAtMs && row.reason === reason) return;
+  if (same && row.gateSinceMs === sinceMs && row.lookAtMs === checkAtMs && row.reason === reason) return;
   context.setGroup(group.id, {
     gateSinceMs: sinceMs,
-    lookAtMs,
+    lookAtMs: checkAtMs,
     waitsFor: same ? row.waitsFor : waitsFor,
     cause,
     reason,

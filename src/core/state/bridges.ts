@@ -1,15 +1,15 @@
 import type { UplinkState } from "../../model/bridges.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { isMachine } from "../../model/machines.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { runningSpecOf } from "./machines.ts";
+import { isVm } from "../../model/vms.ts";
 import type { ClusterState } from "./state.ts";
+import { runningSpecOf } from "./vms.ts";
 
 /** Queries about the bridges of virtual machines. */
 
 /** The bridges that it runs with, or will start with; none unless it is a virtual machine. */
 export function bridgesOf(state: ClusterState, resource: ResourceRecord): string[] {
-  return (isMachine(resource) ? runningSpecOf(state, resource) : null)?.networks.map(({ bridge }) => bridge) ?? [];
+  return (isVm(resource) ? runningSpecOf(state, resource) : null)?.networks.map(({ bridge }) => bridge) ?? [];
 }
 
 /** Whether the bridge works on another node that is up. If it does on none, it may be a private one. */

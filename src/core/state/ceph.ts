@@ -1,11 +1,11 @@
 import { CEPH_USER } from "../../model/cephfs.ts";
 import type { CephClient } from "../../model/cephfs.ts";
 import { diskOf } from "../../model/disks.ts";
-import { isMachine } from "../../model/machines.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { isVm } from "../../model/vms.ts";
 import { VOLUME_SERVER, volumeSpecOf } from "../../model/volumes.ts";
-import { runningSpecOf } from "./machines.ts";
 import type { ClusterState } from "./state.ts";
+import { runningSpecOf } from "./vms.ts";
 import { wantsAnything } from "./wanted.ts";
 
 /** Queries about the use of Ceph. */
@@ -18,7 +18,7 @@ export function cephOf(state: ClusterState, resource: ResourceRecord): CephClien
   if (disk !== null) return disk.driver === "rbd" ? [clientOf(disk)] : [];
   const volume = resource.type === VOLUME_SERVER ? volumeSpecOf(resource.privateProperties).ceph : undefined;
   if (volume !== undefined) return [volume];
-  const disks = isMachine(resource) ? (runningSpecOf(state, resource)?.disks ?? []) : [];
+  const disks = isVm(resource) ? (runningSpecOf(state, resource)?.disks ?? []) : [];
   return disks.filter(({ kind }) => kind === "rbd").map(clientOf);
 }
 

@@ -1,6 +1,6 @@
-import { FILTER_LEVEL, isMachine, withUnfilteredNetworks } from "../../model/machines.ts";
 import type { ClusterRecord, ResourceRecord } from "../../model/objects.ts";
 import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
+import { FILTER_LEVEL, isVm, withUnfilteredNetworks } from "../../model/vms.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState, TableName } from "./state.ts";
 
@@ -15,7 +15,7 @@ type RowUpgrade = (table: TableName, row: object) => object;
 const ROW_UPGRADES: Readonly<Record<number, RowUpgrade>> = {
   [FILTER_LEVEL]: (table, row) => {
     const resource = row as ResourceRecord;
-    if (table !== "resources" || !isMachine(resource)) return row;
+    if (table !== "resources" || !isVm(resource)) return row;
     return { ...resource, privateProperties: withUnfilteredNetworks(resource.privateProperties) };
   },
 };

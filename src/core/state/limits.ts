@@ -57,7 +57,7 @@ export const PIECES_MAX = 64;
 /** Checks of a unit against a node in one step, while searching for a placement of all roles. */
 export const PLACEMENT_STEPS_MAX = 200_000;
 /** The same while a place is looked for in another fault domain, for roles that must be in one. */
-export const COMPANY_STEPS_MAX = 10_000;
+export const COMPANION_STEPS_MAX = 10_000;
 /** Roles that are moved to make a place for one. */
 export const REARRANGED_MAX = 6;
 /** Roles that one run of the balancer moves. */

@@ -1,11 +1,11 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { Effect } from "../../model/inputs.ts";
-import { isMachine } from "../../model/machines.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { OPERATION_RESULT_MAX } from "../../model/operations.ts";
 import type { OperationRecord } from "../../model/operations.ts";
+import { isVm } from "../../model/vms.ts";
 import type { MigrationRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -22,9 +22,9 @@ export function hasIncoming(row: MigrationRow | undefined): row is MigrationRow 
   return row?.phase === "preparing" || row?.phase === "copying";
 }
 
-/** How a machine is to be stopped now; null = by its OfflineAction, or it is no machine. */
+/** How a VM is to be stopped now; null = by its OfflineAction, or it is no VM. */
 export function stopModeOf(state: ClusterState, resource: ResourceRecord): StopMode | null {
-  if (!isMachine(resource)) return null;
+  if (!isVm(resource)) return null;
   const [group, row] = [state.tables.groupRuntime.get(resource.group), state.tables.resourceRuntime.get(resource.id)];
   // After a failure or for a restart, the saved memory would bring back what is to be left behind.
   if (group === undefined || row?.state !== "OfflinePending" || row.isRestarting) return "shutDown";

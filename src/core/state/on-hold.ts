@@ -70,7 +70,7 @@ export function roleOnHold(state: ClusterState, group: GroupRecord): boolean {
 /** Something in the role that an administrator has put on hold; null = nothing. */
 export function resourceOnHold(state: ClusterState, group: GroupRecord): ResourceRecord | null {
   let found: ResourceRecord | null = null;
-  const look = (id: GroupId): boolean =>
+  const check = (id: GroupId): boolean =>
     state.someResourceOf(id, (one) => {
       const resource = state.tables.resources.get(one)!;
       if (numberPropertyOf(resourceProperties, resource.properties, "OnHold") === 1) found = resource;
@@ -79,7 +79,7 @@ export function resourceOnHold(state: ClusterState, group: GroupRecord): Resourc
   const role = roleOf(group);
   const primary = primaryOf(state, role);
   // The primary and the instances are one role.
-  if (!look(group.id) && primary !== undefined) look(primary.id === group.id ? role : primary.id);
+  if (!check(group.id) && primary !== undefined) check(primary.id === group.id ? role : primary.id);
   return found;
 }
 

@@ -472,14 +472,14 @@ export interface RefusalRow {
 
 const UNTOUCHED: Reason = { text: "It has not been brought online yet.", rule: "initial", sinceMs: 0 };
 
-const NOT_TOLD: Reason = { text: "Not all nodes have reported yet what they reach.", rule: "initial", sinceMs: 0 };
+const NOT_REPORTED: Reason = { text: "Not all nodes have reported yet what they reach.", rule: "initial", sinceMs: 0 };
 
 export function initialInterfaceRow(id: string): InterfaceRow {
-  return { id, state: "StateUnknown", reason: NOT_TOLD, settlesAtMs: null };
+  return { id, state: "StateUnknown", reason: NOT_REPORTED, settlesAtMs: null };
 }
 
 export function initialNetworkRow(id: string): NetworkRow {
-  return { id, state: "StateUnknown", reason: NOT_TOLD };
+  return { id, state: "StateUnknown", reason: NOT_REPORTED };
 }
 
 export function initialNodeRow(id: NodeId): NodeRow {

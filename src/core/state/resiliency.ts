@@ -4,12 +4,12 @@ import { groupProperties, numberPropertyOf, resourceProperties } from "../../mod
 import { RESILIENCY_PERIOD_MAX, whyNotFenced } from "../../model/resiliency.ts";
 import type { Periods } from "../../model/resiliency.ts";
 import { clusterNumber } from "./cluster-properties.ts";
-import { machineOf } from "./machines.ts";
 import { activeMigration } from "./migrations.ts";
 import { SLOW_CLOCK } from "./on-hold.ts";
 import type { IsolationRow } from "./records.ts";
 import { asRunning } from "./started-values.ts";
 import type { ClusterState } from "./state.ts";
+import { vmOf } from "./vms.ts";
 
 /** The machines that may outlast the permit of their node (docs/safety.md, "Isolated machines"). */
 
@@ -20,18 +20,17 @@ export function configuredPeriodMs(state: ClusterState, group: GroupRecord): num
 }
 
 /** Why no period applies to the machine, as a clause; null = one does, if it is set. */
-export function whyNotResilient(state: ClusterState, machine: ResourceRecord): string | null {
+export function whyNotResilient(state: ClusterState, vm: ResourceRecord): string | null {
   const { affinityRules } = state.tables;
-  const unfenced = whyNotFenced(asRunning(state, machine).privateProperties);
+  const unfenced = whyNotFenced(asRunning(state, vm).privateProperties);
   if (unfenced !== null) return unfenced;
-  if (numberPropertyOf(resourceProperties, machine.properties, "SeparateMonitor") !== 0)
-    return "it has SeparateMonitor set";
+  if (numberPropertyOf(resourceProperties, vm.properties, "SeparateMonitor") !== 0) return "it has SeparateMonitor set";
   // Each of these would fail over later because of the machine.
-  if (state.resourceIdsOf(machine.group).length > 1) return "its role has other resources";
+  if (state.resourceIdsOf(vm.group).length > 1) return "its role has other resources";
   const tie = affinityRules
     .keys()
     .map((id) => affinityRules.get(id)!)
-    .find(({ enabled, type, groups }) => enabled && type.startsWith("Same") && groups.includes(machine.group));
+    .find(({ enabled, type, groups }) => enabled && type.startsWith("Same") && groups.includes(vm.group));
   return tie === undefined ? null : `the rule '${tie.name}' ties it to other roles`;
 }
 
@@ -41,8 +40,8 @@ export function periodsOf(state: ClusterState, groups: readonly GroupId[]): Peri
   for (const id of groups) {
     const group = state.tables.groups.get(id);
     const periodMs = group === undefined ? 0 : configuredPeriodMs(state, group);
-    const machine = periodMs === 0 ? undefined : machineOf(state, id);
-    if (machine !== undefined && whyNotResilient(state, machine) === null) periods[machine.id] = periodMs;
+    const vm = periodMs === 0 ? undefined : vmOf(state, id);
+    if (vm !== undefined && whyNotResilient(state, vm) === null) periods[vm.id] = periodMs;
   }
   return periods;
 }
@@ -89,8 +88,8 @@ export function isolationOf(state: ClusterState, resource: ResourceId): Isolatio
 
 /** The same for the machine of a role. */
 export function isolationOfRole(state: ClusterState, group: GroupId): Isolation | null {
-  const machine = state.tables.isolations.size === 0 ? undefined : machineOf(state, group);
-  return machine === undefined ? null : isolationOf(state, machine.id);
+  const vm = state.tables.isolations.size === 0 ? undefined : vmOf(state, group);
+  return vm === undefined ? null : isolationOf(state, vm.id);
 }
 
 /** Whether the node is not in the view, and machines wait because they may still be running there. */

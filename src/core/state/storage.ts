@@ -41,7 +41,7 @@ export function createState(genesis: Genesis): ClusterState {
   const cluster = { id: genesis.clusterId, name: genesis.clusterName, properties: {} };
   state.tables.cluster.load([[ONLY, level === FIRST_LEVEL ? cluster : { ...cluster, level }]]);
   state.tables.nodes.load(
-    genesis.nodes.map(({ id, name, addresses, machine }) => [
+    genesis.nodes.map(({ id, name, addresses, machine: fingerprint }) => [
       String(id),
       {
         id,
@@ -49,7 +49,7 @@ export function createState(genesis: Genesis): ClusterState {
         paused: false,
         properties: {},
         ...(addresses === undefined ? {} : { addresses }),
-        ...(machine === undefined ? {} : { machine }),
+        ...(fingerprint === undefined ? {} : { machine: fingerprint }),
       },
     ]),
   );

@@ -7,11 +7,11 @@ import type { StepContext } from "../context/context.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
 import { hasRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
-import { machineOf, unfencedPathOf } from "../state/machines.ts";
 import { claimedRole, requiresFencing, roleClaimId } from "../state/role-claims.ts";
 import { nodesShuttingDown } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isToBeStarted, runsOn } from "../state/unmanaged-copies.ts";
+import { vmOf, unfencedPathOf } from "../state/vms.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { awaitedNodes, noteReturn, recordForcedStart } from "./lost-claims.ts";
 import { forgetPromise, resetTimeOf } from "./watchdogs.ts";
@@ -36,10 +36,10 @@ export interface ClaimWait {
 
 /** The id of the claim that the resource needs: a disk without a fence, or a machine with files on such storage. */
 export function claimIdOf(state: ClusterState, resource: ResourceRecord): string | null {
-  return unfencedDiskId(resource) ?? (unfencedPathOf(state, resource) === null ? null : machineClaimId(resource.id));
+  return unfencedDiskId(resource) ?? (unfencedPathOf(state, resource) === null ? null : vmClaimId(resource.id));
 }
 
-function machineClaimId(resource: string): string {
+function vmClaimId(resource: string): string {
   return `machine:${resource}`;
 }
 
@@ -71,10 +71,10 @@ function acquire(context: StepContext, group: GroupRecord, resource: ResourceRec
   const resetAtMs = resetTimeOf(context.state, id) ?? Number.POSITIVE_INFINITY;
   if ((isHeldElsewhere(context, id, wanted) && context.now < resetAtMs) || awaitedNodes(context.state).length > 0) {
     recordForcedStart(context);
-    const { lookAtMs } = context.group(group.id);
-    if (context.now < resetAtMs && resetAtMs < (lookAtMs ?? Number.POSITIVE_INFINITY))
+    const { lookAtMs: checkAtMs } = context.group(group.id);
+    if (context.now < resetAtMs && resetAtMs < (checkAtMs ?? Number.POSITIVE_INFINITY))
       context.setGroup(group.id, { lookAtMs: resetAtMs });
-    sayWaiting(context, group, resource);
+    logWaiting(context, group, resource);
   } else askForClaim(context, group, id, wanted);
   return false;
 }
@@ -180,9 +180,9 @@ export function reviewClaims(context: StepContext, node: NodeId): void {
  * @returns whether it held a claim
  */
 export function endClaims(context: StepContext, node: NodeId, released?: ReleasedMember): boolean {
-  const { incarnation = Number.POSITIVE_INFINITY, keepsMachines = false } = released ?? {};
+  const { incarnation = Number.POSITIVE_INFINITY, keepsMachines: keepsVms = false } = released ?? {};
   const mayBeKept = (role: GroupId | null): boolean =>
-    keepsMachines && role !== null && machineOf(context.state, role) !== undefined;
+    keepsVms && role !== null && vmOf(context.state, role) !== undefined;
   const ended = claimsOf(context.state, node).filter(
     ([id, holder]) => holder.incarnation <= incarnation && !mayBeKept(claimedRole(id)),
   );
@@ -211,8 +211,7 @@ export function touchRolesOf(context: StepContext, id: string): void {
   if (role !== null) return void context.touched.add(role);
   const { resources } = context.state.tables;
   for (const key of resources.keys())
-    if (diskOf(resources.get(key)!)?.id === id || id === machineClaimId(key))
-      context.touched.add(resources.get(key)!.group);
+    if (diskOf(resources.get(key)!)?.id === id || id === vmClaimId(key)) context.touched.add(resources.get(key)!.group);
 }
 
 /** Rechecks the roles that need a claim. */
@@ -299,7 +298,7 @@ function waitForNodes(why: string, nodes: readonly string[], harm: string): Clai
   };
 }
 
-function sayWaiting(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
+function logWaiting(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
   const wait = claimWaitOf(context.state, group);
   if (wait === null || context.resource(resource.id).reason.text === wait.text) return;
   context.setResource(resource.id, { reason: context.reason("waits", wait.text, wait.command) });

@@ -8,7 +8,7 @@ import { UPDATE_LIST_MAX } from "../../model/update-tasks.ts";
 import type { PlannedPlace } from "../../model/updates.ts";
 import { groupRow, groupStateOf, nodeName, nodeRow } from "../answers/describe.ts";
 import { Rehearsal } from "../answers/rehearsal.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { isClusterStopped, runningOn } from "../state/shutdown.ts";

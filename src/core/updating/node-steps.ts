@@ -1,5 +1,5 @@
 import type { CommandOf } from "../../model/commands/index.ts";
-import { typedLine } from "../../model/commands/words.ts";
+import { typedLine } from "../../model/commands/syntax.ts";
 import { copyOn } from "../../model/disk-ledger.ts";
 import { mountPointOf } from "../../model/disks.ts";
 import { updateProperties } from "../../model/properties/update.ts";
@@ -9,7 +9,7 @@ import { readPlugins } from "../../model/updates.ts";
 import type { NodeUpdate, RestartKind, UpdatePhase, UpdateRun } from "../../model/updates.ts";
 import { groupStateOf, nodeRow } from "../answers/describe.ts";
 import { changedProperties } from "../answers/document-values.ts";
-import { quote } from "../context/words.ts";
+import { quote } from "../context/text.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";

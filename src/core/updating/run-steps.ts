@@ -108,10 +108,10 @@ function nextNode(state: ClusterState, run: UpdateRun, nodes: readonly NodeUpdat
 
 /** A run has succeeded only if every node is known to be up to date. */
 function outcomeOf(run: UpdateRun, nodes: readonly NodeUpdate[]): { status: OperationOutcome; result: string } {
-  const those = (phase: UpdatePhase, words: string): string[] => {
+  const those = (phase: UpdatePhase, text: string): string[] => {
     const names = nodes.filter((node) => node.phase === phase).map(({ name }) => name);
     if (names.length === 0) return [];
-    return [`${words}: ${names.length > NAMED_MAX ? `${names.length} nodes` : names.join(", ")}.`];
+    return [`${text}: ${names.length > NAMED_MAX ? `${names.length} nodes` : names.join(", ")}.`];
   };
   const open = [...those("Failed", "Failed"), ...those("Skipped", run.isPreview ? "Not scanned" : "Not updated")];
   const isClean = open.length === 0 && run.stop?.cause !== "failure";

@@ -113,10 +113,10 @@ export function corosyncConfiguration(input: ConfigurationInput): string {
 }
 
 /** Its first address would do as well, but only while there is a link 0. */
-function nameFor({ id, name }: ConfigurationNode, machine: ConfigurationInput["machine"]): string {
-  if (machine === undefined || !NAME.test(machine.hostName)) return name;
-  if (id === machine.id) return machine.hostName;
-  return name === machine.hostName ? `${name}-node${id}` : name;
+function nameFor({ id, name }: ConfigurationNode, host: ConfigurationInput["machine"]): string {
+  if (host === undefined || !NAME.test(host.hostName)) return name;
+  if (id === host.id) return host.hostName;
+  return name === host.hostName ? `${name}-node${id}` : name;
 }
 
 export interface ReadConfiguration {

@@ -11,8 +11,8 @@ import { programPath } from "../../platform/programs.ts";
 import { writeWhole } from "../../platform/whole-file.ts";
 import { readCorosyncConfiguration } from "./configuration.ts";
 import type { ReadConfiguration } from "./configuration.ts";
+import { configurationOf, isCorosync, isListening, isPortHeld, lockHolder, removeLeftovers } from "./local-host.ts";
 import { LogFile } from "./log-file.ts";
-import { configurationOf, isCorosync, isListening, isPortHeld, lockHolder, removeLeftovers } from "./machine.ts";
 import { SilentLoss } from "./silent-loss.ts";
 
 export interface CorosyncDaemonOptions {
@@ -179,7 +179,7 @@ export class CorosyncDaemon {
     await this.#endChild();
     await this.#running;
     await this.#silentLoss.end();
-    if (this.#state.state !== "stopped") this.#tell("stopped", "It was stopped.");
+    if (this.#state.state !== "stopped") this.#report("stopped", "It was stopped.");
   }
 
   #silence(): Promise<void> {
@@ -202,7 +202,7 @@ export class CorosyncDaemon {
   #writeFiles(): void {
     const { configurationFile } = this.#options;
     const { keyFile, logFile, stateDirectory } = this.#configuration;
-    this.#tellOfEdits();
+    this.#reportEdits();
     try {
       for (const directory of [dirname(configurationFile), dirname(keyFile!), dirname(logFile!), stateDirectory!])
         mkdirSync(directory, { recursive: true });
@@ -220,7 +220,7 @@ export class CorosyncDaemon {
   /**
    * A change by hand would apply to this node alone, until the cluster writes the file again: it does not count.
    */
-  #tellOfEdits(): void {
+  #reportEdits(): void {
     const { configurationFile, onNotice } = this.#options;
     const text = this.#fileText();
     if (text === null || readCorosyncConfiguration(text).origin === "muster") return;
@@ -242,15 +242,15 @@ export class CorosyncDaemon {
     let backOffMs = BACK_OFF_FIRST_MS;
     while (!this.#isStopping) {
       const startedAt = performance.now();
-      this.#tell("starting", "It is starting.");
+      this.#report("starting", "It is starting.");
       const problem = await this.#runOnce().catch((error: unknown) => messageOf(error));
       if (this.#isStopping) break;
       if (performance.now() - startedAt > STABLE_MS) backOffMs = BACK_OFF_FIRST_MS;
-      this.#tell("failed", `${problem} Muster starts it again in ${backOffMs / 1_000} s.`);
+      this.#report("failed", `${problem} Muster starts it again in ${backOffMs / 1_000} s.`);
       await this.#pause(backOffMs);
       backOffMs = Math.min(backOffMs * 2, BACK_OFF_LAST_MS);
     }
-    this.#tell("stopped", "It was stopped.");
+    this.#report("stopped", "It was stopped.");
   }
 
   /** @returns why it no longer runs */
@@ -266,7 +266,7 @@ export class CorosyncDaemon {
     this.#spawn();
     const failure = await this.#awaitReady();
     if (failure === null) {
-      this.#tell("running", "It runs.");
+      this.#report("running", "It runs.");
       return this.#describeEnd(await this.#exited);
     }
     await this.#endChild();
@@ -309,7 +309,7 @@ export class CorosyncDaemon {
       while (await isPortHeld(address, port)) {
         if (this.#isStopping) return null;
         if (performance.now() > until) return `UDP port ${port} of ${address} is in use by another program.`;
-        this.#tell("starting", `It waits for UDP port ${port} of ${address}, which another program uses.`);
+        this.#report("starting", `It waits for UDP port ${port} of ${address}, which another program uses.`);
         await this.#pause(POLL_MS);
       }
     }
@@ -374,11 +374,11 @@ export class CorosyncDaemon {
   /** Only looks whether it is there. */
   async #attend(): Promise<void> {
     while (!this.#isStopping) {
-      if (isListening()) this.#tell("running", "It runs.");
-      else this.#tell("failed", "corosync does not run on this machine. Start it: systemctl start corosync.");
+      if (isListening()) this.#report("running", "It runs.");
+      else this.#report("failed", "corosync does not run on this machine. Start it: systemctl start corosync.");
       await this.#pause(ATTACHED_POLL_MS);
     }
-    this.#tell("stopped", "It is no longer watched.");
+    this.#report("stopped", "It is no longer watched.");
   }
 
   async #apply(text: string): Promise<void> {
@@ -406,7 +406,7 @@ export class CorosyncDaemon {
     }
   }
 
-  #tell(state: CorosyncState["state"], reason: string): void {
+  #report(state: CorosyncState["state"], reason: string): void {
     if (this.#state.state === state && this.#state.reason === reason) return;
     this.#state = { state, reason };
     this.#options.onState(this.#state);

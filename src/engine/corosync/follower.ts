@@ -56,7 +56,7 @@ export class ConfigurationFollower {
       } catch (error) {
         if (this.#wanted !== wanted) continue;
         const why = error instanceof Error ? error.message : String(error);
-        this.#tell(
+        this.#report(
           `corosync refused its new configuration and still uses the old one: ${why}. ` +
             "Muster tries again. If this does not help, restart the Cluster Service there.",
         );
@@ -67,7 +67,7 @@ export class ConfigurationFollower {
     this.#isFollowing = false;
   }
 
-  #tell(problem: string): void {
+  #report(problem: string): void {
     if (problem !== this.#problem) this.#options.onNotice(problem);
     this.#problem = problem;
   }

@@ -5,7 +5,7 @@ const CALM_MS = 1_000;
 /** Half of the time after which a node counts as not heard: heartbeats are back before it has passed. */
 const DATAGRAM_MS = 500;
 /** A late heartbeat does not break the calm state; a lost one does. */
-const SAID_MS = 1_500;
+const REPORT_VALID_MS = 1_500;
 
 /**
  * When a heartbeat can be left out; pure. The members of a view send each other ticks as datagrams, which prove as well
@@ -14,7 +14,7 @@ const SAID_MS = 1_500;
  */
 export class HeartbeatPace {
   readonly #datagramAtMs = new Map<NodeId, number>();
-  readonly #said = new Map<NodeId, { readonly isCalm: boolean; readonly atMs: number }>();
+  readonly #reported = new Map<NodeId, { readonly isCalm: boolean; readonly atMs: number }>();
   #sentAtMs = Number.NEGATIVE_INFINITY;
 
   /** An authentic datagram came straight from the node. */
@@ -23,12 +23,12 @@ export class HeartbeatPace {
   }
 
   onHeartbeat(node: NodeId, isCalm: boolean, nowMs: number): void {
-    this.#said.set(node, { isCalm, atMs: nowMs });
+    this.#reported.set(node, { isCalm, atMs: nowMs });
   }
 
   /** When the last heartbeat of the node came. */
   heartbeatAtMs(node: NodeId): number {
-    return this.#said.get(node)?.atMs ?? Number.NEGATIVE_INFINITY;
+    return this.#reported.get(node)?.atMs ?? Number.NEGATIVE_INFINITY;
   }
 
   /** When it was heard last, in either way. */
@@ -39,9 +39,9 @@ export class HeartbeatPace {
   /** To be asked once in each period. @returns null = none is sent in this one */
   next(others: readonly NodeId[], nowMs: number): { readonly isCalm: boolean } | null {
     const isCalm = others.every(
-      (node) => nowMs - this.#lastDatagramMs(node) < DATAGRAM_MS && nowMs - this.heartbeatAtMs(node) < SAID_MS,
+      (node) => nowMs - this.#lastDatagramMs(node) < DATAGRAM_MS && nowMs - this.heartbeatAtMs(node) < REPORT_VALID_MS,
     );
-    const areAllCalm = isCalm && others.every((node) => this.#said.get(node)!.isCalm);
+    const areAllCalm = isCalm && others.every((node) => this.#reported.get(node)!.isCalm);
     if (areAllCalm && nowMs - this.#sentAtMs < CALM_MS) return null;
     this.#sentAtMs = nowMs;
     return { isCalm };

@@ -66,7 +66,7 @@ type Beat = [
   rows: (readonly [NodeId, incarnation: number, sequence: number, heard: readonly NodeId[]])[],
   listHash?: string,
   hasView?: boolean,
-  machine?: string,
+  fingerprint?: string,
   isCalm?: boolean,
   /** The nonce of the {@link Challenge} that this heartbeat answers. */
   nonce?: string,
@@ -140,7 +140,7 @@ export class Heartbeat {
   readonly #problems = new Map<string, string>();
   /** The newest probe of each address. */
   readonly #probes = new Map<string, { readonly number: number; readonly onAnswer: () => void }>();
-  #looking: Chore | null = null;
+  #checkChore: Chore | null = null;
   #periodMs = 0;
   #list = { text: "", hash: "" };
   #votes: KnownVotes = { version: 0, votes: [] };
@@ -156,7 +156,7 @@ export class Heartbeat {
   /** Without its port it exchanges nothing: then corosync alone decides, as it does without partial cuts. */
   start(): void {
     for (const family of FAMILIES) this.#open(family);
-    this.#lookEvery(FIRST_MS);
+    this.#checkEvery(FIRST_MS);
   }
 
   #open(family: Family): void {
@@ -182,7 +182,7 @@ export class Heartbeat {
   }
 
   stop(): void {
-    this.#looking?.stop();
+    this.#checkChore?.stop();
     for (const retry of this.#retries) clearTimeout(retry);
     for (const socket of this.#sockets.values()) socket.close();
     this.#sockets.clear();
@@ -212,18 +212,18 @@ export class Heartbeat {
     this.#send(this.#signed({ probe: address, number }, messageBytes), address);
   }
 
-  #onProbe(said: Probe, address: string): void {
-    if (said.isAnswer !== true) return this.#send(this.#signed({ ...said, isAnswer: true }), address);
-    const asked = this.#probes.get(said.probe);
-    if (asked?.number === said.number) asked.onAnswer();
+  #onProbe(packet: Probe, address: string): void {
+    if (packet.isAnswer !== true) return this.#send(this.#signed({ ...packet, isAnswer: true }), address);
+    const asked = this.#probes.get(packet.probe);
+    if (asked?.number === packet.number) asked.onAnswer();
   }
 
-  #look(): void {
+  #check(): void {
     const { self, nodes, nowMs } = this.#options;
     const now = nowMs();
     const all = nodes();
     const periodMs = all.length > MANY_NODES ? PERIOD_OF_MANY_MS : PERIOD_MS;
-    if (periodMs !== this.#periodMs) this.#lookEvery(periodMs);
+    if (periodMs !== this.#periodMs) this.#checkEvery(periodMs);
     const others = all.map(({ id }) => id).filter((id) => id !== self);
     const due = this.#pace.next(others, now);
     if (due === null) return;
@@ -232,10 +232,10 @@ export class Heartbeat {
     this.#decide(now);
   }
 
-  #lookEvery(periodMs: number): void {
+  #checkEvery(periodMs: number): void {
     this.#periodMs = periodMs;
-    this.#looking?.stop();
-    this.#looking = new Chore(periodMs, () => this.#look());
+    this.#checkChore?.stop();
+    this.#checkChore = new Chore(periodMs, () => this.#check());
   }
 
   #beat(heard: readonly NodeId[], isCalm: boolean, now: number): void {
@@ -256,13 +256,13 @@ export class Heartbeat {
     for (const { id, addresses } of all) {
       if (id === self) continue;
       const newest = this.#heardFrom.get(id);
-      for (const address of isCalm ? addresses : this.#waysTo(addresses, now, periodMs)) this.#send(message, address);
+      for (const address of isCalm ? addresses : this.#routesTo(addresses, now, periodMs)) this.#send(message, address);
       if (newest !== undefined && !addresses.includes(newest)) this.#send(message, newest);
     }
   }
 
   /** One link after the other while all of them work: each is silent for longer then, and the node is not. */
-  #waysTo(addresses: readonly string[], nowMs: number, periodMs: number): readonly string[] {
+  #routesTo(addresses: readonly string[], nowMs: number, periodMs: number): readonly string[] {
     const windowMs = (HEARD_PERIODS + addresses.length) * periodMs;
     const isWhole = addresses.every((address) => nowMs - (this.#addressAtMs.get(address) ?? 0) < windowMs);
     return isWhole ? addresses.slice(this.#sequence % addresses.length).slice(0, 1) : addresses;
@@ -295,7 +295,7 @@ export class Heartbeat {
   }
 
   #encode(rows: readonly Known[], isCalm: boolean, nonce?: string): Buffer {
-    const { self, machine, nodeList, hasView } = this.#options;
+    const { self, machine: fingerprint, nodeList, hasView } = this.#options;
     const text = nodeList();
     if (text !== this.#list.text) this.#list = { text, hash: hashOf(text) };
     return this.#signed([
@@ -305,14 +305,14 @@ export class Heartbeat {
       rows.map(({ row, incarnation, sequence }) => [row.node, incarnation, sequence, row.heard]),
       this.#list.hash,
       hasView(),
-      machine,
+      fingerprint,
       isCalm,
       nonce,
     ]);
   }
 
-  #signed(said: Beat | News | Stranger | Challenge | Probe, bytesMin = 0): Buffer {
-    const body = Buffer.from(JSON.stringify(said).padEnd(bytesMin - SIGNATURE_BYTES));
+  #signed(packet: Beat | News | Stranger | Challenge | Probe, bytesMin = 0): Buffer {
+    const body = Buffer.from(JSON.stringify(packet).padEnd(bytesMin - SIGNATURE_BYTES));
     return Buffer.concat([this.#sign(body), body]);
   }
 
@@ -335,7 +335,7 @@ export class Heartbeat {
    * A node that was down while others were added or got other addresses: without them it cannot become a member, and so
    * cannot learn of them.
    */
-  #tellOfNodes([from, , , rows, listHash, hasView]: Beat, address: string): void {
+  #sendNodeList([from, , , rows, listHash, hasView]: Beat, address: string): void {
     if (hasView !== false || !this.#options.hasView()) return;
     const incarnation = rows.find(([node]) => node === from)?.[1];
     const nodeList = this.#options.nodeList();
@@ -343,15 +343,15 @@ export class Heartbeat {
     this.#send(this.#signed({ nodeList, to: from, incarnation }), address);
   }
 
-  #onAnswer(said: News | Stranger | Challenge, address: string): void {
+  #onAnswer(packet: News | Stranger | Challenge, address: string): void {
     const { self, hasView, onNodeList, onUnknown } = this.#options;
-    if (said.incarnation !== this.#incarnation) return;
-    if ("challenge" in said) {
-      if (this.#sequence - said.sequence <= HEARD_PERIODS)
-        this.#send(this.#encode([...this.#rows.values()], false, said.challenge), address);
-    } else if ("unknown" in said) {
-      if (said.unknown === self) onUnknown(said.by, said.successor ?? null);
-    } else if (said.to === self && !hasView()) onNodeList(said.nodeList);
+    if (packet.incarnation !== this.#incarnation) return;
+    if ("challenge" in packet) {
+      if (this.#sequence - packet.sequence <= HEARD_PERIODS)
+        this.#send(this.#encode([...this.#rows.values()], false, packet.challenge), address);
+    } else if ("unknown" in packet) {
+      if (packet.unknown === self) onUnknown(packet.by, packet.successor ?? null);
+    } else if (packet.to === self && !hasView()) onNodeList(packet.nodeList);
   }
 
   #receive(message: Buffer, address: string): void {
@@ -359,16 +359,16 @@ export class Heartbeat {
     const body = message.subarray(SIGNATURE_BYTES);
     const signature = message.subarray(0, SIGNATURE_BYTES);
     if (!this.#keys().some((key) => timingSafeEqual(signature, this.#sign(body, key)))) return;
-    const said = JSON.parse(body.toString()) as Beat | News | Stranger | Challenge | Probe;
-    if ("probe" in said) return this.#onProbe(said, address);
-    if (!Array.isArray(said)) return this.#onAnswer(said, address);
-    const [from, version, votes, rows, , hasView, machine, isCalm = false] = said;
+    const packet = JSON.parse(body.toString()) as Beat | News | Stranger | Challenge | Probe;
+    if ("probe" in packet) return this.#onProbe(packet, address);
+    if (!Array.isArray(packet)) return this.#onAnswer(packet, address);
+    const [from, version, votes, rows, , hasView, fingerprint, isCalm = false] = packet;
     const sender = this.#options.nodes().find((node) => node.id === from);
-    const isOther = machine !== undefined && sender?.machine !== undefined && sender.machine !== machine;
-    if (sender === undefined || isOther) return this.#answerStranger(said, sender?.name ?? null, address);
+    const isOther = fingerprint !== undefined && sender?.machine !== undefined && sender.machine !== fingerprint;
+    if (sender === undefined || isOther) return this.#answerStranger(packet, sender?.name ?? null, address);
     const now = this.#options.nowMs();
-    if (!this.#isFresh(said, address, now)) return;
-    this.#tellOfNodes(said, address);
+    if (!this.#isFresh(packet, address, now)) return;
+    this.#sendNodeList(packet, address);
     this.#learn({ version, votes: votes.slice(0, NODES_MAX) });
     for (const [node, incarnation, sequence, heard] of rows.slice(0, NODES_MAX)) {
       if (node === this.#options.self) continue;

@@ -14,11 +14,15 @@ export interface KnownPeer {
  *
  * @param authority PEM, for a node whose key is not known
  */
-export function peerProblem(socket: TLSSocket, { name, machine }: KnownPeer, authority: string): string | null {
+export function peerProblem(
+  socket: TLSSocket,
+  { name, machine: fingerprint }: KnownPeer,
+  authority: string,
+): string | null {
   const shown = socket.getPeerX509Certificate();
   if (shown === undefined) return "it presents no certificate";
-  if (machine !== undefined)
-    return fingerprintOfPublicKey(shown.publicKey) === machine ? null : `it does not have the key of '${name}'`;
+  if (fingerprint !== undefined)
+    return fingerprintOfPublicKey(shown.publicKey) === fingerprint ? null : `it does not have the key of '${name}'`;
   if (!shown.verify(new X509Certificate(authority).publicKey))
     return "the certificate was not issued by this cluster's authority";
   const subject = /^CN=(.*)$/m.exec(shown.subject)?.[1] ?? "";

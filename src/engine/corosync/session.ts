@@ -142,7 +142,7 @@ export class Session implements CpgCallbacks {
     const member = this.#roster.memberOf(nodeid, pid);
     // A process that is not a member is only asked to identify itself.
     if (member === null && bytes > MESSAGE_OF_STRANGER_BYTES_MAX) return;
-    if (member !== null && this.#isStale && this.#isWelcome) this.#tellMembers();
+    if (member !== null && this.#isStale && this.#isWelcome) this.#reportMembers();
     const message = this.#batch.reserve(bytes);
     copyMessage(message, source, bytes);
     if (message[0] === Frame.Hello) return this.#hear(nodeid, pid, Buffer.from(message));
@@ -180,7 +180,7 @@ export class Session implements CpgCallbacks {
       if (!this.#roster.isHeard || isWaiting) return;
       this.#welcome();
     }
-    if (this.#isStale) this.#tellMembers();
+    if (this.#isStale) this.#reportMembers();
     if (this.#batch.bytes > 0) this.#options.onFrames(this.#batch.take());
     if (this.#queueHead < this.#queue.length || this.#isHelloDue) this.#pump();
   }
@@ -199,7 +199,7 @@ export class Session implements CpgCallbacks {
     this.#isHelloDue = true;
   }
 
-  #tellMembers(): void {
+  #reportMembers(): void {
     this.#isStale = false;
     // There are no members until it has received its own hello. The engine is notified then.
     if (this.#roster.isHeard) this.#batch.members(this.#roster.members);

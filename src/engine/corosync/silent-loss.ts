@@ -22,7 +22,7 @@ const TABLE = 5_405;
 /** Behind the kernel's own entry of the same address. */
 const METRIC = 5_405;
 const COMMAND_LIMIT_MS = 5_000;
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 /**
  * An address that is gone for longer may be another machine's. knet calls a link down after two seconds, and after up
  * to twenty when it went down shortly before.
@@ -37,7 +37,7 @@ export class SilentLoss {
   #kept: readonly string[] = [];
   readonly #seenAtMs = new Map<string, number>();
   #timer: NodeJS.Timeout | null = null;
-  #said = "";
+  #reported = "";
 
   constructor(onNotice: (text: string) => void) {
     this.#onNotice = onNotice;
@@ -58,7 +58,7 @@ export class SilentLoss {
         `rule add priority ${RULE_PRIORITY} ipproto udp dport ${first}-${last} lookup ${TABLE}`,
       ]);
     }
-    if (this.#options.addresses.length > 0) await this.#look();
+    if (this.#options.addresses.length > 0) await this.#check();
   }
 
   async end(): Promise<void> {
@@ -70,12 +70,12 @@ export class SilentLoss {
   }
 
   /** The addresses stay this machine's for a moment after they were taken from their adapter. */
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const nowMs = performance.now();
     for (const infos of Object.values(networkInterfaces()))
       for (const { address } of infos ?? [])
         if (this.#options.addresses.includes(address)) this.#seenAtMs.set(address, nowMs);
-    this.#timer = setTimeout(() => void this.#look(), LOOK_MS);
+    this.#timer = setTimeout(() => void this.#check(), POLL_MS);
     this.#timer.unref();
     await this.#keep(
       this.#options.addresses.filter(
@@ -108,8 +108,8 @@ export class SilentLoss {
       (error: NodeJS.ErrnoException) => error,
     );
     const problem = failureOf(result).split("\n")[0]!;
-    if (result.code === 0 || mayFail || problem === this.#said) return;
-    this.#said = problem;
+    if (result.code === 0 || mayFail || problem === this.#reported) return;
+    this.#reported = problem;
     this.#onNotice(`the loss of a link on this machine may remove this node from the cluster: ip: ${problem}`);
   }
 }

@@ -40,7 +40,7 @@ export interface CorosyncThreadOptions {
 /** Most bytes that wait for the thread; beyond, the connection is given up. */
 const UNSENT_BYTES_MAX = 8 * 1024 * 1024;
 /** The number of checks of the thread within the time after which it counts as stalled. */
-const LOOKS = 6;
+const CHECKS = 6;
 /** How long a thread is given to close. */
 const STOP_MS = 2_000;
 /** How long libqb may take to see that its descriptor was shut down. */
@@ -103,7 +103,7 @@ export class CorosyncThread {
   /** Messages handed to the thread. */
   #posted = 0;
   #lastBeat = 0;
-  #missedLooks = 0;
+  #missedChecks = 0;
 
   constructor(options: CorosyncThreadOptions) {
     this.#options = options;
@@ -111,7 +111,7 @@ export class CorosyncThread {
     this.#worker = worker;
     this.#exited = exited;
     this.#chores = [
-      new Chore(options.hangTimeoutMs / LOOKS, () => this.#look()),
+      new Chore(options.hangTimeoutMs / CHECKS, () => this.#check()),
       new Chore(options.linkIntervalMs, () => this.#askForLinks()),
     ];
     this.#forming = new HangTimer(
@@ -242,7 +242,7 @@ export class CorosyncThread {
 
   /** This is also all that an idle thread is woken for. Questions do not pile up before one that hangs. */
   #askForLinks(): void {
-    if (this.#missedLooks < LOOKS) this.#post({ type: "readLinks", names: this.#options.linkNames() });
+    if (this.#missedChecks < CHECKS) this.#post({ type: "readLinks", names: this.#options.linkNames() });
   }
 
   /** Gives the present connection up: the thread makes another one when it can. */
@@ -269,15 +269,15 @@ export class CorosyncThread {
   }
 
   /** It is held up when it has work and finishes none. While this process itself stalls nothing is counted. */
-  #look(): void {
+  #check(): void {
     const beat = Atomics.load(this.#words, Word.beat);
     if (beat !== this.#lastBeat || distance(this.#posted, this.#words, Word.beat) === 0) {
       this.#lastBeat = beat;
-      this.#missedLooks = 0;
+      this.#missedChecks = 0;
       return;
     }
-    this.#missedLooks++;
-    if (this.#missedLooks === LOOKS) {
+    this.#missedChecks++;
+    if (this.#missedChecks === CHECKS) {
       const problem =
         Atomics.load(this.#words, Word.waits) === Waits.nothing
           ? "the engine's thread does not run"
@@ -287,12 +287,12 @@ export class CorosyncThread {
       this.#shutDown();
     }
     // A thread that waits to be connected waits for corosync; another thread would do the same.
-    if (this.#missedLooks >= LOOKS * REPLACE_AFTER && Atomics.load(this.#words, Word.waits) !== Waits.connecting)
+    if (this.#missedChecks >= CHECKS * REPLACE_AFTER && Atomics.load(this.#words, Word.waits) !== Waits.connecting)
       this.#replace();
   }
 
   #replace(): void {
-    this.#missedLooks = 0;
+    this.#missedChecks = 0;
     if (++this.#abandoned > ABANDONED_MAX) {
       return this.#options.onOver(
         new MusterError("MUSTER_INTERNAL", {
@@ -323,7 +323,7 @@ export class CorosyncThread {
     this.#session = null;
     this.#posted = 0;
     this.#lastBeat = 0;
-    this.#missedLooks = 0;
+    this.#missedChecks = 0;
     const { worker, exited } = this.#start();
     this.#worker = worker;
     this.#exited = exited;

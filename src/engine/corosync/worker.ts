@@ -27,7 +27,7 @@ let sessionNumber = 0;
 let given = 0;
 let isOver = false;
 let reconnecting: NodeJS.Timeout | null = null;
-let wasTold = false;
+let wasNotified = false;
 let links: LinkReader | null = null;
 let lastLinkProblem = "";
 
@@ -54,12 +54,12 @@ function handle(message: ToWorker): void {
 
 // Exiting with a descriptor that is still watched would crash the process: see CpgConnection.
 process.on("uncaughtException", (error) => {
-  end(() => tell({ type: "over", error: MusterError.from(error).toBody() }));
+  end(() => send({ type: "over", error: MusterError.from(error).toBody() }));
 });
 
 connect();
 
-function tell(message: FromWorker, handedOver: ArrayBuffer[] = []): void {
+function send(message: FromWorker, handedOver: ArrayBuffer[] = []): void {
   port.postMessage(message, handedOver);
 }
 
@@ -88,18 +88,18 @@ function connect(): void {
         group: options.group,
         onFrames: (frames) => hand(number, frames),
         onSent: (bytes) => void Atomics.add(words, Word.sent, bytes),
-        onRefused: (node, problem) => tell({ type: "refused", node, problem }),
+        onRefused: (node, problem) => send({ type: "refused", node, problem }),
         onLost: (problem) => lose(problem),
-        onOver: (error) => end(() => tell({ type: "over", error: error.toBody() })),
+        onOver: (error) => end(() => send({ type: "over", error: error.toBody() })),
       });
       Atomics.store(words, Word.groupDescriptor, session.descriptor);
       session.join();
     });
   } catch (error) {
     // Another node's configuration does not become right by waiting.
-    if (error instanceof MusterError) return end(() => tell({ type: "over", error: error.toBody() }));
-    if (!wasTold) tell({ type: "unreachable", problem: error instanceof Error ? error.message : String(error) });
-    wasTold = true;
+    if (error instanceof MusterError) return end(() => send({ type: "over", error: error.toBody() }));
+    if (!wasNotified) send({ type: "unreachable", problem: error instanceof Error ? error.message : String(error) });
+    wasNotified = true;
     reconnect();
   }
 }
@@ -109,9 +109,9 @@ function reconnect(): void {
 }
 
 function hand(number: number, frames: Uint8Array<ArrayBuffer>): void {
-  wasTold = true;
+  wasNotified = true;
   given = (given + frames.length) >>> 0;
-  tell({ type: "batch", session: number, frames }, [frames.buffer]);
+  send({ type: "batch", session: number, frames }, [frames.buffer]);
   if (distance(given, words, Word.taken) > BATCHES_BYTES_MAX && number === sessionNumber) {
     // Not inside of corosync's callback, which must not close its own connection.
     setImmediate(() => {
@@ -125,7 +125,7 @@ function lose(problem: string): void {
   Atomics.store(words, Word.groupDescriptor, -1);
   session.close();
   session = null;
-  tell({ type: "lost", session: sessionNumber, problem });
+  send({ type: "lost", session: sessionNumber, problem });
   reconnect();
 }
 
@@ -134,13 +134,13 @@ function readLinks(names: readonly LinkName[]): void {
   try {
     waiting(Waits.readingLinks, () => {
       links ??= openLinks();
-      tell({ type: "links", links: links.read(names) });
+      send({ type: "links", links: links.read(names) });
     });
     lastLinkProblem = "";
   } catch (error) {
     const problem = error instanceof Error ? error.message : String(error);
     if (problem !== lastLinkProblem)
-      tell({ type: "notice", text: `the state of the links cannot be read: ${problem}` });
+      send({ type: "notice", text: `the state of the links cannot be read: ${problem}` });
     lastLinkProblem = problem;
     closeLinks();
   }
@@ -157,7 +157,7 @@ function closeLinks(): void {
   Atomics.store(words, Word.statisticsDescriptor, -1);
   links.close();
   links = null;
-  tell({ type: "links", links: [] });
+  send({ type: "links", links: [] });
 }
 
 /** Closes everything; then the thread exits by itself, because nothing is left to wait for. */

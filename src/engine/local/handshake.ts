@@ -68,10 +68,10 @@ export function call(
     if (type === Frame.Challenge && peer === null) {
       const challenge = body.subarray(0, HEAD_BYTES + NONCE_BYTES);
       const found = decodeHead(challenge);
-      const said = [hello, challenge];
+      const transcript = [hello, challenge];
       if (
         found === null ||
-        !isProof(body.subarray(challenge.length), proof("callee", credentials.key, socketName, said))
+        !isProof(body.subarray(challenge.length), proof("callee", credentials.key, socketName, transcript))
       ) {
         return onFailure({ kind: "unproven" });
       }
@@ -79,7 +79,7 @@ export function call(
       if (found.protocolVersion !== credentials.protocolVersion) {
         return onFailure({ kind: "version", node: found.member.node, theirs: found.protocolVersion });
       }
-      channel.send(frame(Frame.Proof, proof("caller", credentials.key, socketName, said)));
+      channel.send(frame(Frame.Proof, proof("caller", credentials.key, socketName, transcript)));
       channel.flush();
       return;
     }
@@ -109,22 +109,22 @@ export function answer(
   credentials: Credentials,
   onPeer: (peer: Peer) => void,
 ): void {
-  let said: Buffer[] = [];
+  let transcript: Buffer[] = [];
   let peer: Peer | null = null;
   channel.onFrame = (type, body) => {
     if (type === Frame.Hello && peer === null) {
       peer = decodeHead(body);
       if (peer === null) return channel.close("invalid greeting");
       const challenge = encodeHead(Role.member, credentials);
-      said = [Buffer.from(body), challenge];
+      transcript = [Buffer.from(body), challenge];
       channel.send(
-        frame(Frame.Challenge, Buffer.concat([challenge, proof("callee", credentials.key, socketName, said)])),
+        frame(Frame.Challenge, Buffer.concat([challenge, proof("callee", credentials.key, socketName, transcript)])),
       );
       channel.flush();
       return;
     }
     if (type !== Frame.Proof || peer === null) return channel.close("invalid handshake");
-    if (!isProof(body, proof("caller", credentials.key, socketName, said))) return refuse(channel, Refusal.key);
+    if (!isProof(body, proof("caller", credentials.key, socketName, transcript))) return refuse(channel, Refusal.key);
     if (peer.protocolVersion !== credentials.protocolVersion) return refuse(channel, Refusal.version);
     onPeer(peer);
   };
@@ -158,10 +158,10 @@ function decodeHead(body: Buffer): Peer | null {
   return { role, protocolVersion: body.readUInt32BE(5), member };
 }
 
-function proof(side: "caller" | "callee", key: Buffer, socketName: string, said: readonly Buffer[]): Buffer {
+function proof(side: "caller" | "callee", key: Buffer, socketName: string, transcript: readonly Buffer[]): Buffer {
   const hmac = createHmac("sha256", key);
   hmac.update(`muster ${side} ${socketName.length} ${socketName}`);
-  for (const part of said) hmac.update(part);
+  for (const part of transcript) hmac.update(part);
   return hmac.digest();
 }
 

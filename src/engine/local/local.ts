@@ -188,7 +188,7 @@ class LocalEngine implements Engine {
     const seek = async (): Promise<void> => {
       let taken = 0;
       for (let waitMs = RETRY_FIRST_MS; !this.#isOver; waitMs = Math.min(waitMs * 2, RETRY_LAST_MS)) {
-        const { candidates, next } = this.#generations.look(this.#floor);
+        const { candidates, next } = this.#generations.scan(this.#floor);
         for (const generation of candidates) {
           if (await this.#join(generation)) return;
           if (this.#isOver) return;
@@ -235,7 +235,7 @@ class LocalEngine implements Engine {
       return false;
     }
     this.#sequencer = sequencer;
-    this.#watching ??= setInterval(() => this.#lookForHigher(), this.#timing.lookMs);
+    this.#watching ??= setInterval(() => this.#checkForHigher(), this.#timing.pollMs);
     return true;
   }
 
@@ -343,10 +343,10 @@ class LocalEngine implements Engine {
   }
 
   /** A sequencer gives way to one of a higher generation: after a pause its members may have gone on. */
-  #lookForHigher(): void {
+  #checkForHigher(): void {
     const sequencer = this.#sequencer;
     if (sequencer === null || sequencer.isClosed || this.#link === null) return;
-    const highest = this.#generations.look(this.#floor + 1).candidates[0];
+    const highest = this.#generations.scan(this.#floor + 1).candidates[0];
     if (highest === undefined) return;
     const cancel = (): Promise<void> => probe.leave();
     const probe = new Link({

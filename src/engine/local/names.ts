@@ -44,7 +44,7 @@ export class Generations {
    * @param floor lower generations are of no interest
    * @returns the generations worth a try, the highest first, and the one a new sequencer takes
    */
-  look(floor: number): { readonly candidates: readonly number[]; readonly next: number } {
+  scan(floor: number): { readonly candidates: readonly number[]; readonly next: number } {
     const now = performance.now();
     const listeners = this.#list();
     const candidates = listeners

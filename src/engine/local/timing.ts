@@ -9,7 +9,7 @@ export interface Timing {
   /** How long a new sequencer waits for the members of the last one. */
   readonly gatherMs: number;
   /** Between two looks of a sequencer for one of a higher generation. */
-  readonly lookMs: number;
+  readonly pollMs: number;
 }
 
 export function timingOf(hangTimeoutMs: number, pingIntervalMs?: number): Timing {
@@ -19,7 +19,7 @@ export function timingOf(hangTimeoutMs: number, pingIntervalMs?: number): Timing
     silenceMs: Math.max(pingMs * 2, hangTimeoutMs - pingMs),
     handshakeMs: hangTimeoutMs,
     gatherMs: 20,
-    lookMs: 1_000,
+    pollMs: 1_000,
   };
 }
 

@@ -6,7 +6,7 @@ import type { HostPlan } from "../plan.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
 import type { Kit } from "./kit.ts";
-import { QEMU_STAGE_SCRIPT, qemuWords } from "./qemu.ts";
+import { QEMU_STAGE_SCRIPT, qemuArgs } from "./qemu.ts";
 import { AGENT, RELAY_ADDRESS } from "./wire.ts";
 
 /**
@@ -41,12 +41,12 @@ export function consoleFile({ stateRoot }: LabRecord, host: string): string {
 }
 
 /** The command that runs the kernel of a host. */
-function kernelWords(kernel: KernelRecord, host: HostPlan, system: string, disks: readonly string[]): string[] {
+function kernelArgs(kernel: KernelRecord, host: HostPlan, system: string, disks: readonly string[]): string[] {
   const taps = ["agent", ...host.addresses.map((_, cable) => `tap${cable}`)];
   const { kit, memoryMb } = kernel;
   if (kit.qemu !== undefined) {
     const drives = [system, ...disks].map((file) => ({ file, serial: serialOf(file) }));
-    return qemuWords({ kernel: kit.kernel, qemu: kit.qemu, memoryMb, init: CHASSIS.init, disks: drives, taps });
+    return qemuArgs({ kernel: kit.kernel, qemu: kit.qemu, memoryMb, init: CHASSIS.init, disks: drives, taps });
   }
   return [
     kernel.kit.kernel,
@@ -87,7 +87,7 @@ export function chassisScript(record: LabRecord, host: HostPlan, disks: readonly
     ...[device, `tap${cable}`].map((name) => `link set ${name} master cable${cable} up`),
     `link set cable${cable} up`,
   ]);
-  const words = kernelWords(kernel, host, system, disks);
+  const args = kernelArgs(kernel, host, system, disks);
   // A system call is ten times slower if the kernel and its processes run on different processors.
   const processor = record.hosts.findIndex(({ name }) => name === host.name) % availableParallelism();
   return `
@@ -112,7 +112,7 @@ processor=$(taskset -cp $$ | sed 's/.*: //' | tr , '\\n' |
 (
   # A kernel reboots by executing its own name. That fails with this name, so a reset switches the host off.
   TMPDIR=/dev/shm setsid taskset -c "$processor" bash -c 'exec -a muster-lab-kernel "$@"' - \\
-    ${words.map(quoteWord).join(" ")} &
+    ${args.map(quoteWord).join(" ")} &
   echo $! > ${CHASSIS.processId}
   wait || :
   kill -TERM 1
@@ -128,7 +128,7 @@ set -e
 ${rootScript(record.kernel!)}
 for directory in ${shared.join(" ")}; do
   mkdir -p "$directory"
-  ${mountOfMachine(record.kernel!.kit, '"$directory"', '"$directory"', "/.chassis/mnt/live")}
+  ${mountOfHost(record.kernel!.kit, '"$directory"', '"$directory"', "/.chassis/mnt/live")}
 done
 # User-mode Linux 6.12 is not stable with io_uring, which Node uses if it can.
 [ ! -e /proc/sys/kernel/io_uring_disabled ] || echo 2 > /proc/sys/kernel/io_uring_disabled
@@ -147,7 +147,7 @@ exec env --ignore-signal=CHLD sleep infinity
  *
  * @param root where a host in QEMU has the machine
  */
-function mountOfMachine({ qemu }: Kit, directory: string, at: string, root = ""): string {
+function mountOfHost({ qemu }: Kit, directory: string, at: string, root = ""): string {
   return qemu === undefined
     ? `busybox mount -t hostfs -o ${directory} machine ${at}`
     : `busybox mount -o bind ${root}${directory} ${at}`;
@@ -164,13 +164,13 @@ cd /mnt
 busybox mkdir dev tools system root
 busybox mount -t devtmpfs dev dev
 ${kit.qemu === undefined ? loadOverlay : QEMU_STAGE_SCRIPT}
-${mountOfMachine(kit, quoteWord(kit.tools), "tools", "/mnt/live")}
+${mountOfHost(kit, quoteWord(kit.tools), "tools", "/mnt/live")}
 busybox mount -t ext4 -o noinit_itable dev/ubda system
 busybox mkdir -p system/upper system/work
 busybox mount -t overlay -o lowerdir=/mnt/tools:/,upperdir=/mnt/system/upper,workdir=/mnt/system/work root root
 cd root
 busybox mkdir -p .chassis usr/lib/modules
-${mountOfMachine(kit, quoteWord(kit.modules), "usr/lib/modules")}
+${mountOfHost(kit, quoteWord(kit.modules), "usr/lib/modules")}
 busybox pivot_root . .chassis
 unset -f busybox
 export PATH=${SYSTEM_PATH}

@@ -12,7 +12,7 @@ import type { Request } from "./wire.ts";
 
 const BOOT_LIMIT_MS = 120_000;
 const SCRIPT_LIMIT_MS = 180_000;
-const QUESTION_LIMIT_MS = 15_000;
+const REQUEST_LIMIT_MS = 15_000;
 const READY = "muster-lab: ready";
 /** Without the threads of the kernel and the first process. */
 const LIST_PROCESSES = ["ps", "--deselect", "--pid", "1,2", "--ppid", "2", "-ww", "-o", "pid=,state=,args="];
@@ -33,8 +33,8 @@ export class KernelHost extends LabHost {
   }
 
   #relay(argv: readonly string[], options: SpawnOptions): readonly string[] {
-    const { words, environment } = this.commandOf(argv, options);
-    const request: Request = { argv: words, environment };
+    const { args, environment } = this.commandOf(argv, options);
+    const request: Request = { argv: args, environment };
     return [process.execPath, programPath("labRelay"), JSON.stringify(request)];
   }
 
@@ -48,7 +48,7 @@ export class KernelHost extends LabHost {
     if (!this.isOn || this.isPaused) return "";
     const { stdout } = spawnSync("nsenter", [`--net=/proc/${this.initProcessId}/ns/net`, ...this.#relay(argv, {})], {
       encoding: "utf8",
-      timeout: QUESTION_LIMIT_MS,
+      timeout: REQUEST_LIMIT_MS,
       killSignal: "SIGKILL",
     });
     return stdout;

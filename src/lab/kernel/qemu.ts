@@ -37,7 +37,7 @@ chmod +x initial/init
 (cd initial; find . | ./busybox cpio -o -H newc) > "$OUT/initrd"
 `;
 
-export interface QemuMachine {
+export interface QemuVm {
   /** The part of the kit that {@link QEMU_KERNEL_SCRIPT} has filled. */
   readonly kernel: string;
   /** The unpacked packages of QEMU. */
@@ -49,7 +49,7 @@ export interface QemuMachine {
 }
 
 /** The command that runs a host. QEMU exits when the host resets or panics. */
-export function qemuWords({ kernel, qemu, memoryMb, init, disks, taps }: QemuMachine): string[] {
+export function qemuArgs({ kernel, qemu, memoryMb, init, disks, taps }: QemuVm): string[] {
   const escaped = (path: string): string => path.replaceAll(",", ",,");
   return [
     ["env", `PATH=${qemu}/usr/bin:/usr/bin`, `LD_LIBRARY_PATH=${qemu}/usr/lib/x86_64-linux-gnu`],

@@ -105,7 +105,7 @@ export class LeaseWorker {
     this.#pointedSlot = pointedSlot;
     this.#heldSlots.add(pointedSlot);
     this.#heldUntilMs = heldUntilMs;
-    yield* this.#sayHeld(true);
+    yield* this.#reportHeld(true);
   }
 
   /** The cluster is on hold until then; null = no longer: the next evidence opens the gate for one lease again. */
@@ -146,11 +146,11 @@ export class LeaseWorker {
   *#round(terms: LeaseTerms): LeaseProgram {
     yield* this.#arm(terms);
     const heard = yield* this.#echoes(terms);
-    yield* this.#say(terms, heard);
+    yield* this.#send(terms, heard);
     yield* this.#confirm();
   }
 
-  *#say(terms: LeaseTerms, heard: LeaseTick["heard"]): LeaseProgram {
+  *#send(terms: LeaseTerms, heard: LeaseTick["heard"]): LeaseProgram {
     const nowMs = yield { do: "readClock" };
     this.#pace.sent(nowMs);
     const isUnanswered = this.#evidenced < this.#number - 2 || nowMs < this.#missedUntilMs;
@@ -215,7 +215,7 @@ export class LeaseWorker {
     if (answer === "nothing" || !(yield* this.#goesOn(nowMs))) return;
     if (answer === "tick") return yield* this.#round(terms);
     const heard = yield* this.#echoes(terms);
-    if (heard.length > 0) yield* this.#say(terms, heard);
+    if (heard.length > 0) yield* this.#send(terms, heard);
   }
 
   /**
@@ -226,7 +226,7 @@ export class LeaseWorker {
     const lacked = Math.max((this.#echoedByPeer.get(node) ?? 0) + 1, this.#firstOfTerms);
     if (lacked > this.#number) return false;
     if (lacked <= this.#number - GATE_SLOTS) return true;
-    return nowMs - this.#armedAtMs[lacked % GATE_SLOTS]! >= UNDER_WAY_TICKS * this.tickMs;
+    return nowMs - this.#armedAtMs[lacked % GATE_SLOTS]! >= IN_FLIGHT_TICKS * this.tickMs;
   }
 
   /** From the main thread: ACTIVE was delivered, WEIGHTS was appended, or is known to be committed. */
@@ -330,13 +330,13 @@ export class LeaseWorker {
       const slot = number % GATE_SLOTS;
       this.#pointedSlot = slot;
       yield { do: "point", slot };
-      yield* this.#sayHeld(this.#heldSlots.has(slot));
+      yield* this.#reportHeld(this.#heldSlots.has(slot));
     }
     const permit = this.#permits.get(number);
     if (permit !== undefined) yield { do: "permit", ...permit };
   }
 
-  *#sayHeld(isHeld: boolean): LeaseProgram {
+  *#reportHeld(isHeld: boolean): LeaseProgram {
     if (isHeld === this.#isHeld) return;
     this.#isHeld = isHeld;
     yield { do: "held", isHeld };
@@ -358,7 +358,7 @@ const CHECK_TICKS = 3;
 /** In units of P: every node answers the ticks of the nodes that tick most often. */
 const QUIET_TICKS = 2.5;
 /** In units of P: two ticks may cross for so long. It is less than one, after which an unanswered owner ticks again. */
-const UNDER_WAY_TICKS = 0.75;
+const IN_FLIGHT_TICKS = 0.75;
 /** In units of P. Each return to the cheap path alone costs a peer that still misses ticks a part of its lease. */
 const RELIABLE_TICKS = 16 * GATE_SLOTS;
 /** In whole steps, so that the kernel gets the same value for a while; the others wait longer than that. */

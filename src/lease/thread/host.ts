@@ -112,7 +112,7 @@ export class LeaseHost {
   #watchdogOrder: WatchdogOrder = { device: null, isNeeded: false };
   #watchdog: WatchdogView | null = null;
   #isHeld = false;
-  #toldPermit = NO_PERMIT;
+  #reportedPermit = NO_PERMIT;
 
   constructor(options: LeaseHostOptions) {
     this.#options = options;
@@ -194,7 +194,7 @@ export class LeaseHost {
   alive(): void {
     this.#gaps.note(monotonicMs());
     this.#run(this.#ledger.alive());
-    this.#tellPermit();
+    this.#reportPermit();
   }
 
   /** The log has learned that this incarnation was left out. Unless the node is on hold, its programs are frozen. */
@@ -382,9 +382,9 @@ export class LeaseHost {
         this.#answered(message);
         return;
       case "permit":
-        return this.#tellPermit();
+        return this.#reportPermit();
       case "revoked":
-        this.#toldPermit = NO_PERMIT;
+        this.#reportedPermit = NO_PERMIT;
         return this.#options.onRevoked?.();
       case "stalled":
         return this.#stalled(message.gap);
@@ -421,10 +421,10 @@ export class LeaseHost {
   }
 
   /** From the cells, because the permit of a message may have been revoked since. */
-  #tellPermit(): void {
+  #reportPermit(): void {
     const permit: Permit = { untilMs: this.#cells.load("permit", OWN), freezeAtMs: this.#cells.load("freeze", OWN) };
-    if (this.#isOver || !isPermitNews(permit, this.#toldPermit, monotonicMs())) return;
-    this.#toldPermit = permit;
+    if (this.#isOver || !isPermitNews(permit, this.#reportedPermit, monotonicMs())) return;
+    this.#reportedPermit = permit;
     this.#options.onPermit(permit.untilMs, permit.freezeAtMs);
   }
 

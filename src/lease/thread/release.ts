@@ -15,7 +15,7 @@ import { openChannel, prepareChannel } from "./open-channel.ts";
 
 const MARK = 0x4d4c5231;
 /** Virtual machines are left. Earlier releases ignore this message, and wait. */
-const MARK_WITH_MACHINES = 0x4d4c524d;
+const MARK_WITH_VMS = 0x4d4c524d;
 const CLUSTER_BYTES = 8;
 const RELEASE_BYTES = 4 + CLUSTER_BYTES + 1 + 8;
 
@@ -30,9 +30,12 @@ export interface ReleaseOptions {
   readonly channel: ChannelDescription;
 }
 
-export function encodeRelease(clusterId: string, { node, incarnation, keepsMachines }: ReleasedMember): Buffer {
+export function encodeRelease(
+  clusterId: string,
+  { node, incarnation, keepsMachines: keepsVms }: ReleasedMember,
+): Buffer {
   const bytes = Buffer.alloc(RELEASE_BYTES);
-  let at = bytes.writeUInt32BE(keepsMachines === true ? MARK_WITH_MACHINES : MARK, 0);
+  let at = bytes.writeUInt32BE(keepsVms === true ? MARK_WITH_VMS : MARK, 0);
   at += markOf(clusterId).copy(bytes, at);
   at = bytes.writeUInt8(node, at);
   bytes.writeBigUInt64BE(BigInt(incarnation), at);
@@ -44,7 +47,7 @@ export function decodeRelease(clusterId: string, data: Uint8Array): ReleasedMemb
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   if (
     bytes.length !== RELEASE_BYTES ||
-    ![MARK, MARK_WITH_MACHINES].includes(bytes.readUInt32BE(0)) ||
+    ![MARK, MARK_WITH_VMS].includes(bytes.readUInt32BE(0)) ||
     !bytes.subarray(4, 4 + CLUSTER_BYTES).equals(markOf(clusterId))
   )
     return null;
@@ -85,18 +88,18 @@ export async function openRelease({ channel: description }: ReleaseOptions): Pro
  * Notifies the others that nothing of this incarnation is left. Resolves when it was sent often enough.
  *
  * @param opened by {@link openRelease}; it is closed afterwards
- * @param keepsMachines virtual machines are left running for their resiliency periods
+ * @param keepsVms virtual machines are left running for their resiliency periods
  */
 export async function announceRelease(
   options: ReleaseOptions,
   opened: Promise<LeaseChannel> = openRelease(options),
-  keepsMachines = false,
+  keepsVms = false,
 ): Promise<void> {
   const { clusterId, self } = options;
   const channel = await opened;
   try {
     await channel.start(() => undefined);
-    const message = encodeRelease(clusterId, keepsMachines ? { ...self, keepsMachines } : self);
+    const message = encodeRelease(clusterId, keepsVms ? { ...self, keepsMachines: keepsVms } : self);
     for (let times = 0; times < SEND_TIMES; times++) {
       channel.send(message);
       await new Promise((resolve) => setTimeout(resolve, SEND_EVERY_MS));

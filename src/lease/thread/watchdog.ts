@@ -46,7 +46,7 @@ export class WatchdogKeeper {
   /** Why it cannot be used; null = it can, as far as is known. */
   #refusal: string | null = null;
   #triedMs = Number.NEGATIVE_INFINITY;
-  #told = "null";
+  #reported = "null";
 
   constructor(onChange: (view: WatchdogView | null) => void, control: WatchdogControl = kernelWatchdog) {
     this.#onChange = onChange;
@@ -68,7 +68,7 @@ export class WatchdogKeeper {
   /** To be called as often as the lease is renewed. */
   tick(nowMs: number, { untilMs, seconds }: Permit): void {
     const { device, isNeeded } = this.#order;
-    if (device === null) return this.#tell();
+    if (device === null) return this.#report();
     const sight = {
       isOpen: this.#descriptor !== null,
       isRefused: this.#refusal !== null,
@@ -89,7 +89,7 @@ export class WatchdogKeeper {
       case "nothing":
         break;
     }
-    this.#tell();
+    this.#report();
   }
 
   /** @param isEmpty nothing of a role is left here. Otherwise the device continues counting and resets the machine */
@@ -158,7 +158,7 @@ export class WatchdogKeeper {
     return `it resets the machine after ${this.#seconds} s, others wait for ${this.#wantedSeconds} s`;
   }
 
-  #tell(): void {
+  #report(): void {
     const { device } = this.#order;
     const view: WatchdogView | null =
       device === null
@@ -170,8 +170,8 @@ export class WatchdogKeeper {
             problem: this.#problem(),
           };
     const text = JSON.stringify(view);
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#reported) return;
+    this.#reported = text;
     this.#onChange(view);
   }
 }

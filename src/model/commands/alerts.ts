@@ -26,28 +26,28 @@ const subscription = optional(
 /** `muster alert`: manages where events are sent. */
 export const alertCommands = {
   "alert.create": command({
-    names: [{ name: "alert add", said: "Added alert '{name}'. To try it: muster alert test {name}" }],
+    names: [{ name: "alert add", doneMessage: "Added alert '{name}'. To try it: muster alert test {name}" }],
     api: "POST /alerts",
-    words: "Send events to a webhook or a program",
+    description: "Send events to a webhook or a program",
     fields: { name: name("the name"), to, level, subscription },
   }),
   "alert.set": command({
-    names: [{ name: "alert set", said: "Changed alert '{alert}'." }],
+    names: [{ name: "alert set", doneMessage: "Changed alert '{alert}'." }],
     api: "PATCH /alerts/:alert",
-    words: "Change the destination or level of an alert",
+    description: "Change the destination or level of an alert",
     fields: { alert, to: optional(to), level, name: optional(as("rename", name("the new name"))) },
   }),
   "alert.delete": command({
-    names: [{ name: "alert delete", said: "Deleted alert '{alert}'." }],
+    names: [{ name: "alert delete", doneMessage: "Deleted alert '{alert}'." }],
     api: "DELETE /alerts/:alert",
-    words: "Delete an alert",
+    description: "Delete an alert",
     fields: { alert },
   }),
   /** The next sender resumes after this event. */
   "alert.sent": command({
     names: [],
     api: null,
-    words: "Keep up to which event an alert was sent",
+    description: "Keep up to which event an alert was sent",
     fields: {
       alert,
       event: data<string>("the event", { type: "string", pattern: "^[0-9]+[.][0-9]+[.][0-9]+$" }),

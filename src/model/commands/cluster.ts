@@ -52,20 +52,20 @@ export const DATABASE_VALUE_SCHEMA = {
 /** The cluster as a whole: its properties, its witness, its networks, its database. */
 export const clusterCommands = {
   "cluster.set": command({
-    names: [{ name: "cluster set", said: "Changed the cluster." }],
+    names: [{ name: "cluster set", doneMessage: "Changed the cluster." }],
     api: "PATCH /cluster",
-    words: "Set properties of the cluster",
+    description: "Set properties of the cluster",
     fields: { properties: optional(properties("cluster")), name: optional(as("rename", name("the new name"))) },
   }),
   "cluster.hold": command({
     names: [
       {
         name: "cluster hold",
-        said: "The cluster is on hold: it changes nothing by itself. Release it with: muster cluster release",
+        doneMessage: "The cluster is on hold: it changes nothing by itself. Release it with: muster cluster release",
       },
     ],
     api: "POST /cluster/hold",
-    words: "Suspend automatic failovers, restarts and moves, for example during network maintenance",
+    description: "Suspend automatic failovers, restarts and moves, for example during network maintenance",
     fields: {
       lastsMs: optional(as("for", length("how long, at most 30d; default: until it is released", HOLD_MS_MAX))),
       why: optional(text("the reason, shown in the status", 200)),
@@ -73,40 +73,41 @@ export const clusterCommands = {
     settles: "onHold",
   }),
   "cluster.release": command({
-    names: [{ name: "cluster release", said: "The cluster is no longer on hold." }],
+    names: [{ name: "cluster release", doneMessage: "The cluster is no longer on hold." }],
     api: "POST /cluster/release",
-    words: "Release the hold, and restart anything that failed during it",
+    description: "Release the hold, and restart anything that failed during it",
     fields: { number: optional(data<number>("only this hold", { type: "integer", minimum: 1 })) },
   }),
   "cluster.stop": command({
     names: [
       {
         name: "cluster stop",
-        said: "All roles have stopped. Power the machines off, or start the roles again with: muster cluster start",
+        doneMessage:
+          "All roles have stopped. Power the machines off, or start the roles again with: muster cluster start",
       },
     ],
     api: "POST /cluster/stop",
-    words: "Stop all roles in reverse start order without moving them, before powering off",
+    description: "Stop all roles in reverse start order without moving them, before powering off",
     fields: {},
     settles: "stopped",
   }),
   "cluster.start": command({
-    names: [{ name: "cluster start", said: "The cluster runs its roles again." }],
+    names: [{ name: "cluster start", doneMessage: "The cluster runs its roles again." }],
     api: "POST /cluster/start",
-    words: "Start the roles of a stopped cluster in order, where they were",
+    description: "Start the roles of a stopped cluster in order, where they were",
     fields: {},
     settles: "started",
   }),
   "cluster.balance": command({
-    names: [{ name: "cluster balance", said: "The load is being evened out." }],
+    names: [{ name: "cluster balance", doneMessage: "The load is being evened out." }],
     api: "POST /cluster/balance",
-    words: "Rebalance roles from busy nodes to less loaded ones",
+    description: "Rebalance roles from busy nodes to less loaded ones",
     fields: { groups: optional(as("roles", names("these roles; default: those with AutoBalance=1", 1_000))) },
   }),
   "cluster.upgrade": command({
-    names: [{ name: "cluster upgrade", said: "Raised the functional level of the cluster." }],
+    names: [{ name: "cluster upgrade", doneMessage: "Raised the functional level of the cluster." }],
     api: "POST /cluster/upgrade",
-    words: "Raise the functional level when all nodes run the new release; afterwards no node can be downgraded",
+    description: "Raise the functional level when all nodes run the new release; afterwards no node can be downgraded",
     fields: {
       checked: optional(data<CheckedUpgrade>("set by the service; a given value is ignored", { type: "object" })),
     },
@@ -114,20 +115,20 @@ export const clusterCommands = {
   "cluster.rotateKeys": command({
     names: [],
     api: "POST /cluster/rotate-keys",
-    words:
+    description:
       "Begin to replace the cluster key, corosync's key, the root token, the authority and the nodes' certificates",
     fields: {},
   }),
   "keys.record": command({
     names: [],
     api: null,
-    words: "Record a step of the rotation of keys",
+    description: "Record a step of the rotation of keys",
     fields: { step: data<KeyStep>("the step", { type: "object" }) },
   }),
   "domain.record": command({
     names: [],
     api: null,
-    words: "Record the cluster's account in Active Directory; null = it has none",
+    description: "Record the cluster's account in Active Directory; null = it has none",
     fields: {
       replaces: data<string>("the version that the sender read", { type: "string" }),
       record: orNone(data<DomainRecord>("the account", { type: "object" })),
@@ -137,7 +138,7 @@ export const clusterCommands = {
   "quorum.set": command({
     names: [],
     api: "PUT /quorum",
-    words: "Configure the witness; null = none",
+    description: "Configure the witness; null = none",
     fields: {
       witness: secret(
         orNone(
@@ -153,9 +154,9 @@ export const clusterCommands = {
     isProved: true,
   }),
   "network.set": command({
-    names: [{ name: "network set", said: "Changed network '{network}'." }],
+    names: [{ name: "network set", doneMessage: "Changed network '{network}'." }],
     api: "PATCH /networks/:network",
-    words: "Set the role, metric or description of a network",
+    description: "Set the role, metric or description of a network",
     fields: {
       network: name("the network"),
       properties: optional(properties("network")),
@@ -163,22 +164,22 @@ export const clusterCommands = {
     },
   }),
   "network.link": command({
-    names: [{ name: "network link", said: "The nodes also keep contact over '{network}'." }],
+    names: [{ name: "network link", doneMessage: "The nodes also keep contact over '{network}'." }],
     api: "POST /networks/:network/link",
-    words: "Use a network for cluster traffic",
+    description: "Use a network for cluster traffic",
     fields: { network: name("the network") },
   }),
   "network.unlink": command({
-    names: [{ name: "network unlink", said: "The nodes no longer keep contact over '{network}'." }],
+    names: [{ name: "network unlink", doneMessage: "The nodes no longer keep contact over '{network}'." }],
     api: "POST /networks/:network/unlink",
-    words: "Stop using a network for cluster traffic",
+    description: "Stop using a network for cluster traffic",
     fields: { network: name("the network") },
   }),
   /** Services report what interfaces they have; networks follow from the subnets. Replaces what the node had. */
   "network.discover": command({
     names: [],
     api: null,
-    words: "Replace the interfaces of a node",
+    description: "Replace the interfaces of a node",
     fields: {
       node: name("the node"),
       interfaces: data<readonly FoundInterface[]>("what it has", { type: "array", items: { type: "object" } }),
@@ -187,7 +188,7 @@ export const clusterCommands = {
   "database.batch": command({
     names: [],
     api: "POST /database/batch",
-    words: "Operations and conditions that take effect together or not at all",
+    description: "Operations and conditions that take effect together or not at all",
     fields: {
       operations: data<readonly DatabaseOperation[]>("the operations, in order", {
         type: "array",
@@ -213,7 +214,7 @@ export const clusterCommands = {
   "node.resiliency": command({
     names: [],
     api: null,
-    words: "Note which virtual machines of a node keep running without its permit",
+    description: "Note which virtual machines of a node keep running without its permit",
     fields: {
       node: data<NodeId>("the id of the node", { type: "integer" }),
       incarnation: data<number>("of the node", { type: "integer" }),
@@ -227,7 +228,7 @@ export const clusterCommands = {
   "core.record": command({
     names: [],
     api: null,
-    words: "Remember where roles ran, and quarantines",
+    description: "Remember where roles ran, and quarantines",
     fields: {
       defaultOwners: optional(data<readonly (readonly [GroupId, NodeId])[]>("where roles ran", { type: "array" })),
       quarantines: optional(

@@ -43,12 +43,12 @@ export interface Declaration {
   /** Method and path; a part of the path with a colon is a field. null = not by the API. */
   readonly api: `${Method} /${string}` | null;
   /** The description: "Move a role to another node". */
-  readonly words: string;
+  readonly description: string;
   /** In the order in which people are asked for them. */
   readonly fields: Fields;
   readonly settles?: Settled;
   /** Operators may run this command: it changes what runs, and nothing that is configured. */
-  readonly isOperation?: true;
+  readonly isOpenToOperators?: true;
   /** It is tried out before it is sent: the service that is asked has a way to prove it. */
   readonly isProved?: true;
 }
@@ -56,14 +56,14 @@ export interface Declaration {
 export interface CommandName {
   readonly name: `${string} ${string}`;
   /** Overrides the description of the declaration for this name. */
-  readonly words?: string;
+  readonly description?: string;
   readonly sets?: Readonly<Record<string, boolean>>;
   /** Fields that mean nothing under this name: it has no options for them. */
   readonly without?: readonly string[];
   /** It works, and no help names it: another command does it as part of more. */
   readonly isHidden?: true;
   /** When it is done; `{field}` is filled in. */
-  readonly said: string;
+  readonly doneMessage: string;
 }
 
 /** Keeps the types of names and fields. */

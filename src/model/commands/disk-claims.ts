@@ -2,8 +2,9 @@ import { command } from "./declaration.ts";
 import { data, optional, text } from "./field.ts";
 
 const TEXT_MAX = 255;
-const names = (words: string) => data<readonly string[]>(words, { type: "array", items: { type: "string" } });
-const whole = (words: string) => data<number>(words, { type: "integer" });
+const names = (description: string) =>
+  data<readonly string[]>(description, { type: "array", items: { type: "string" } });
+const whole = (description: string) => data<number>(description, { type: "integer" });
 
 /** Internal commands that decide when a disk without a fence may start after the loss of a node. */
 export const diskClaimCommands = {
@@ -11,7 +12,7 @@ export const diskClaimCommands = {
   "disk.await": command({
     names: [],
     api: "POST /disks/await",
-    words: "Start no disk without a fence until these nodes are up or declared off",
+    description: "Start no disk without a fence until these nodes are up or declared off",
     fields: {
       nodes: names("their names; they need not be nodes of this cluster"),
       returned: optional(names("nodes that are no longer waited for")),
@@ -21,7 +22,7 @@ export const diskClaimCommands = {
   "disk.promise": command({
     names: [],
     api: null,
-    words: "Note that a node keeps its watchdog running until it has closed a disk",
+    description: "Note that a node keeps its watchdog running until it has closed a disk",
     fields: {
       id: text("of the disk", TEXT_MAX),
       node: whole("the id of the node"),

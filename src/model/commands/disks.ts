@@ -14,7 +14,8 @@ export const diskCommands = {
   "disk.add": command({
     names: [],
     api: "POST /disks",
-    words: "Make a disk a cluster disk in Available Storage; it is formatted at its first start unless uuid is given",
+    description:
+      "Make a disk a cluster disk in Available Storage; it is formatted at its first start unless uuid is given",
     fields: {
       name: name("its name in the cluster"),
       id: text("what identifies it on every node", ID_LENGTH_MAX),
@@ -31,7 +32,7 @@ export const diskCommands = {
   "disk.create": command({
     names: [],
     api: "POST /replicated-disks",
-    words: "Create a replicated disk in Available Storage; it is formatted at its first start, on the first copy",
+    description: "Create a replicated disk in Available Storage; it is formatted at its first start, on the first copy",
     fields: {
       name: name("its name in the cluster"),
       copies: data<readonly string[]>("two copies as NODE:DEVICE-ID; the second device is at least as large", {
@@ -47,7 +48,7 @@ export const diskCommands = {
   "disk.replace": command({
     names: [],
     api: "POST /disks/:resource/replace",
-    words: "Replace one copy of a replicated disk, and fill the new one from the other",
+    description: "Replace one copy of a replicated disk, and fill the new one from the other",
     fields: {
       resource,
       node: name("the node of the copy that is given up"),
@@ -56,15 +57,15 @@ export const diskCommands = {
     },
   }),
   "disk.verify": command({
-    names: [{ name: "disk verify", said: "The copies of disk '{resource}' are being compared." }],
+    names: [{ name: "disk verify", doneMessage: "The copies of disk '{resource}' are being compared." }],
     api: "POST /disks/:resource/verify",
-    words: "Compare the two copies of a replicated disk, block by block, while it is in use",
+    description: "Compare the two copies of a replicated disk, block by block, while it is in use",
     fields: { resource },
   }),
   "disk.choose": command({
-    names: [{ name: "disk use-copy", said: "Disk '{resource}' continues with the copy on {node}." }],
+    names: [{ name: "disk use-copy", doneMessage: "Disk '{resource}' continues with the copy on {node}." }],
     api: "POST /disks/:resource/use-copy",
-    words: "Declare one copy of a replicated disk the valid one; writes that only the other has are lost",
+    description: "Declare one copy of a replicated disk the valid one; writes that only the other has are lost",
     fields: {
       resource,
       node: name("the node of that copy"),
@@ -74,7 +75,7 @@ export const diskCommands = {
   "disk.ledger": command({
     names: [],
     api: null,
-    words: "Change what the log keeps for the drivers of a disk",
+    description: "Change what the log keeps for the drivers of a disk",
     fields: {
       id: text("of the disk", ID_LENGTH_MAX),
       node: name("the node that asks"),
@@ -86,28 +87,28 @@ export const diskCommands = {
     names: [
       {
         name: "disk format",
-        words: "Create the file system of a cluster disk that lacks it, at its next start",
+        description: "Create the file system of a cluster disk that lacks it, at its next start",
         sets: { format: true },
         without: ["takeOver", "withdraw"],
-        said: "Disk '{resource}' is formatted at its next start, unless it has its file system.",
+        doneMessage: "Disk '{resource}' is formatted at its next start, unless it has its file system.",
       },
       {
         name: "disk take-over",
-        words: "Take a cluster disk from whatever holds it, at its next start",
+        description: "Take a cluster disk from whatever holds it, at its next start",
         sets: { takeOver: true },
         without: ["format", "force", "withdraw"],
-        said: "Disk '{resource}' is taken from its present holder at its next start.",
+        doneMessage: "Disk '{resource}' is taken from its present holder at its next start.",
       },
       {
         name: "disk cancel",
-        words: "Withdraw a 'disk format' or 'disk take-over' that has not been carried out yet",
+        description: "Withdraw a 'disk format' or 'disk take-over' that has not been carried out yet",
         sets: { withdraw: true },
         without: ["format", "force", "takeOver"],
-        said: "Disk '{resource}' is neither formatted nor taken over at its next start.",
+        doneMessage: "Disk '{resource}' is neither formatted nor taken over at its next start.",
       },
     ],
     api: "POST /disks/:resource/consent",
-    words: "Allow the next start of a cluster disk what it would refuse to do",
+    description: "Allow the next start of a cluster disk what it would refuse to do",
     fields: {
       resource,
       format: optional(flag("create its file system if the disk is empty")),
@@ -120,7 +121,7 @@ export const diskCommands = {
   "disk.record": command({
     names: [],
     api: null,
-    words: "Note which node may be writing to a disk",
+    description: "Note which node may be writing to a disk",
     fields: {
       id: text("of the disk", ID_LENGTH_MAX),
       claims: data<number>("as many as the sender has seen; otherwise nothing changes", { type: "integer" }),

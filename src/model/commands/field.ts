@@ -16,7 +16,7 @@ export type Written =
   | "list"
   /** One of these words, in any case; each stands for a value. */
   | {
-      readonly words: Readonly<Record<string, unknown>>;
+      readonly choices: Readonly<Record<string, unknown>>;
       /** Other values that mean the same as a word. */
       readonly same?: Readonly<Record<string, unknown>>;
     }
@@ -39,7 +39,7 @@ export interface Field<Value = unknown, IsOptional extends boolean = boolean> {
   readonly schema: JsonSchema;
   readonly isOptional: IsOptional;
   /** For help, the API's description and the reference: what it is, without a full stop. */
-  readonly words: string;
+  readonly description: string;
   readonly written: Written;
   /** The command-line option, when it is not the field's own name. */
   readonly option?: string;
@@ -73,37 +73,37 @@ export const BAG_SCHEMA: JsonSchema = {
   },
 };
 
-export function field<Value>(schema: JsonSchema, words: string, written: Written): Field<Value, false> {
-  return { schema: { ...schema, description: `${words}.` }, isOptional: false, words, written };
+export function field<Value>(schema: JsonSchema, description: string, written: Written): Field<Value, false> {
+  return { schema: { ...schema, description: `${description}.` }, isOptional: false, description, written };
 }
 
 /** The name or the id of an object. */
-export const name = (words: string) => field<string>(NAME_SCHEMA, words, "text");
+export const name = (description: string) => field<string>(NAME_SCHEMA, description, "text");
 
-export const names = (words: string, most: number) =>
-  field<readonly string[]>({ type: "array", items: NAME_SCHEMA, maxItems: most }, words, "list");
+export const names = (description: string, most: number) =>
+  field<readonly string[]>({ type: "array", items: NAME_SCHEMA, maxItems: most }, description, "list");
 
 /** A list of file and directory paths. */
-export const paths = (words: string, most: number, longest: number) =>
+export const paths = (description: string, most: number, longest: number) =>
   field<readonly string[]>(
     { type: "array", items: { type: "string", minLength: 1, maxLength: longest }, maxItems: most },
-    words,
+    description,
     "list",
   );
 
-export const text = (words: string, longest: number) =>
-  field<string>({ type: "string", maxLength: longest }, words, "text");
+export const text = (description: string, longest: number) =>
+  field<string>({ type: "string", maxLength: longest }, description, "text");
 
 /** A length of time, in milliseconds. */
-export const length = (words: string, longestMs: number) =>
-  field<number>({ type: "integer", minimum: 1_000, maximum: longestMs }, words, "length");
+export const length = (description: string, longestMs: number) =>
+  field<number>({ type: "integer", minimum: 1_000, maximum: longestMs }, description, "length");
 
-export const flag = (words: string) => field<boolean>({ type: "boolean" }, words, "flag");
+export const flag = (description: string) => field<boolean>({ type: "boolean" }, description, "flag");
 
-export const count = (words: string) => field<number>({ type: "integer", minimum: 1 }, words, "count");
+export const count = (description: string) => field<number>({ type: "integer", minimum: 1 }, description, "count");
 
 /** So many, or as many as there can be. */
-export const countOrAll = (words: string, most: number) =>
+export const countOrAll = (description: string, most: number) =>
   field<number | "all">(
     {
       anyOf: [
@@ -111,22 +111,23 @@ export const countOrAll = (words: string, most: number) =>
         { type: "string", enum: ["all"] },
       ],
     },
-    words,
+    description,
     "count",
   );
 
-export const choice = <const Value extends string>(words: string, of: readonly Value[]) =>
-  field<Value>({ type: "string", enum: of }, words, {
-    words: Object.fromEntries(of.map((value) => [kebabCase(value), value])),
+export const choice = <const Value extends string>(description: string, of: readonly Value[]) =>
+  field<Value>({ type: "string", enum: of }, description, {
+    choices: Object.fromEntries(of.map((value) => [kebabCase(value), value])),
   });
 
-export const dependency = (words: string) => field<string>({ type: "string", maxLength: 4_096 }, words, "dependency");
+export const dependency = (description: string) =>
+  field<string>({ type: "string", maxLength: 4_096 }, description, "dependency");
 
-export const properties = (propertiesOf: BagOwner, words = "properties, as NAME=VALUE") =>
-  field<PropertyBag>(BAG_SCHEMA, words, { propertiesOf });
+export const properties = (propertiesOf: BagOwner, description = "properties, as NAME=VALUE") =>
+  field<PropertyBag>(BAG_SCHEMA, description, { propertiesOf });
 
 /** A field that only programs set. Its schema validates it at run time. */
-export const data = <Value>(words: string, schema: JsonSchema) => field<Value>(schema, words, "data");
+export const data = <Value>(description: string, schema: JsonSchema) => field<Value>(schema, description, "data");
 
 export function optional<Value>(one: Field<Value>): Field<Value, true> {
   return { ...one, isOptional: true };

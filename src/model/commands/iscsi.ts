@@ -6,7 +6,7 @@ const group = name("the role of the iSCSI Target Server");
 const target = name("the target");
 const disk = name("the virtual disk");
 const size = text("such as 20G", 32);
-const initiators = (words: string) => optional(paths(words, INITIATORS_MAX, ISCSI_NAME_LENGTH_MAX));
+const initiators = (description: string) => optional(paths(description, INITIATORS_MAX, ISCSI_NAME_LENGTH_MAX));
 const chap = {
   chapUser: optional(
     text("initiators log in with this name and the CHAP secret; empty = no CHAP", ISCSI_NAME_LENGTH_MAX),
@@ -21,7 +21,7 @@ export const iscsiCommands = {
   "iscsi.target-add": command({
     names: [],
     api: "POST /groups/:group/iscsi-targets",
-    words: "Add a target to an iSCSI Target Server",
+    description: "Add a target to an iSCSI Target Server",
     fields: {
       group,
       target,
@@ -33,7 +33,7 @@ export const iscsiCommands = {
   "iscsi.target-set": command({
     names: [],
     api: "PATCH /groups/:group/iscsi-targets/:target",
-    words: "Change who may log in to an iSCSI target",
+    description: "Change who may log in to an iSCSI target",
     fields: {
       group,
       target,
@@ -45,13 +45,13 @@ export const iscsiCommands = {
   "iscsi.target-remove": command({
     names: [],
     api: "DELETE /groups/:group/iscsi-targets/:target",
-    words: "Remove an iSCSI target that has no virtual disks",
+    description: "Remove an iSCSI target that has no virtual disks",
     fields: { group, target },
   }),
   "iscsi.disk-add": command({
     names: [],
     api: "POST /groups/:group/iscsi-disks",
-    words: "Add a virtual disk to an iSCSI target. It is a file on the role's disk",
+    description: "Add a virtual disk to an iSCSI target. It is a file on the role's disk",
     fields: {
       group,
       disk,
@@ -66,13 +66,13 @@ export const iscsiCommands = {
   "iscsi.disk-grow": command({
     names: [],
     api: "PATCH /groups/:group/iscsi-disks/:disk",
-    words: "Enlarge a virtual disk",
+    description: "Enlarge a virtual disk",
     fields: { group, disk, size },
   }),
   "iscsi.disk-remove": command({
     names: [],
     api: "DELETE /groups/:group/iscsi-disks/:disk",
-    words: "Remove a virtual disk from its target. Its file is kept",
+    description: "Remove a virtual disk from its target. Its file is kept",
     fields: { group, disk },
   }),
 };

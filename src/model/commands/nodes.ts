@@ -11,7 +11,7 @@ const failback: Field<boolean | ResumeFailback, false> = {
     anyOf: [{ type: "boolean" }, { type: "string", enum: Object.keys(ResumeFailback) }],
   }),
   written: {
-    words: { none: "DoNotFailbackGroups", now: "FailbackGroupsImmediately", policy: "FailbackGroupsPerPolicy" },
+    choices: { none: "DoNotFailbackGroups", now: "FailbackGroupsImmediately", policy: "FailbackGroupsPerPolicy" },
     same: { none: false, now: true },
   },
 };
@@ -19,9 +19,9 @@ const failback: Field<boolean | ResumeFailback, false> = {
 /** Nodes: who is one, and what it may host. */
 export const nodeCommands = {
   "node.set": command({
-    names: [{ name: "node set", said: "Changed node {node}." }],
+    names: [{ name: "node set", doneMessage: "Changed node {node}." }],
     api: "PATCH /nodes/:node",
-    words: "Set properties, the site a node is in, or its addresses",
+    description: "Set properties, the site a node is in, or its addresses",
     fields: {
       node,
       properties: optional(properties("node")),
@@ -33,20 +33,20 @@ export const nodeCommands = {
     names: [
       {
         name: "node drain",
-        words: "Move all roles off a node, and pause it",
+        description: "Move all roles off a node, and pause it",
         sets: { drain: true },
-        said: "Node {node} is drained. Undo with: muster node resume {node}",
+        doneMessage: "Node {node} is drained. Undo with: muster node resume {node}",
       },
       {
         name: "node pause",
-        words: "Keep new roles off a node; its current roles stay",
+        description: "Keep new roles off a node; its current roles stay",
         sets: { drain: false },
         without: ["target", "force", "retry"],
-        said: "Node {node} is paused. Undo with: muster node resume {node}",
+        doneMessage: "Node {node} is paused. Undo with: muster node resume {node}",
       },
     ],
     api: "POST /nodes/:node/pause",
-    words: "Pause a node; with drain, also move its roles away",
+    description: "Pause a node; with drain, also move its roles away",
     fields: {
       node,
       drain: optional(flag("move its roles to other nodes")),
@@ -57,9 +57,9 @@ export const nodeCommands = {
     settles: "drained",
   }),
   "node.resume": command({
-    names: [{ name: "node resume", sets: { stopping: true }, said: "Node {node} hosts roles again." }],
+    names: [{ name: "node resume", sets: { stopping: true }, doneMessage: "Node {node} hosts roles again." }],
     api: "POST /nodes/:node/resume",
-    words: "Let a node host roles again",
+    description: "Let a node host roles again",
     fields: {
       node,
       failback: optional(failback),
@@ -69,15 +69,15 @@ export const nodeCommands = {
   }),
   /** Anything that the node ran on hold, or outside the cluster, may start elsewhere. */
   "node.declareOff": command({
-    names: [{ name: "node declare-off", said: "Node {node} counts as off. What it ran is started elsewhere." }],
+    names: [{ name: "node declare-off", doneMessage: "Node {node} counts as off. What it ran is started elsewhere." }],
     api: "POST /nodes/:node/declare-off",
-    words: "Declare an unreachable machine powered off, so that its roles can start elsewhere",
+    description: "Declare an unreachable machine powered off, so that its roles can start elsewhere",
     fields: { node },
   }),
   "node.clearQuarantine": command({
-    names: [{ name: "node clear-quarantine", isHidden: true, said: "Node {node} is no longer quarantined." }],
+    names: [{ name: "node clear-quarantine", isHidden: true, doneMessage: "Node {node} is no longer quarantined." }],
     api: "POST /nodes/:node/clear-quarantine",
-    words: "Let a node host roles again that left the cluster too often",
+    description: "Let a node host roles again that left the cluster too often",
     fields: { node },
   }),
   /** Its service is about to stop: its roles leave (DrainOnShutdown) and its vote moves. */
@@ -87,11 +87,11 @@ export const nodeCommands = {
         name: "node prepare-stop",
         isHidden: true,
         without: ["final", "keepMachines"],
-        said: "The service of node {node} can be stopped now. Undo with: muster node resume {node}",
+        doneMessage: "The service of node {node} can be stopped now. Undo with: muster node resume {node}",
       },
     ],
     api: "POST /nodes/:node/shutdown",
-    words: "Move roles and vote away from a node whose service is about to stop",
+    description: "Move roles and vote away from a node whose service is about to stop",
     fields: {
       node,
       drain: optional(reversible("keep-roles", flag("move its roles to other nodes; default: DrainOnShutdown"))),
@@ -105,7 +105,7 @@ export const nodeCommands = {
   "node.add": command({
     names: [],
     api: "POST /nodes",
-    words: "Add a node to the configuration",
+    description: "Add a node to the configuration",
     fields: {
       name: node,
       addresses: optional(
@@ -125,13 +125,14 @@ export const nodeCommands = {
   "node.replace": command({
     names: [],
     api: "POST /nodes/:node/replace",
-    words: "Remove the machine of a lost node and replace the keys; the node keeps its settings for a new machine",
+    description:
+      "Remove the machine of a lost node and replace the keys; the node keeps its settings for a new machine",
     fields: { node },
   }),
   "node.evict": command({
-    names: [{ name: "node remove", said: "Removed node {node} from the cluster." }],
+    names: [{ name: "node remove", doneMessage: "Removed node {node} from the cluster." }],
     api: "DELETE /nodes/:node",
-    words: "Remove a node from the cluster, with its vote and owner list entries",
+    description: "Remove a node from the cluster, with its vote and owner list entries",
     fields: { node, force: optional(flag("even if it is not drained")) },
   }),
 };

@@ -4,21 +4,21 @@ import { choice, data, flag, name, optional, text } from "./field.ts";
 
 export const operationCommands = {
   "operation.cancel": command({
-    names: [{ name: "operation cancel", said: "Operation {operation} is cancelled." }],
+    names: [{ name: "operation cancel", doneMessage: "Operation {operation} is cancelled." }],
     api: "POST /operations/:operation/cancel",
-    words: "Cancel a running operation",
+    description: "Cancel a running operation",
     fields: { operation: name("the operation") },
   }),
   "operation.dismiss": command({
-    names: [{ name: "operation dismiss", said: "Operation {operation} is no longer reported." }],
+    names: [{ name: "operation dismiss", doneMessage: "Operation {operation} is no longer reported." }],
     api: "POST /operations/:operation/dismiss",
-    words: "Stop reporting an interrupted operation whose work you have finished or removed",
+    description: "Stop reporting an interrupted operation whose work you have finished or removed",
     fields: { operation: name("the operation") },
   }),
   "procedure.begin": command({
     names: [],
     api: null,
-    words: "Record that a procedure is about to make its first change",
+    description: "Record that a procedure is about to make its first change",
     fields: {
       title: text("what it does", OPERATION_RESULT_MAX),
       node: name("where it runs"),
@@ -34,7 +34,7 @@ export const operationCommands = {
   "operation.begin": command({
     names: [],
     api: null,
-    words: "Record that an operation has begun, unless the same one is running",
+    description: "Record that an operation has begun, unless the same one is running",
     fields: {
       kind: choice("what it does", DISK_OPERATION_KINDS),
       resource: name("what it works on"),
@@ -44,7 +44,7 @@ export const operationCommands = {
   "migration.record": command({
     names: [],
     api: null,
-    words: "Record that a live migration has begun, or its outcome",
+    description: "Record that a live migration has begun, or its outcome",
     fields: {
       resource: name("the virtual machine"),
       attempt: data<number>("which of its migrations", { type: "integer" }),
@@ -57,7 +57,7 @@ export const operationCommands = {
   "operation.finish": command({
     names: [],
     api: null,
-    words: "Record the outcome of an operation, unless it has one",
+    description: "Record the outcome of an operation, unless it has one",
     fields: {
       id: data<number>("of the operation", { type: "integer" }),
       status: choice("its outcome", OPERATION_OUTCOMES),

@@ -23,9 +23,9 @@ const checkpoints = optional(
 /** Resources: the parts that a role is made of, and their types. */
 export const resourceCommands = {
   "resource.create": command({
-    names: [{ name: "resource create", said: "Created resource '{name}'." }],
+    names: [{ name: "resource create", doneMessage: "Created resource '{name}'." }],
     api: "POST /resources",
-    words: "Create a resource in a role",
+    description: "Create a resource in a role",
     fields: {
       name: resource,
       group: name("the role"),
@@ -40,9 +40,9 @@ export const resourceCommands = {
     },
   }),
   "resource.set": command({
-    names: [{ name: "resource set", said: "Changed resource '{resource}'." }],
+    names: [{ name: "resource set", doneMessage: "Changed resource '{resource}'." }],
     api: "PATCH /resources/:resource",
-    words: "Set properties, possible owners or checkpoints",
+    description: "Set properties, possible owners or checkpoints",
     fields: {
       resource,
       properties: optional(properties("resource")),
@@ -54,28 +54,28 @@ export const resourceCommands = {
     },
   }),
   "resource.depend": command({
-    names: [{ name: "resource depend", said: "Changed what resource '{resource}' needs." }],
+    names: [{ name: "resource depend", doneMessage: "Changed what resource '{resource}' needs." }],
     api: "PUT /resources/:resource/dependency",
-    words: "Set the dependencies of a resource",
+    description: "Set the dependencies of a resource",
     fields: { resource, dependency: as("needs", needs) },
   }),
   "resource.delete": command({
-    names: [{ name: "resource delete", said: "Deleted resource '{resource}'." }],
+    names: [{ name: "resource delete", doneMessage: "Deleted resource '{resource}'." }],
     api: "DELETE /resources/:resource",
-    words: "Delete a resource",
+    description: "Delete a resource",
     fields: { resource, force: optional(flag("even if it is online")) },
   }),
   "resource.move": command({
-    names: [{ name: "resource move", said: "Resource '{resource}' is in role '{group}' now." }],
+    names: [{ name: "resource move", doneMessage: "Resource '{resource}' is in role '{group}' now." }],
     api: "POST /resources/:resource/move",
-    words: "Move an offline resource, with its dependencies and dependents, to another role",
+    description: "Move an offline resource, with its dependencies and dependents, to another role",
     fields: { resource, group: as("to-role", name("the role")), primary },
   }),
   /** The owner of a resource reports the state of its checkpoints. */
   "checkpoint.record": command({
     names: [],
     api: null,
-    words: "Note what became of the files that follow a resource",
+    description: "Note what became of the files that follow a resource",
     fields: {
       resource,
       node: data<NodeId>("the reporting node", { type: "integer", minimum: 1 }),
@@ -92,9 +92,9 @@ export const resourceCommands = {
     },
   }),
   "resource.rollback": command({
-    names: [{ name: "resource rollback", said: "Rolled back the files of '{resource}'." }],
+    names: [{ name: "resource rollback", doneMessage: "Rolled back the files of '{resource}'." }],
     api: "POST /resources/:resource/rollback",
-    words: "Go back to an earlier version of the files that follow a resource, and restart it",
+    description: "Go back to an earlier version of the files that follow a resource, and restart it",
     fields: {
       resource,
       version: optional(as("to", count("a version that 'resource show' lists; default: the last that worked"))),
@@ -105,7 +105,7 @@ export const resourceCommands = {
   "type.register": command({
     names: [],
     api: null,
-    words: "Make a resource type known",
+    description: "Make a resource type known",
     fields: { type: data<ResourceTypeRecord>("the type", { type: "object" }) },
   }),
 };

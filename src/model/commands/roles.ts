@@ -11,15 +11,15 @@ const instances = optional(countOrAll("number of nodes to run on, or all", NODES
 /** Roles (Windows: groups): what they are, and where they run. */
 export const roleCommands = {
   "group.create": command({
-    names: [{ name: "role create", said: "Created role '{name}'." }],
+    names: [{ name: "role create", doneMessage: "Created role '{name}'." }],
     api: "POST /groups",
-    words: "Create a role",
+    description: "Create a role",
     fields: { name: role, properties: optional(properties("group")), preferredOwners, instances },
   }),
   "group.set": command({
-    names: [{ name: "role set", said: "Changed role '{group}'." }],
+    names: [{ name: "role set", doneMessage: "Changed role '{group}'." }],
     api: "PATCH /groups/:group",
-    words: "Set properties, preferred owners, start order or instances",
+    description: "Set properties, preferred owners, start order or instances",
     fields: {
       group: role,
       properties: optional(properties("group")),
@@ -30,15 +30,15 @@ export const roleCommands = {
     },
   }),
   "group.delete": command({
-    names: [{ name: "role delete", said: "Deleted role '{group}'." }],
+    names: [{ name: "role delete", doneMessage: "Deleted role '{group}'." }],
     api: "DELETE /groups/:group",
-    words: "Delete a role and its resources",
+    description: "Delete a role and its resources",
     fields: { group: role, force: optional(flag("even if it is online")) },
   }),
   "group.move": command({
-    names: [{ name: "role move", said: "Moved role '{group}'." }],
+    names: [{ name: "role move", doneMessage: "Moved role '{group}'." }],
     api: "POST /groups/:group/move",
-    words: "Move a role to another node",
+    description: "Move a role to another node",
     fields: {
       group: role,
       node: optional(as("to", name("the target node; default: the best other node"))),
@@ -52,13 +52,13 @@ export const roleCommands = {
       ),
     },
     settles: "moved",
-    isOperation: true,
+    isOpenToOperators: true,
   }),
   "group.cancel": command({
-    names: [{ name: "role cancel", said: "Canceled the move of role '{group}'." }],
+    names: [{ name: "role cancel", doneMessage: "Canceled the move of role '{group}'." }],
     api: "POST /groups/:group/cancel",
-    words: "Cancel a move that is queued or under way",
+    description: "Cancel a move that is queued or under way",
     fields: { group: role },
-    isOperation: true,
+    isOpenToOperators: true,
   }),
 };

@@ -26,7 +26,7 @@ export const shareCommands = {
   "share.add": command({
     names: [],
     api: "POST /file-servers/:role/shares",
-    words: "Share a directory of a file server",
+    description: "Share a directory of a file server",
     fields: {
       role,
       share,
@@ -38,31 +38,31 @@ export const shareCommands = {
   "share.set": command({
     names: [],
     api: "PATCH /file-servers/:role/shares/:share",
-    words: "Change who may use a share",
+    description: "Change who may use a share",
     fields: { role, share, ...settings },
   }),
   "share.remove": command({
     names: [],
     api: "DELETE /file-servers/:role/shares/:share",
-    words: "Stop sharing a directory. Its files are kept",
+    description: "Stop sharing a directory. Its files are kept",
     fields: { role, share },
   }),
   "share.user-add": command({
     names: [],
     api: "POST /file-servers/:role/users",
-    words: "Add a local user to a file server",
+    description: "Add a local user to a file server",
     fields: { role, user, passwordHash, groups },
   }),
   "share.user-set": command({
     names: [],
     api: "PATCH /file-servers/:role/users/:user",
-    words: "Change the password or the groups of a file server's local user",
+    description: "Change the password or the groups of a file server's local user",
     fields: { role, user, passwordHash: optional(passwordHash), groups },
   }),
   "share.user-remove": command({
     names: [],
     api: "DELETE /file-servers/:role/users/:user",
-    words: "Remove a local user from a file server and its shares. The user's files are kept",
+    description: "Remove a local user from a file server and its shares. The user's files are kept",
     fields: { role, user },
   }),
 };

@@ -16,39 +16,39 @@ const ofStep = {
 /** Cluster-Aware Updating (docs/how-to/updating.md). */
 export const updateCommands = {
   "update.scan": command({
-    names: [{ name: "update scan", said: "The nodes are scanning for updates." }],
+    names: [{ name: "update scan", doneMessage: "The nodes are scanning for updates." }],
     api: "POST /updates/scans",
-    words: "Preview an update run: what would be installed and restarted, and where roles would be meanwhile",
+    description: "Preview an update run: what would be installed and restarted, and where roles would be meanwhile",
     fields: { properties: options },
   }),
   "update.run": command({
-    names: [{ name: "update run", said: "The update run has started." }],
+    names: [{ name: "update run", doneMessage: "The update run has started." }],
     api: "POST /updates/runs",
-    words: "Update the nodes one after the other, while their roles run on the others",
+    description: "Update the nodes one after the other, while their roles run on the others",
     fields: { properties: options },
   }),
   "update.stop": command({
-    names: [{ name: "update stop", said: "The run is stopping." }],
+    names: [{ name: "update stop", doneMessage: "The run is stopping." }],
     api: "POST /updates/stop",
-    words: "Stop the update run; a node that has begun to install is finished first",
+    description: "Stop the update run; a node that has begun to install is finished first",
     fields: {},
   }),
   "update.set": command({
-    names: [{ name: "update set", said: "Changed the options of update runs." }],
+    names: [{ name: "update set", doneMessage: "Changed the options of update runs." }],
     api: "PATCH /updates",
-    words: "Set the options of all later update runs, and their schedule",
+    description: "Set the options of all later update runs, and their schedule",
     fields: { properties: optional(properties("update")) },
   }),
   "update.due": command({
     names: [],
     api: null,
-    words: "Start the update run that the schedule has for this time, unless that time was handled",
+    description: "Start the update run that the schedule has for this time, unless that time was handled",
     fields: { atWallMs: data<number>("the time in the schedule", { type: "integer" }) },
   }),
   "update.record": command({
     names: [],
     api: null,
-    words: "Record facts about an update run, unless it has them",
+    description: "Record facts about an update run, unless it has them",
     fields: {
       run,
       tolerated: optional(data<readonly string[]>("the roles that were unhealthy at its start", { type: "array" })),
@@ -59,7 +59,7 @@ export const updateCommands = {
   "update.advance": command({
     names: [],
     api: null,
-    words: "Move a node of an update run to its next phase, and pause or resume it as that phase needs",
+    description: "Move a node of an update run to its next phase, and pause or resume it as that phase needs",
     fields: {
       ...ofStep,
       phase: choice("the next phase", UPDATE_PHASES),
@@ -72,7 +72,7 @@ export const updateCommands = {
   "update.report": command({
     names: [],
     api: null,
-    words: "Record the result of what a node had to do in a step of an update run",
+    description: "Record the result of what a node had to do in a step of an update run",
     fields: {
       ...ofStep,
       result: data<UpdateTaskResult>("the result", { type: "object" }),

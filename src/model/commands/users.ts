@@ -24,42 +24,42 @@ export const userCommands = {
     names: [
       {
         name: "user create",
-        said: "Created user '{name}'. Make a token, with which the user can log in: muster user token {name}",
+        doneMessage: "Created user '{name}'. Make a token, with which the user can log in: muster user token {name}",
       },
     ],
     api: "POST /users",
-    words: "Create a user",
+    description: "Create a user",
     fields: { name: user, access, ...rights },
   }),
   "user.set": command({
-    names: [{ name: "user set", said: "Changed user '{user}'." }],
+    names: [{ name: "user set", doneMessage: "Changed user '{user}'." }],
     api: "PATCH /users/:user",
-    words: "Change what a user may do",
+    description: "Change what a user may do",
     fields: { user, access: optional(access), ...rights, name: optional(as("rename", name("the new name"))) },
   }),
   "user.delete": command({
-    names: [{ name: "user delete", said: "Deleted user '{user}'. The token is revoked." }],
+    names: [{ name: "user delete", doneMessage: "Deleted user '{user}'. The token is revoked." }],
     api: "DELETE /users/:user",
-    words: "Delete a user",
+    description: "Delete a user",
     fields: { user },
   }),
   "audit.record": command({
     names: [],
     api: null,
-    words: "Record requests that left no entry of their own",
+    description: "Record requests that left no entry of their own",
     fields: { reports: data<readonly AuditReport[]>("the requests", { type: "array" }) },
   }),
   "login.revoke": command({
     names: [],
     api: null,
-    words: "Revoke the login of a browser",
+    description: "Revoke the login of a browser",
     fields: { login: data<BrowserLogin>("the login", { type: "object" }) },
   }),
   /** The service creates the token. Only its hash is stored. */
   "user.token": command({
     names: [],
     api: null,
-    words: "Store the hash of a new token",
+    description: "Store the hash of a new token",
     fields: {
       user,
       hash: data<string>("the SHA-256 of the token", { type: "string", pattern: "^[0-9a-f]{64}$" }),

@@ -4,9 +4,9 @@ import { name, optional, text } from "./field.ts";
 /** A volume is a role, so it is moved, started and stopped by the commands for roles and resources. */
 export const volumeCommands = {
   "volume.add": command({
-    names: [{ name: "volume add", said: "Added the volume." }],
+    names: [{ name: "volume add", doneMessage: "Added the volume." }],
     api: "POST /volumes",
-    words:
+    description:
       "Make a cluster disk in Available Storage, or a file system of Ceph, a shared volume, and mount it on all nodes",
     fields: {
       disk: optional(name("the disk")),
@@ -20,9 +20,9 @@ export const volumeCommands = {
     },
   }),
   "volume.remove": command({
-    names: [{ name: "volume remove", said: "Removed volume '{volume}'." }],
+    names: [{ name: "volume remove", doneMessage: "Removed volume '{volume}'." }],
     api: "DELETE /volumes/:volume",
-    words: "Return the disk of a volume to Available Storage. The role of the volume must be offline",
+    description: "Return the disk of a volume to Available Storage. The role of the volume must be offline",
     fields: { volume: name("the volume") },
   }),
 };

@@ -16,11 +16,11 @@ export interface FenceTestOutcome extends ProcedureOutcome, FenceTest {}
 const resource = name("the disk");
 const newName = name("its name in the cluster");
 const fileSystem = optional(choice("default: ext4", FILE_SYSTEMS));
-const copy = (words: string) => shownAs("node:device", line(words));
+const copy = (description: string) => shownAs("node:device", line(description));
 
 /** The size of a Ceph image, as --size. */
-export const imageSize = (words: string) =>
-  optional(as("size", size(words, { minimum: IMAGE_BYTES.min, maximum: IMAGE_BYTES.max })));
+export const imageSize = (description: string) =>
+  optional(as("size", size(description, { minimum: IMAGE_BYTES.min, maximum: IMAGE_BYTES.max })));
 
 /** How the nodes reach Ceph. */
 export const cephFields = {

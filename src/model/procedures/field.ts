@@ -1,6 +1,6 @@
 import { field } from "../commands/field.ts";
 import type { Field } from "../commands/field.ts";
-import { optionOf, readField } from "../commands/option-words.ts";
+import { optionOf, readField } from "../commands/option-syntax.ts";
 import { invalid } from "../errors.ts";
 import { readSize, writeSize } from "../sizes.ts";
 
@@ -17,26 +17,27 @@ interface Range {
 }
 
 /** A text that is not empty. */
-export const line = (words: string) => field<string>(LINE, words, "text");
+export const line = (description: string) => field<string>(LINE, description, "text");
 
-export const integer = (words: string, range: Range = {}) =>
-  field<number>({ type: "integer", ...range }, words, "number");
+export const integer = (description: string, range: Range = {}) =>
+  field<number>({ type: "integer", ...range }, description, "number");
 
 /** In bytes. People write it with a unit. */
-export const size = (words: string, range: Range) => field<number>({ type: "integer", ...range }, words, "size");
+export const size = (description: string, range: Range) =>
+  field<number>({ type: "integer", ...range }, description, "size");
 
 /** In MiB. People write it with a unit. */
-export const mebibytes = (words: string) => field<number>({ type: "integer" }, words, "mebibytes");
+export const mebibytes = (description: string) => field<number>({ type: "integer" }, description, "mebibytes");
 
 /** An absolute path on the nodes. The command line resolves a relative one. */
-export const path = (words: string) => field<string>({ ...LINE, pattern: "^/.*$" }, words, "path");
+export const path = (description: string) => field<string>({ ...LINE, pattern: "^/.*$" }, description, "path");
 
 /** A path as {@link path}, or a URL that begins with rbd: or iscsi:. */
-export const source = (words: string) => field<string>(LINE, words, "path");
+export const source = (description: string) => field<string>(LINE, description, "path");
 
 /** The content of a file. The command line reads it on the host on which it is typed. */
-export const content = (words: string, longest = 262_144) =>
-  field<string>({ type: "string", maxLength: longest }, words, "file");
+export const content = (description: string, longest = 262_144) =>
+  field<string>({ type: "string", maxLength: longest }, description, "file");
 
 /** A list whose option is given once for each item. Of files, each line that is no comment is an item. */
 export function repeated<Value>(one: Field<Value, false>): Field<readonly Value[], false> {
@@ -45,9 +46,9 @@ export function repeated<Value>(one: Field<Value, false>): Field<readonly Value[
   return { ...one, schema, isRepeated: true } as Field<readonly Value[], false>;
 }
 
-/** A flag that the command line and the console set unless --no-NAME is given. @param words of that option */
-export function negated<One extends Field>(words: string, one: One): One {
-  return { ...one, words, isNegated: true };
+/** A flag that the command line and the console set unless --no-NAME is given. @param description of that option */
+export function negated<One extends Field>(description: string, one: One): One {
+  return { ...one, description, isNegated: true };
 }
 
 /** Names the value in the help: `--bridge <bridge>`. */

@@ -10,9 +10,9 @@ const ofDisk = { arguments: ["disk"], waits: true } as const;
 
 /** The description and fields of the command that a procedure sends. */
 function sending<Verb extends keyof typeof iscsiCommands>(verb: Verb) {
-  const { words, fields } = iscsiCommands[verb];
+  const { description, fields } = iscsiCommands[verb];
   return {
-    description: words,
+    description,
     fields: { ...(fields as Omit<(typeof iscsiCommands)[Verb]["fields"], "group">), group },
   };
 }

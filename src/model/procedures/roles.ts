@@ -5,8 +5,8 @@ import { procedure } from "./declaration.ts";
 import { integer, line, negated, repeated, shownAs } from "./field.ts";
 
 const { properties, preferredOwners, instances } = roleCommands["group.create"].fields;
-const texts = (words: string) =>
-  optional(secret(data<readonly string[]>(words, { type: "array", items: { type: "string" }, maxItems: 4_096 })));
+const texts = (description: string) =>
+  optional(secret(data<readonly string[]>(description, { type: "array", items: { type: "string" }, maxItems: 4_096 })));
 
 export const roleProcedures = {
   "role create": procedure({

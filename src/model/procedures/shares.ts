@@ -8,8 +8,8 @@ const ofUser = { arguments: ["user"], waits: true } as const;
 
 /** The description and fields of the command that a procedure sends. */
 function sending<Verb extends keyof typeof shareCommands>(verb: Verb) {
-  const { words, fields } = shareCommands[verb];
-  return { description: words, fields: { ...(fields as Omit<(typeof shareCommands)[Verb]["fields"], "role">), role } };
+  const { description, fields } = shareCommands[verb];
+  return { description, fields: { ...(fields as Omit<(typeof shareCommands)[Verb]["fields"], "role">), role } };
 }
 
 const set = sending("share.set");

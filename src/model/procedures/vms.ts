@@ -6,7 +6,8 @@ import { content, integer, line, mebibytes, negated, path, repeated, shownAs, si
 
 const group = name("the virtual machine");
 const ofSnapshot = { group, snapshot: line("the name of the snapshot") };
-const diskSize = (words: string) => size(words, { minimum: 1024 ** 2, maximum: IMAGE_BYTES.max, multipleOf: 512 });
+const diskSize = (description: string) =>
+  size(description, { minimum: 1024 ** 2, maximum: IMAGE_BYTES.max, multipleOf: 512 });
 const existingDisk = shownAs("source", source("an existing file or rbd:POOL/IMAGE, with ,format=qcow2|raw"));
 const iso = source("the path of an installation medium that all nodes have");
 const force = optional(flag("even if some nodes could not run it"));

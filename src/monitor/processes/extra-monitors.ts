@@ -21,7 +21,7 @@ interface Node {
 
 /** Time for the others to exit by themselves, as they do without their service. */
 const END_LIMIT_MS = 1_000;
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 /** @param token of the monitor process */
 export function noteMonitor(directory: string, token: string): void {
@@ -45,9 +45,9 @@ export function forgetMonitors(node: Node): void {
  * @throws Error when something does not exit
  */
 export async function othersEnded(node: Node): Promise<void> {
-  for (let waitedMs = 0; notedMonitors(node).length > 0; waitedMs += LOOK_MS) {
+  for (let waitedMs = 0; notedMonitors(node).length > 0; waitedMs += POLL_MS) {
     if (waitedMs < END_LIMIT_MS) {
-      await sleepMs(LOOK_MS);
+      await sleepMs(POLL_MS);
       continue;
     }
     const left = leftText(await endLeftovers({ ...node, node: node.nodeId, spared: readKeptMonitor(node) }));

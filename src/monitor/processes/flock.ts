@@ -12,7 +12,7 @@ import { pollUntil } from "../../platform/clock.ts";
 const LOCK_EXCLUSIVE = 2;
 const LOCK_NONBLOCKING = 4;
 /** A blocking call would stall everything else. This pause is short compared with stopping a role. */
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 let call: ((descriptor: number, operation: number) => number) | null = null;
 
@@ -30,5 +30,5 @@ export function tryLock(descriptor: number): boolean {
 
 /** Waits until the lock is free. @returns false when `limitMs` was not enough */
 export async function waitForLock(descriptor: number, limitMs: number): Promise<boolean> {
-  return pollUntil(() => tryLock(descriptor), { everyMs: LOOK_MS, limitMs });
+  return pollUntil(() => tryLock(descriptor), { everyMs: POLL_MS, limitMs });
 }

@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, realpathSyn
 import { join } from "node:path";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import { PollLimit, sleepMs } from "../../platform/clock.ts";
-import { MACHINES_SCOPE, removeGroups } from "../../platform/control-group.ts";
+import { VMS_SCOPE, removeGroups } from "../../platform/control-group.ts";
 import {
   hasEnded,
   ownLineage,
@@ -88,7 +88,7 @@ export async function killUnguarded(directory: string, clusterId: string): Promi
     .flatMap((path) => readRecordAt(path) ?? [])
     .filter(({ resource }) => {
       const processes = search(clusterId, resource);
-      return processes.length > 0 && !processes.some(({ processId }) => isWithMachines(processId));
+      return processes.length > 0 && !processes.some(({ processId }) => isWithVms(processId));
     });
   const results = await Promise.all(
     unguarded.map(({ resource, generation }) =>
@@ -98,9 +98,9 @@ export async function killUnguarded(directory: string, clusterId: string): Promi
   return results.flatMap(({ ended }) => ended);
 }
 
-function isWithMachines(processId: number): boolean {
+function isWithVms(processId: number): boolean {
   try {
-    return readFileSync(`/proc/${processId}/cgroup`, "utf8").includes(`/${MACHINES_SCOPE}`);
+    return readFileSync(`/proc/${processId}/cgroup`, "utf8").includes(`/${VMS_SCOPE}`);
   } catch {
     return false;
   }

@@ -94,14 +94,14 @@ function noted(directory: string): Remainder[] {
   });
 }
 
-function run({ command, words, environment, limitMs, goodCodes }: Remainder): Promise<string | null> {
+function run({ command, words: args, environment, limitMs, goodCodes }: Remainder): Promise<string | null> {
   return new Promise((resolve) => {
-    const child = spawn(command, words, { cwd: "/", env: environment, detached: true, stdio: "ignore" });
+    const child = spawn(command, args, { cwd: "/", env: environment, detached: true, stdio: "ignore" });
     const end = (problem: string | null): void => {
       timer.stop();
       resolve(problem);
     };
-    const line = [command, ...words].join(" ");
+    const line = [command, ...args].join(" ");
     const timer = new HangTimer(() => {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
       end(`'${line}' did not exit within ${limitMs} ms`);

@@ -24,13 +24,13 @@ export interface FoundProcess {
 }
 
 /** All processes of the machine at one moment, with what shows whose they are. */
-interface Look {
+interface Scan {
   readonly processes: readonly ProcessEntry[];
   readonly signs: ReadonlyMap<number, { readonly token: RoleToken | null; readonly mark: bigint }>;
   readonly lineage: ReadonlySet<number>;
 }
 
-function look(): Look {
+function scan(): Scan {
   const processes = readProcesses().filter((entry) => !hasEnded(entry));
   const lineage = ownLineage();
   const signs = processes
@@ -42,18 +42,18 @@ function look(): Look {
   return { processes, signs: new Map(signs), lineage };
 }
 
-let next: Promise<Look> | null = null;
+let next: Promise<Scan> | null = null;
 
 /**
  * A pending scan, shared by all callers until then. When hundreds of roles start at once, one for each would keep this
  * process from answering for seconds, and it would be taken for one that hangs.
  */
-function nextLook(): Promise<Look> {
+function nextScan(): Promise<Scan> {
   next ??= new Promise((resolve, reject) => {
     setImmediate(() => {
       next = null;
       try {
-        resolve(look());
+        resolve(scan());
       } catch (error) {
         reject(error as Error);
       }
@@ -64,12 +64,12 @@ function nextLook(): Promise<Look> {
 
 /** All processes of the resource, of every generation. Never this process or one it descends from. */
 export function findRoleProcesses(clusterId: string, resource: string): FoundProcess[] {
-  return findIn(look(), clusterId, resource);
+  return findIn(scan(), clusterId, resource);
 }
 
 /** One search of the machine for any number of resources. It begins after this call. */
 export async function nextProcessSearch(): Promise<(clusterId: string, resource: string) => ProcessEntry[]> {
-  const one = await nextLook();
+  const one = await nextScan();
   return (clusterId, resource) => {
     const found = new Set(findIn(one, clusterId, resource).map(({ processId }) => processId));
     return one.processes.filter(({ processId }) => found.has(processId));
@@ -81,7 +81,7 @@ export function hasRoleToken(processId: number): boolean {
   return readVariable(processId, ROLE_TOKEN_VARIABLE) !== null;
 }
 
-function findIn({ processes, signs, lineage }: Look, clusterId: string, resource: string): FoundProcess[] {
+function findIn({ processes, signs, lineage }: Scan, clusterId: string, resource: string): FoundProcess[] {
   const own = resourceMark(clusterId, resource);
   const found = new Map<number, FoundProcess>();
   for (const [processId, { token, mark }] of signs)
@@ -148,7 +148,7 @@ export async function endRoleProcesses(selector: RoleSelector, limitMs: number):
   let unitsRemain = true;
   for (let emptyScans = 0, scans = 0; ; scans++) {
     const remaining: number[] = [];
-    for (const { processId, generation } of findIn(await nextLook(), clusterId, resource)) {
+    for (const { processId, generation } of findIn(await nextScan(), clusterId, resource)) {
       if (generation !== null && generation > generationMax) {
         newerGeneration = Math.max(newerGeneration ?? 0, generation);
         continue;
@@ -173,7 +173,7 @@ export async function endRoleProcesses(selector: RoleSelector, limitMs: number):
   }
 }
 
-const STOP_LOOK_MS = 100;
+const STOP_POLL_MS = 100;
 
 /**
  * Sends SIGTERM to the processes of a role and waits until all have exited, or `signal` is aborted.
@@ -187,13 +187,13 @@ export async function stopRoleProcesses(
 ): Promise<boolean> {
   const limit = new PollLimit(limitMs);
   for (let isFirst = true; !signal.aborted; isFirst = false) {
-    const found = findIn(await nextLook(), selector.clusterId, selector.resource);
+    const found = findIn(await nextScan(), selector.clusterId, selector.resource);
     // A newer copy has taken over, and has killed this one.
     if (found.length === 0 || found.some(({ generation }) => (generation ?? 0) > selector.generationMax)) break;
     // Only once: a process that appears later may belong to the shutdown of another.
     if (isFirst) for (const { processId } of found) askToExit(processId);
     if (limit.isOver) return false;
-    await sleepMs(STOP_LOOK_MS, signal);
+    await sleepMs(STOP_POLL_MS, signal);
   }
   return true;
 }

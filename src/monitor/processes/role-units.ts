@@ -176,18 +176,18 @@ function dropInOf({ unit, lifeline }: Pick<RoleUnit, "unit" | "lifeline">): stri
  * of monitors do. So when it answers, an order that a dead monitor had sent has reached systemd, too. Without a daemon
  * there is no such order.
  */
-async function systemctl(...words: readonly string[]): Promise<string> {
-  const { text, problem } = await run(words, { SYSTEMCTL_FORCE_BUS: "1" });
-  return problem.includes("connect to bus") ? (await run(words, {})).text : text;
+async function systemctl(...args: readonly string[]): Promise<string> {
+  const { text, problem } = await run(args, { SYSTEMCTL_FORCE_BUS: "1" });
+  return problem.includes("connect to bus") ? (await run(args, {})).text : text;
 }
 
 function run(
-  words: readonly string[],
+  args: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): Promise<{ readonly text: string; readonly problem: string }> {
   const env = { ...process.env, ...environment };
   return new Promise((resolve) => {
-    const child = execFile("systemctl", ["--no-ask-password", ...words], { env }, (_error, text, problem) => {
+    const child = execFile("systemctl", ["--no-ask-password", ...args], { env }, (_error, text, problem) => {
       timer.stop();
       resolve({ text, problem });
     });

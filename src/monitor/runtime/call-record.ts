@@ -14,12 +14,12 @@ export interface CallNotes {
 }
 
 /** Frequent enough for display. Each update is a message to the service. */
-const TELL_MS = 2_000;
+const REPORT_MS = 2_000;
 
 /** Tracks all calls of this process into resource types: their statistics, and which one caused an exit. */
 export class CallRecord {
   readonly #journal: CallJournal;
-  readonly #tell: (figures: readonly CallFigures[]) => void;
+  readonly #report: (figures: readonly CallFigures[]) => void;
   readonly #current = new AsyncLocalStorage<Call>();
   readonly #counter = new CallCounter();
   #timer: NodeJS.Timeout | null = null;
@@ -27,9 +27,9 @@ export class CallRecord {
   #isClearing = false;
 
   /** `tell` is called with all figures when some have changed. */
-  constructor(journal: CallJournal, tell: (figures: readonly CallFigures[]) => void) {
+  constructor(journal: CallJournal, report: (figures: readonly CallFigures[]) => void) {
     this.#journal = journal;
-    this.#tell = tell;
+    this.#report = report;
     // A process that hangs cannot be asked, so this is recorded before each callback.
     createHook({ before: () => this.#run(this.#current.getStore() ?? null) }).enable();
   }
@@ -45,7 +45,7 @@ export class CallRecord {
       },
       over: (entry, outcome, tookMs) => {
         this.#counter.add(resource.type, entry, outcome, tookMs);
-        this.#timer ??= setTimeout(() => this.tellNow(), TELL_MS).unref();
+        this.#timer ??= setTimeout(() => this.reportNow(), REPORT_MS).unref();
       },
     };
   }
@@ -56,10 +56,10 @@ export class CallRecord {
     return call;
   }
 
-  tellNow(): void {
+  reportNow(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-    this.#tell(this.#counter.all());
+    this.#report(this.#counter.all());
   }
 
   #run(call: Call | null): void {

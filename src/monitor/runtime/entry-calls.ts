@@ -32,7 +32,7 @@ export class EntryCalls {
   }
 
   /** The running call knows what it is waiting for: this is not a deadlock, but not progress either. */
-  signOfLife(): void {
+  keepAlive(): void {
     for (const timers of this.#running) timers.armDeadlock();
   }
 

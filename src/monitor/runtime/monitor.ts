@@ -5,7 +5,7 @@ import type { StorageVerdicts } from "../../model/storage-outage.ts";
 import { monotonicMs, clampTimerMs } from "../../platform/clock.ts";
 import type { MonitorOrder, MonitorReport } from "../contract.ts";
 import { examine } from "../examine.ts";
-import { inWords } from "../limits.ts";
+import { asText } from "../limits.ts";
 import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
 import { typeNamed } from "../type-loader.ts";
@@ -13,10 +13,10 @@ import type { LoadedTypes } from "../type-loader.ts";
 import type { CallRecord } from "./call-record.ts";
 import { FreezeWatch } from "./freeze-watch.ts";
 import { LedgerRequests } from "./ledger-requests.ts";
-import { MachineDeadlines } from "./machine-deadlines.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
 import { ResourceRunner } from "./resource-runner.ts";
 import type { OnlineOrder, RunnerOptions } from "./resource-runner.ts";
+import { VmDeadlines } from "./vm-deadlines.ts";
 
 /** Ids of orders that are remembered: far more than can be on their way at one time. */
 const EFFECTS_MAX = 4096;
@@ -47,7 +47,7 @@ export class Monitor {
   #permitTimer: NodeJS.Timeout | null = null;
   #held: "all" | ReadonlySet<ResourceId> = new Set();
   #verdicts: StorageVerdicts = {};
-  readonly #deadlines = new MachineDeadlines();
+  readonly #deadlines = new VmDeadlines();
   readonly #freezeWatch: FreezeWatch;
   #ended = false;
   #types: LoadedTypes;
@@ -99,7 +99,7 @@ export class Monitor {
       case "endAll":
         void this.endAll(order.graceful, order.reason).then(() => {
           // Its channel closes next.
-          this.#dependencies.calls.tellNow();
+          this.#dependencies.calls.reportNow();
           this.#dependencies.report({ kind: "ended" });
         });
         return;
@@ -231,7 +231,7 @@ export class Monitor {
       runner = new ResourceRunner({
         resource,
         report: this.#dependencies.report,
-        lifeOptions: (order) => this.#lifeOptions(order),
+        lifecycleOptions: (order) => this.#lifecycleOptions(order),
         lostProviders: (order) => this.#lostProviders(order),
         onStuck: () => this.#stopDependentsOf(resource),
       });
@@ -240,7 +240,7 @@ export class Monitor {
     return runner;
   }
 
-  #lifeOptions(order: OnlineOrder): ReturnType<RunnerOptions["lifeOptions"]> {
+  #lifecycleOptions(order: OnlineOrder): ReturnType<RunnerOptions["lifecycleOptions"]> {
     const { options, guard, addresses, calls, onDeadlock } = this.#dependencies;
     const { types, problems } = this.#types;
     const type = typeNamed(this.#types, order.resource.type, order.type);
@@ -279,7 +279,7 @@ export class Monitor {
       onDeadlock: (entry, limitMs) => {
         const call = { resource: order.resource.id, what: `${entry} of '${order.resource.name}'` };
         calls.blame(call);
-        onDeadlock(`${call.what} did not return within DeadlockTimeout (${inWords(limitMs)})`);
+        onDeadlock(`${call.what} did not return within DeadlockTimeout (${asText(limitMs)})`);
       },
     };
   }

@@ -26,7 +26,7 @@ export class OutputFile {
   readonly #nodeName: string;
   readonly #bytesMax: number;
   /** Makes the line that reports how many were dropped. */
-  readonly #tellDropped: (lines: number) => string;
+  readonly #describeDropped: (lines: number) => string;
   #file: FileHandle | null = null;
   #size = 0;
   #waiting: Buffer[] = [];
@@ -36,11 +36,11 @@ export class OutputFile {
   #dropped = 0;
   #written: Promise<void> | null = null;
 
-  constructor(path: string, nodeName: string, bytesMax: number, tellDropped: (lines: number) => string) {
+  constructor(path: string, nodeName: string, bytesMax: number, describeDropped: (lines: number) => string) {
     this.#path = path;
     this.#nodeName = nodeName;
     this.#bytesMax = bytesMax;
-    this.#tellDropped = tellDropped;
+    this.#describeDropped = describeDropped;
   }
 
   /** Never waits and never fails. */
@@ -52,7 +52,7 @@ export class OutputFile {
       return;
     }
     if (this.#dropped > 0) {
-      this.#tellGap();
+      this.#reportGap();
       // It begins with the rest of a line that was dropped.
       this.#push(data.subarray(data.indexOf(NEWLINE) + 1));
     } else this.#push(data);
@@ -61,7 +61,7 @@ export class OutputFile {
   /** A line that is worth more than what waits: it is dropped only when such lines have filled as much again. */
   writeLine(line: string): void {
     if (this.#waitingBytes > 2 * WAITING_BYTES_MAX) return void this.#dropped++;
-    if (this.#dropped > 0) this.#tellGap();
+    if (this.#dropped > 0) this.#reportGap();
     this.#push(Buffer.from(`${this.#endsLine ? "" : "\n"}${line}\n`));
   }
 
@@ -72,10 +72,10 @@ export class OutputFile {
     this.#file = null;
   }
 
-  #tellGap(): void {
-    const told = `${this.#endsLine ? "" : "\n"}${this.#tellDropped(this.#dropped)}\n`;
+  #reportGap(): void {
+    const reported = `${this.#endsLine ? "" : "\n"}${this.#describeDropped(this.#dropped)}\n`;
     this.#dropped = 0;
-    this.#push(Buffer.from(told));
+    this.#push(Buffer.from(reported));
   }
 
   #push(written: Buffer): void {

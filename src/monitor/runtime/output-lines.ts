@@ -28,7 +28,7 @@ export function stamped(data: Buffer, startsLine: boolean, node: string, atMs: n
   const parts: Buffer[] = [];
   let copied = 0;
   for (let start = startsLine ? 0 : nextLine(data, 0); start < data.length; start = nextLine(data, start)) {
-    if (parts.length > 0 && !mayLookStamped(data, start)) continue;
+    if (parts.length > 0 && !mayResembleStamp(data, start)) continue;
     parts.push(data.subarray(copied, start), stamp);
     copied = start;
   }
@@ -41,7 +41,7 @@ function nextLine(data: Buffer, from: number): number {
 }
 
 /** The rest of the line may follow later. */
-function mayLookStamped(data: Buffer, start: number): boolean {
+function mayResembleStamp(data: Buffer, start: number): boolean {
   if (start + 10 >= data.length) return data.indexOf(NEWLINE, start) < 0;
   if (data[start] === BRACKET && data[start + "[muster".length] === SPACE) return true;
   return data[start + 4] === DASH && data[start + 10] === LETTER_T;

@@ -43,18 +43,18 @@ export class OwnedAddresses {
       throw new MusterError("MUSTER_LIMIT", { what: "The number of addresses of a node", limit: ADDRESSES_MAX });
     this.#owned.add(address);
     try {
-      await this.#tell();
+      await this.#notify();
     } catch (error) {
       this.#owned.delete(address);
       // It may have been carried out all the same; no call waits for this.
-      this.#tell().catch(() => undefined);
+      this.#notify().catch(() => undefined);
       throw error;
     }
   }
 
   /** Resolves when the address no longer passes. @throws MusterError when the service did not confirm it in time */
   async disown(address: string): Promise<void> {
-    if (this.#owned.delete(address)) await this.#tell();
+    if (this.#owned.delete(address)) await this.#notify();
   }
 
   /** The service is gone: what is asked from now on counts as done, and what waits too. */
@@ -77,7 +77,7 @@ export class OwnedAddresses {
     else waiting.reject(new MusterError("MUSTER_INTERNAL", { problem }));
   }
 
-  #tell(): Promise<void> {
+  #notify(): Promise<void> {
     if (this.#isAbandoned) return Promise.resolve();
     return new Promise((resolve, reject) => {
       const number = ++this.#number;

@@ -39,7 +39,7 @@ interface ContextHost {
   readonly resource: () => ResourceRecord;
   readonly values: () => PrivateValues;
   readonly providers: () => readonly ProviderRecord[];
-  readonly spawn: (command: string, words: readonly string[], options: SpawnOptions) => RoleProcess;
+  readonly spawn: (command: string, args: readonly string[], options: SpawnOptions) => RoleProcess;
   readonly mayStart: () => void;
   readonly isRestart: () => boolean;
   readonly stopMode: () => StopMode | null;
@@ -59,19 +59,19 @@ export function resourceContext(
   options: ContextOptions,
   output: RoleOutput,
   signal: AbortSignal,
-  life: ContextHost,
+  lifecycle: ContextHost,
 ): ResourceContext {
   const { monitor, groupName, generation, isHandover, memo, diskConsent, isOnHold, onStatus } = options;
   const { directory, clusterId, nodeId: node } = monitor;
   return {
     get resource() {
-      return life.resource();
+      return lifecycle.resource();
     },
     get values() {
-      return life.values();
+      return lifecycle.values();
     },
     get providers() {
-      return life.providers();
+      return lifecycle.providers();
     },
     groupName,
     clusterName: monitor.clusterName,
@@ -84,7 +84,7 @@ export function resourceContext(
     diskConsent,
     changeDiskLedger: options.changeDiskLedger,
     get isRestart() {
-      return life.isRestart();
+      return lifecycle.isRestart();
     },
     get isOnHold() {
       return isOnHold();
@@ -96,30 +96,30 @@ export function resourceContext(
       return options.storageVerdict();
     },
     get stopMode() {
-      return life.stopMode();
+      return lifecycle.stopMode();
     },
     workingDirectory: monitor.workingDirectory,
     signal,
     log: (text) => output.log(text),
-    warn: life.warn,
-    spawn: (command, words, options) => life.spawn(command, words, options ?? {}),
-    mayStart: life.mayStart,
-    isScoreCommand: life.isScoreCommand,
-    lastOutputLine: life.lastOutputLine,
-    progress: life.progress,
-    stillWaiting: life.stillWaiting,
+    warn: lifecycle.warn,
+    spawn: (command, args, options) => lifecycle.spawn(command, args, options ?? {}),
+    mayStart: lifecycle.mayStart,
+    isScoreCommand: lifecycle.isScoreCommand,
+    lastOutputLine: lifecycle.lastOutputLine,
+    progress: lifecycle.progress,
+    stillWaiting: lifecycle.stillWaiting,
     signalFailure: (failure, exceeded) =>
-      life.fail(typeof failure === "string" ? { reason: failure } : failure, exceeded),
-    reportCopy: ({ processId, startTicks }) => life.reportCopy({ processId, startTicks }),
+      lifecycle.fail(typeof failure === "string" ? { reason: failure } : failure, exceeded),
+    reportCopy: ({ processId, startTicks }) => lifecycle.reportCopy({ processId, startTicks }),
     setStatus: (status) => onStatus(checkStatus(status), null),
     setMemo: (text) => {
       if (typeof text !== "string" || text.length > MEMO_LENGTH_MAX)
         throw new Error(`setMemo: a string of at most ${MEMO_LENGTH_MAX} characters is required`);
       onStatus({ memo: text }, null);
     },
-    ownAddress: life.own,
-    disownAddress: life.disown,
-    noteRemainder: (remedy) => noteRemainder({ directory, clusterId, node, resource: life.resource().id }, remedy),
+    ownAddress: lifecycle.own,
+    disownAddress: lifecycle.disown,
+    noteRemainder: (remedy) => noteRemainder({ directory, clusterId, node, resource: lifecycle.resource().id }, remedy),
     signalEmbeddedFailure: (reason) => onStatus({ embeddedFailure: reason !== null }, reason),
     requestOffline: () => onStatus({ wantsOffline: true }, null),
   };

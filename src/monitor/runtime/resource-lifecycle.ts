@@ -6,7 +6,7 @@ import { numberPropertyOf, resourceProperties } from "../../model/properties.ts"
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
 import type { InstanceInfo, MigrateOrder } from "../contract.ts";
-import { LimitExceededError, inWords, pendingLimit, reasonOf } from "../limits.ts";
+import { LimitExceededError, asText, pendingLimit, reasonOf } from "../limits.ts";
 import type { CallLimit } from "../limits.ts";
 import type { Guard } from "../processes/guard.ts";
 import { takeRoleLock } from "../processes/role-lock.ts";
@@ -140,9 +140,9 @@ export class ResourceLifecycle {
     this.freezing = options.freezeWatch && this.#makeFreezing(options.freezeWatch);
     this.#scores = new ScorePolls({
       resource: () => this.#resource,
-      spawn: (command, words) => {
+      spawn: (command, args) => {
         const place = options.type.placeOfPrograms?.(this.#context!, this.#typeState);
-        return this.#spawn(command, words, { ...place, main: false, capture: true });
+        return this.#spawn(command, args, { ...place, main: false, capture: true });
       },
       onScore: (score) => options.onStatus({ score }, null),
     });
@@ -381,7 +381,7 @@ export class ResourceLifecycle {
     }
     const limitMs = Number(this.#values["StopTimeout"] ?? STOP_TIMEOUT_MS);
     if (!signal.aborted && !(await this.#programs.stop(limitMs, signal)))
-      this.#output?.log(`its processes did not exit within ${inWords(limitMs)} after SIGTERM, and are killed`);
+      this.#output?.log(`its processes did not exit within ${asText(limitMs)} after SIGTERM, and are killed`);
     return false;
   }
 
@@ -454,7 +454,7 @@ export class ResourceLifecycle {
       resource: () => this.#resource,
       values: () => this.#values,
       providers: () => this.#providers,
-      spawn: (command, words, options) => this.#spawn(command, words, options),
+      spawn: (command, args, options) => this.#spawn(command, args, options),
       mayStart: () => this.#mayStartOutside(),
       isScoreCommand: (session) => this.#scores.isOwn(session),
       isRestart: () => this.#lock?.isRestart === true,
@@ -470,12 +470,12 @@ export class ResourceLifecycle {
     });
   }
 
-  #spawn(command: string, words: readonly string[], options: SpawnOptions): RoleProcess {
+  #spawn(command: string, args: readonly string[], options: SpawnOptions): RoleProcess {
     // A graceful stop may need to run a program, and so may the cleanup after it.
     if (this.#output === null || (this.#abort.signal.aborted && !this.#clearing))
       throw new Error("the resource is stopping and cannot start programs");
     if (!this.#serving && !this.#clearing && !this.#stopping) this.#refuseStart(true);
-    return this.#programs.spawn(command, words, options, {
+    return this.#programs.spawn(command, args, options, {
       output: this.#output,
       resourceName: this.#resource.name,
       lockDescriptor: this.#lock?.descriptor ?? -1,
@@ -543,8 +543,8 @@ export class ResourceLifecycle {
     if (context === null || type[entry] === undefined || this.#isPaused || this.isEnding) return true;
     if (this.#isChecking) {
       // DeadlockTimeout would stop all resources of this monitor.
-      if (this.#options.isOnHold() || context.storageVerdict === "wait") this.#calls.signOfLife();
-      throw new Error(`${entry} did not answer within ${inWords(limitMs)}, and has still not returned`);
+      if (this.#options.isOnHold() || context.storageVerdict === "wait") this.#calls.keepAlive();
+      throw new Error(`${entry} did not answer within ${asText(limitMs)}, and has still not returned`);
     }
     this.#isChecking = true;
     return this.#calls.run(entry, limitMs, async () => {

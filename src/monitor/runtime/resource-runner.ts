@@ -14,7 +14,7 @@ import { StartNews } from "./start-news.ts";
 export type OnlineOrder = Extract<MonitorOrder, { kind: "online" }>;
 
 /** The options of a lifecycle, other than its runner's callbacks. */
-export type LifeOfOrder = Omit<
+export type LifecycleOfOrder = Omit<
   IncarnationOptions,
   "onFailure" | "onLingering" | "onStatus" | "onWaiting" | "onWarning"
 >;
@@ -23,7 +23,7 @@ export interface RunnerOptions {
   readonly resource: ResourceId;
   readonly report: (report: MonitorReport) => void;
   /** Makes what a lifecycle needs from the order. @throws Error when the type is not known */
-  readonly lifeOptions: (order: OnlineOrder) => LifeOfOrder;
+  readonly lifecycleOptions: (order: OnlineOrder) => LifecycleOfOrder;
   /** The providers that the resource cannot do without, and that have stopped or are stopping. */
   readonly lostProviders?: (order: OnlineOrder) => readonly ResourceRunner[];
   /** The resource has failed, and something keeps it from stopping. May be repeated. */
@@ -62,7 +62,7 @@ export class ResourceRunner {
   #status: ReportedStatus = {};
   #statusReason: string | null = null;
   readonly #startNews = new StartNews(() => this.reportLevel());
-  #life: ResourceLifecycle | null = null;
+  #lifecycle: ResourceLifecycle | null = null;
   #outcome: Outcome | null = null;
   /** Resolves when the newest lifecycle has finished. */
   #ended: Promise<void> = Promise.resolve();
@@ -77,12 +77,12 @@ export class ResourceRunner {
 
   /** True when nothing of the resource is left and nothing needs to be remembered. */
   get isIdle(): boolean {
-    return this.#life === null && this.#state === "offline";
+    return this.#lifecycle === null && this.#state === "offline";
   }
 
   /** True from the moment its stop begins. The core learns of a failure only when the stop is complete. */
   get isStopped(): boolean {
-    return this.#life === null || this.#outcome !== null;
+    return this.#lifecycle === null || this.#outcome !== null;
   }
 
   /** True while it is online, and is not being stopped or migrated. */
@@ -106,10 +106,10 @@ export class ResourceRunner {
       effect: this.#effect,
       state: this.#state,
       reason: this.#statusReason ?? this.#reason,
-      processId: this.#life?.processId ?? null,
+      processId: this.#lifecycle?.processId ?? null,
       ...(Object.keys(this.#status).length === 0 ? {} : { status: this.#status }),
       ...(this.#permitEnded ? { permitEnded: true } : {}),
-      ...(this.#startNews.told === null ? {} : { waits: this.#startNews.told }),
+      ...(this.#startNews.reported === null ? {} : { waits: this.#startNews.reported }),
       ...(this.#exceeded === null ? {} : { exceeded: this.#exceeded }),
       ...(this.#copy === null ? {} : { copy: this.#copy }),
       ...(this.#stopProblem === null ? {} : { stopProblem: this.#stopProblem }),
@@ -117,23 +117,23 @@ export class ResourceRunner {
   }
 
   online(order: OnlineOrder): void {
-    if (this.#life !== null && order.generation < this.#generation) {
+    if (this.#lifecycle !== null && order.generation < this.#generation) {
       this.#reportRefused(order, `superseded: generation ${this.#generation} runs here`);
       return;
     }
-    if (this.#life !== null && this.#outcome === null && order.generation === this.#generation) {
+    if (this.#lifecycle !== null && this.#outcome === null && order.generation === this.#generation) {
       // It is (coming) online already: that is what the order wants.
       this.#effect = order.effect;
       this.reportLevel();
       return;
     }
-    if (this.#life !== null) this.#end(false, { state: "offline", reason: "started again", effect: null });
+    if (this.#lifecycle !== null) this.#end(false, { state: "offline", reason: "started again", effect: null });
     void this.#begin(order, this.#ended);
   }
 
   /** With grace, or at once. A failed resource becomes offline. */
   offline(graceful: boolean, generation: Generation, reason: string, effect: EffectId | null): void {
-    if (this.#life === null) {
+    if (this.#lifecycle === null) {
       this.#generation = Math.max(this.#generation, generation);
       this.#set("offline", reason, effect);
       return;
@@ -143,65 +143,65 @@ export class ResourceRunner {
 
   /** How the running copy is to be stopped by the next `offline`. */
   stopAs(mode: StopMode): void {
-    if (this.#life !== null && this.#outcome === null) this.#life.stopMode = mode;
+    if (this.#lifecycle !== null && this.#outcome === null) this.#lifecycle.stopMode = mode;
   }
 
   /** The owner has changed: the incoming copy may run. If there is none, the order fails. */
   async resume({ generation, effect, reason }: Extract<MonitorOrder, { kind: "resume" }>): Promise<void> {
-    const life = this.#life;
-    if (life === null || this.#outcome !== null || generation !== this.#generation || this.#state !== "incoming") {
+    const lifecycle = this.#lifecycle;
+    if (lifecycle === null || this.#outcome !== null || generation !== this.#generation || this.#state !== "incoming") {
       const outcome = { state: "failed", reason: "its migrated copy has stopped", effect } as const;
       this.#generation = generation;
-      return life === null ? this.#set(outcome.state, outcome.reason, effect) : this.#end(false, outcome);
+      return lifecycle === null ? this.#set(outcome.state, outcome.reason, effect) : this.#end(false, outcome);
     }
     const { ticket: _, ...status } = this.#status;
     this.#status = status;
     // The guest is paused until it is resumed, so that comes before the report.
-    const resumed = life.resume();
+    const resumed = lifecycle.resume();
     this.#set("onlinePending", reason, effect);
     try {
       await resumed;
-      if (this.#life === life && !life.isEnding) this.#set("online", reason, this.#effect);
+      if (this.#lifecycle === lifecycle && !lifecycle.isEnding) this.#set("online", reason, this.#effect);
     } catch (error) {
-      this.#failed(life, { reason: reasonOf(error), isFinal: true });
+      this.#failed(lifecycle, { reason: reasonOf(error), isFinal: true });
     }
   }
 
   migrate(order: MigrateOrder): void {
     if (this.#state === "online" && this.#outcome === null && order.generation === this.#generation)
-      this.#life?.migrate(order);
+      this.#lifecycle?.migrate(order);
   }
 
   /** Terminates the resource because the node's permit has expired, and reports that cause. */
   endWithPermit(reason: string): void {
-    if (this.#life !== null) this.#end(false, { state: "offline", reason, effect: null, permitEnded: true });
+    if (this.#lifecycle !== null) this.#end(false, { state: "offline", reason, effect: null, permitEnded: true });
   }
 
   update(resource: ResourceRecord): void {
-    this.#life?.update(resource);
+    this.#lifecycle?.update(resource);
   }
 
   /** The resource's providers have changed. */
   provide(providers: readonly ProviderRecord[]): void {
-    this.#life?.provide(providers);
+    this.#lifecycle?.provide(providers);
   }
 
   dependsOn(provider: ResourceId): boolean {
-    return this.#life?.resource.dependencies.some((clause) => clause.includes(provider)) === true;
+    return this.#lifecycle?.resource.dependencies.some((clause) => clause.includes(provider)) === true;
   }
 
   /** Whether it runs, and cannot do without these providers. */
   needs(providers: ReadonlySet<ResourceId>): boolean {
-    const clauses = this.isStopped ? [] : this.#life!.resource.dependencies;
+    const clauses = this.isStopped ? [] : this.#lifecycle!.resource.dependencies;
     return clauses.some((clause) => clause.every((id) => providers.has(id)));
   }
 
   holdChanged(): void {
-    this.#life?.holdChanged();
+    this.#lifecycle?.holdChanged();
   }
 
   killNow(): void {
-    this.#life?.killNow();
+    this.#lifecycle?.killNow();
   }
 
   /** Resolves when nothing of the resource is left. */
@@ -212,53 +212,53 @@ export class ResourceRunner {
   async #begin(order: OnlineOrder, previous: Promise<void>): Promise<void> {
     this.#generation = order.generation;
     this.#outcome = null;
-    let life: ResourceLifecycle;
+    let lifecycle: ResourceLifecycle;
     try {
-      life = new ResourceLifecycle({
-        ...this.#options.lifeOptions(order),
-        onFailure: (failure) => this.#failed(life, failure),
-        onWarning: (warning) => this.#warn(life, warning),
-        onLingering: (problem) => this.#lingers(life, problem),
-        onStatus: (change, reason) => this.#say(life, change, reason),
+      lifecycle = new ResourceLifecycle({
+        ...this.#options.lifecycleOptions(order),
+        onFailure: (failure) => this.#failed(lifecycle, failure),
+        onWarning: (warning) => this.#warn(lifecycle, warning),
+        onLingering: (problem) => this.#lingers(lifecycle, problem),
+        onStatus: (change, reason) => this.#report(lifecycle, change, reason),
         onWaiting: (reason) => {
-          if (this.#life === life && this.#state === "onlinePending") this.#startNews.note(reason);
+          if (this.#lifecycle === lifecycle && this.#state === "onlinePending") this.#startNews.note(reason);
         },
       });
     } catch (error) {
-      this.#life = null;
+      this.#lifecycle = null;
       await previous;
       if (this.#newestOrder === order.effect) this.#set("failed", reasonOf(error), order.effect);
       return;
     }
-    this.#life = life;
+    this.#lifecycle = lifecycle;
     this.#set("onlinePending", order.reason, order.effect);
     try {
       await previous;
       // The start will be refused. The core must first learn why, or it would count a failure of this resource.
       const lost = this.#options.lostProviders?.(order) ?? [];
       if (lost.length > 0) await Promise.all(lost.map((provider) => provider.settled()));
-      if (life.isEnding) return;
+      if (lifecycle.isEnding) return;
       if (lost.some((provider) => provider.#permitEnded))
         return this.endWithPermit("not started: a resource that it depends on was stopped when the permit expired");
-      await life.start();
-      if (this.#life !== life || life.isEnding) return;
-      this.#status = { ...this.#status, ...life.freezing?.firstPromise };
+      await lifecycle.start();
+      if (this.#lifecycle !== lifecycle || lifecycle.isEnding) return;
+      this.#status = { ...this.#status, ...lifecycle.freezing?.firstPromise };
       this.#set(order.incoming === undefined ? "online" : "incoming", order.reason, this.#effect);
     } catch (error) {
-      this.#failed(life, { reason: reasonOf(error) });
+      this.#failed(lifecycle, { reason: reasonOf(error) });
     }
   }
 
   /** Stops a lifecycle that failed; it is reported failed only when nothing of it is left. */
-  #failed(life: ResourceLifecycle, { reason, isFinal }: Failure): void {
-    if (this.#life !== life || this.#outcome !== null) return;
-    life.stopMode = "turnOff";
+  #failed(lifecycle: ResourceLifecycle, { reason, isFinal }: Failure): void {
+    if (this.#lifecycle !== lifecycle || this.#outcome !== null) return;
+    lifecycle.stopMode = "turnOff";
     this.#end(isFinal !== true, { state: "failed", reason, effect: null });
   }
 
   #end(graceful: boolean, outcome: Outcome): void {
-    const life = this.#life;
-    if (life === null) return;
+    const lifecycle = this.#lifecycle;
+    if (lifecycle === null) return;
     // An order that arrives while a failed lifecycle is stopping makes it offline. A failure while it is being taken
     // offline changes nothing.
     const first = this.#outcome === null;
@@ -268,42 +268,42 @@ export class ResourceRunner {
     this.#outcome = outcome;
     this.#status = {};
     this.#statusReason = null;
-    const gone = life.end(graceful, outcome.reason);
+    const gone = lifecycle.end(graceful, outcome.reason);
     // The core would take a failure that follows "offlinePending" for the end of a stop that it had ordered.
     if (first && graceful && outcome.state === "offline") this.#set("offlinePending", outcome.reason, outcome.effect);
     if (!first) return;
     // A lifecycle that was stopped while it waited for its predecessor finishes before the predecessor does.
     this.#ended = Promise.all([gone, this.#ended]).then(() => {
-      if (this.#life !== life) return;
-      this.#life = null;
+      if (this.#lifecycle !== lifecycle) return;
+      this.#lifecycle = null;
       const { state, reason, effect, permitEnded = false } = this.#outcome ?? outcome;
       this.#outcome = null;
       this.#status = {};
-      const { exceeded, copy, stopProblem } = life;
+      const { exceeded, copy, stopProblem } = lifecycle;
       this.#set(state, reason, effect, { permitEnded, exceeded, copy, stopProblem });
     });
   }
 
-  #lingers(life: ResourceLifecycle, problem: string): void {
-    if (this.#life !== life || this.#outcome === null) return;
+  #lingers(lifecycle: ResourceLifecycle, problem: string): void {
+    if (this.#lifecycle !== lifecycle || this.#outcome === null) return;
     const { state, reason, effect } = this.#outcome;
     this.#set("offlinePending", `${reason}; ${problem}`, effect);
     if (state === "failed") this.#options.onStuck?.();
   }
 
-  #warn(life: ResourceLifecycle, { source, text }: Omit<ResourceWarning, "number">): void {
+  #warn(lifecycle: ResourceLifecycle, { source, text }: Omit<ResourceWarning, "number">): void {
     const warning = { number: ++this.#warnings, source, text };
     if (this.#outcome === null)
-      return this.#say(life, source === "check" ? { warning, checkFailed: true } : { warning }, null);
+      return this.#report(lifecycle, source === "check" ? { warning, checkFailed: true } : { warning }, null);
     // A stopping resource has no other status, but a warning such as "the guest is turned off" must become an event.
-    if (this.#life !== life || this.#state !== "offlinePending" || source !== "type") return;
+    if (this.#lifecycle !== lifecycle || this.#state !== "offlinePending" || source !== "type") return;
     this.#status = { warning };
     this.reportLevel();
   }
 
   /** Level-triggered like the state: sent when it changes, and with every later report of this lifecycle. */
-  #say(life: ResourceLifecycle, change: ReportedStatus, reason: string | null): void {
-    if (this.#life !== life || this.#outcome !== null) return;
+  #report(lifecycle: ResourceLifecycle, change: ReportedStatus, reason: string | null): void {
+    if (this.#lifecycle !== lifecycle || this.#outcome !== null) return;
     const status = { ...this.#status, ...change };
     const statusReason = change.embeddedFailure === undefined ? this.#statusReason : reason;
     if (JSON.stringify(status) === JSON.stringify(this.#status) && statusReason === this.#statusReason) return;

@@ -63,7 +63,7 @@ export class RolePrograms {
   /** @throws MusterError as {@link RoleTree.spawn} does */
   spawn(
     command: string,
-    words: readonly string[],
+    args: readonly string[],
     options: SpawnOptions,
     { output, resourceName, lockDescriptor }: Surrounding,
   ): RoleProcess {
@@ -71,7 +71,7 @@ export class RolePrograms {
     if (type.startsNoPrograms === true) throw new Error("a type with startsNoPrograms cannot start programs");
     const child = this.#tree.spawn({
       command,
-      words,
+      words: args,
       currentDirectory: options.currentDirectory ?? monitor.workingDirectory,
       environment: {
         ...options.environment,
@@ -97,7 +97,7 @@ export class RolePrograms {
     if (options.main ?? this.processId === null) {
       this.processId = child.processId;
       output.log(
-        `started process ${child.processId}, generation ${generation}: ${[command, ...words].join(" ").slice(0, 400)}`,
+        `started process ${child.processId}, generation ${generation}: ${[command, ...args].join(" ").slice(0, 400)}`,
       );
     }
     return child;

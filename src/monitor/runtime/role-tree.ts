@@ -120,7 +120,7 @@ export class RoleTree {
     if (this.#freezeWatch?.isFrozen === true && freezer.length > 0)
       for (const directory of directories) setFrozen(directory, true);
     // Each of these becomes the next one, and the last one the program: the process id stays.
-    const [command = "", ...words] = [
+    const [command = "", ...args] = [
       ...insideGroup(directories),
       ...withLimits(mark === 0n ? options : [`--locks=${mark}:${mark}`, ...options]),
       ...(mayBlock ? ["/bin/sh", "-c", 'cd -- "$0" && exec "$@"', start.currentDirectory] : []),
@@ -129,7 +129,7 @@ export class RoleTree {
       ...start.words,
     ];
     const output = start.outputDescriptor ?? "pipe";
-    const child = spawn(command, words, {
+    const child = spawn(command, args, {
       cwd: mayBlock ? "/" : start.currentDirectory,
       env: environment,
       detached: true,

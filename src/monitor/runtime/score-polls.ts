@@ -11,7 +11,7 @@ import type { RoleProcess } from "../resource-type.ts";
 export interface ScorePollsOptions {
   readonly resource: () => ResourceRecord;
   /** Starts a program beside the resource, with its output captured. @throws Error when it cannot */
-  readonly spawn: (command: string, words: readonly string[]) => RoleProcess;
+  readonly spawn: (command: string, args: readonly string[]) => RoleProcess;
   /** Called when the score has changed. */
   readonly onScore: (score: Score) => void;
 }
@@ -70,8 +70,8 @@ export class ScorePolls {
 
   /** @throws Error with why it gave no answer */
   async #run(line: string, limitMs: number): Promise<Score> {
-    const [command = "", ...words] = parseCommandLine(line, "ScoreCommand");
-    const child = (this.#child = this.#options.spawn(command, words));
+    const [command = "", ...args] = parseCommandLine(line, "ScoreCommand");
+    const child = (this.#child = this.#options.spawn(command, args));
     const exit = await withinMs(child.exited, limitMs, null);
     if (exit === null) child.signalGroup("SIGKILL");
     await child.exited;

@@ -7,20 +7,20 @@ const NEXT_MS = 10_000;
 
 /** Reports why a start is slow, at a rate low enough to replicate. */
 export class StartNews {
-  readonly #tell: () => void;
+  readonly #report: () => void;
   #noted: string | null = null;
-  #told: string | null = null;
+  #reported: string | null = null;
   #nextMs = 0;
   #timer: NodeJS.Timeout | null = null;
 
   /** `tell` is called when {@link StartNews.told} has changed. */
-  constructor(tell: () => void) {
-    this.#tell = tell;
+  constructor(report: () => void) {
+    this.#report = report;
   }
 
   /** The last report to the other nodes; null = nothing yet, or the start is over. */
-  get told(): string | null {
-    return this.#told;
+  get reported(): string | null {
+    return this.#reported;
   }
 
   /** A start begins, or is over: earlier reports do not count. */
@@ -28,20 +28,20 @@ export class StartNews {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     this.#noted = null;
-    this.#told = null;
+    this.#reported = null;
     this.#nextMs = monotonicMs() + FIRST_MS;
   }
 
   note(reason: string): void {
     this.#noted = reason;
-    if (this.#timer !== null || reason === this.#told) return;
+    if (this.#timer !== null || reason === this.#reported) return;
     this.#timer = setTimeout(
       () => {
         this.#timer = null;
-        if (this.#noted === this.#told) return;
-        this.#told = this.#noted;
+        if (this.#noted === this.#reported) return;
+        this.#reported = this.#noted;
         this.#nextMs = monotonicMs() + NEXT_MS;
-        this.#tell();
+        this.#report();
       },
       Math.max(0, this.#nextMs - monotonicMs()),
     );

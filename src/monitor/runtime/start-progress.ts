@@ -10,16 +10,16 @@ const TIMES_MAX = 20;
 export class StartProgress {
   readonly #calls: EntryCalls;
   readonly #pendingMs: () => number;
-  readonly #tell: (text: string) => void;
+  readonly #report: (text: string) => void;
   readonly #begunMs = monotonicMs();
   #how: string | null = null;
   #reason: string | null = null;
 
   /** `tell` gets the text to show, possibly the same one repeatedly. */
-  constructor(calls: EntryCalls, pendingMs: () => number, tell: (text: string) => void) {
+  constructor(calls: EntryCalls, pendingMs: () => number, report: (text: string) => void) {
     this.#calls = calls;
     this.#pendingMs = pendingMs;
-    this.#tell = tell;
+    this.#report = report;
   }
 
   /** How far it is, and what it waits for; null = not reported. */
@@ -32,13 +32,13 @@ export class StartProgress {
     if (how === undefined) return this.#calls.progress();
     const isNews = how !== this.#how;
     this.#how = how;
-    this.#tell(this.text!);
+    this.#report(this.text!);
     if (isNews && monotonicMs() - this.#begunMs < TIMES_MAX * this.#pendingMs()) this.#calls.progress();
   }
 
   waits(reason: string): void {
     this.#reason = reason;
-    this.#tell(this.text!);
-    this.#calls.signOfLife();
+    this.#report(this.text!);
+    this.#calls.keepAlive();
   }
 }

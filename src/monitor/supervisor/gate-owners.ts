@@ -19,7 +19,7 @@ export class GateOwners<Owner> {
   /** Another incarnation of the service has another gate. */
   continueWith(gate: AddressOwner | null): void {
     this.#gate = gate;
-    void this.#tell().then((problem) => problem !== null && this.#complain(problem));
+    void this.#report().then((problem) => problem !== null && this.#complain(problem));
   }
 
   /** These are its addresses now. @returns what went wrong; null = they pass */
@@ -28,13 +28,13 @@ export class GateOwners<Owner> {
     const had = this.#had.get(owner) ?? new Set();
     for (const address of addresses) had.add(address);
     this.#had.set(owner, had);
-    return this.#tell();
+    return this.#report();
   }
 
   /** Nothing of it passes. Should that fail, the lease worker is gone, and the gate closes by itself. */
   lose(owner: Owner): void {
     this.#owned.delete(owner);
-    void this.#tell().then(
+    void this.#report().then(
       (problem) =>
         problem !== null && this.#complain(`the gate still has addresses of a monitor that exited: ${problem}`),
     );
@@ -57,8 +57,8 @@ export class GateOwners<Owner> {
     await this.#last;
   }
 
-  #tell(): Promise<string | null> {
-    const told = (async () => {
+  #report(): Promise<string | null> {
+    const reported = (async () => {
       try {
         await this.#gate?.own([...new Set([...this.#owned.values()].flat())].sort());
         return null;
@@ -66,7 +66,7 @@ export class GateOwners<Owner> {
         return `the gate cannot be changed: ${error instanceof Error ? error.message : String(error)}`;
       }
     })();
-    this.#last = told;
-    return told;
+    this.#last = reported;
+    return reported;
   }
 }

@@ -31,7 +31,7 @@ import { AdoptedProcess } from "./adopted-process.ts";
 import { Culprits } from "./culprits.ts";
 import { GateOwners } from "./gate-owners.ts";
 import { MonitorProcess } from "./monitor-process.ts";
-import { COMMON, MACHINES, monitorOf, monitorOfKind } from "./placement.ts";
+import { COMMON, VM_MONITOR, monitorOf, monitorOfKind } from "./placement.ts";
 import type { MonitorName } from "./placement.ts";
 
 export interface MonitorHostOptions {
@@ -136,12 +136,12 @@ export class ProcessMonitorHost implements MonitorHost {
 
   /** @returns whether the monitor has answered, and reported its machines */
   async #adopt(kept: KeptMonitor): Promise<boolean> {
-    for (const resource of kept.resources) this.#placed.set(resource, { name: MACHINES, effect: null });
-    this.#adopted = this.#add(MACHINES);
+    for (const resource of kept.resources) this.#placed.set(resource, { name: VM_MONITOR, effect: null });
+    this.#adopted = this.#add(VM_MONITOR);
     const problem = await this.#adopted.adopt(new AdoptedProcess(this.#nodePlace, kept), kept.token);
     if (problem === null) return true;
     this.#complain("no virtual machine of the last service is adopted: their monitor is gone or does not answer");
-    this.#monitors.delete(MACHINES);
+    this.#monitors.delete(VM_MONITOR);
     this.#placed.clear();
     this.#levels.clear();
     return false;
@@ -163,7 +163,7 @@ export class ProcessMonitorHost implements MonitorHost {
         for (const monitor of this.#monitors.values()) monitor.deliver(order);
         return;
       case "resiliency":
-        return this.#monitors.get(MACHINES)?.deliver(order);
+        return this.#monitors.get(VM_MONITOR)?.deliver(order);
       case "hold":
         this.#hold = order.resources === "all" || order.resources.length > 0 ? order : null;
         for (const monitor of this.#monitors.values()) monitor.enqueue(order);
@@ -230,7 +230,7 @@ export class ProcessMonitorHost implements MonitorHost {
     const others = Promise.all(
       [...this.#monitors]
         .filter(([, monitor]) => monitor !== common)
-        .map(([name, monitor]) => (name === MACHINES && keeps ? monitor.detach() : monitor.stop(options))),
+        .map(([name, monitor]) => (name === VM_MONITOR && keeps ? monitor.detach() : monitor.stop(options))),
     );
     // The common monitor stops last, because it announces that nothing of this node is left.
     await common?.stop(options, others);
@@ -315,7 +315,7 @@ export class ProcessMonitorHost implements MonitorHost {
 
   #takeSpare(name: MonitorName): MonitorProcess | undefined {
     const spare = this.#monitors.get(SPARE);
-    if (spare === undefined || name === MACHINES) return undefined;
+    if (spare === undefined || name === VM_MONITOR) return undefined;
     this.#monitors.delete(SPARE);
     this.#monitors.set(name, spare);
     setTimeout(() => this.#keepSpare(), NEXT_SPARE_MS).unref();
@@ -335,9 +335,9 @@ export class ProcessMonitorHost implements MonitorHost {
       token: formatMonitorToken(clusterId, node.id, incarnation, ++this.#processNumber),
       workingDirectory,
       // Modules of users may do anything when they are loaded.
-      resourceTypeDirectory: isCommon || name === MACHINES ? null : (rest.resourceTypeDirectory ?? null),
+      resourceTypeDirectory: isCommon || name === VM_MONITOR ? null : (rest.resourceTypeDirectory ?? null),
       isCommon,
-      ...(name === MACHINES ? { keepsMachines: true } : {}),
+      ...(name === VM_MONITOR ? { keepsMachines: true } : {}),
       isGated: rest.addresses !== undefined,
       staleAddresses: this.#gate.leftBy(monitor, isCommon),
       release: isCommon ? (rest.release ?? null) : null,

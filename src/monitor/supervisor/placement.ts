@@ -1,9 +1,9 @@
 import { parseAgentName } from "../../model/agents.ts";
-import { isMachine } from "../../model/machines.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { whyNotFenced } from "../../model/resiliency.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { isVm } from "../../model/vms.ts";
 
 /** The name of a monitor process of a node. */
 export type MonitorName = string;
@@ -12,7 +12,7 @@ export type MonitorName = string;
 export const COMMON: MonitorName = "";
 
 /** Runs the virtual machines to which a resiliency period can apply. It can outlive its service (kept-monitor.ts). */
-export const MACHINES: MonitorName = "machines";
+export const VM_MONITOR: MonitorName = "machines";
 
 const builtIn: ReadonlySet<string> = new Set(builtInResourceTypes.map(({ name }) => name));
 
@@ -25,18 +25,18 @@ export function isOfUsers(type: string): boolean {
  * The monitor process of a resource. Whatever hangs, crashes or eats memory there takes all others in it along, so each
  * type that is code of users has one, and so has each resource with SeparateMonitor.
  */
-export function monitorOf(resource: ResourceRecord, keepsMachines = false): MonitorName {
+export function monitorOf(resource: ResourceRecord, keepsVms = false): MonitorName {
   const { id, properties, dependencies } = resource;
   if (numberPropertyOf(resourceProperties, properties, "SeparateMonitor") !== 0) return `resource ${id}`;
   // A machine stays with its providers, whose loss the monitor must see.
-  return monitorOfKind(resource, keepsMachines && dependencies.length === 0);
+  return monitorOfKind(resource, keepsVms && dependencies.length === 0);
 }
 
 /** The monitor for such resources when they have none of their own. */
 export function monitorOfKind(
   { type, privateProperties }: Pick<ResourceRecord, "type" | "privateProperties">,
-  keepsMachines: boolean,
+  keepsVms: boolean,
 ): MonitorName {
-  if (keepsMachines && isMachine({ type }) && whyNotFenced(privateProperties) === null) return MACHINES;
+  if (keepsVms && isVm({ type }) && whyNotFenced(privateProperties) === null) return VM_MONITOR;
   return isOfUsers(type) ? `type ${type}` : COMMON;
 }

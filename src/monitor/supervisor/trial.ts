@@ -37,7 +37,7 @@ const ID = "trial";
 /** The poll interval, short enough for a test of a few seconds to be meaningful. */
 const POLLS: PropertyBag = { LooksAlivePollInterval: 250, IsAlivePollInterval: 1_000 };
 const WATCHED_MS = 2_500;
-const LOOK_MS = 20;
+const POLL_MS = 20;
 const OUTPUT_LINES_MAX = 20;
 const INTERRUPTED = "it was interrupted";
 
@@ -167,7 +167,7 @@ class Runner {
       if (this.#signal.aborted) return INTERRUPTED;
       if (this.#last?.state !== "online") return this.#last?.reason ?? "it is gone";
       if (this.#last.status?.embeddedFailure === true) return this.#last.reason;
-      await sleepMs(LOOK_MS);
+      await sleepMs(POLL_MS);
     }
     return null;
   }
@@ -182,7 +182,7 @@ class Runner {
       if (this.#signal.aborted) return INTERRUPTED;
       if (this.#last?.state !== "online") return this.#last?.reason ?? "it is gone";
       if (monotonicMs() > endMs) return `its program has not exited after ${this.#trial.limitMs / 1_000} s`;
-      await sleepMs(LOOK_MS);
+      await sleepMs(POLL_MS);
     }
     return this.#last?.status?.embeddedFailure === true ? this.#last.reason : null;
   }
@@ -218,7 +218,7 @@ class Runner {
         const seconds = this.#trial.limitMs / 1_000;
         return `it is not ${state} after ${seconds} s: ${last?.waits ?? last?.reason ?? "no answer"}`;
       }
-      await sleepMs(LOOK_MS);
+      await sleepMs(POLL_MS);
     }
   }
 }

@@ -6,7 +6,7 @@ export interface ConnectionsOptions {
    * Which connections are reported: all that are new or have advanced; or only those that are idle, with numbers that
    * are right when they arrive.
    */
-  readonly tells: "changed" | "still";
+  readonly reports: "changed" | "still";
 }
 
 export type ToWorker =

@@ -21,7 +21,7 @@ const RECORDS_PER_DATAGRAM = 1_300;
 const CONNECTIONS_MAX = 20_000;
 /** This many bytes may pass before the numbers are sent again: a firewall in between takes them as belonging to it. */
 const NUMBERS_STEP = 16 * 1024;
-const TELL_AGAIN_MS = 10_000;
+const REPORT_AGAIN_MS = 10_000;
 /** More than two tellings that were lost. */
 const FORGET_MS = 25_000;
 
@@ -30,35 +30,35 @@ interface Numbers {
   readonly expected: number;
 }
 
-interface Told extends Numbers {
+interface Reported extends Numbers {
   readonly atMs: number;
 }
 
 /** The connections that this node has reported to the others. */
-export class ToldConnections {
-  readonly #tells: "changed" | "still";
-  #told = new Map<string, Told>();
+export class ReportedConnections {
+  readonly #reports: "changed" | "still";
+  #reported = new Map<string, Reported>();
 
-  constructor(tells: "changed" | "still") {
-    this.#tells = tells;
+  constructor(reports: "changed" | "still") {
+    this.#reports = reports;
   }
 
   /** @param list all of them, one record after the other @returns datagrams with what is new or was sent long ago */
   changes(list: Buffer, nowMs: number): readonly Buffer[] {
-    const told = new Map<string, Told>();
+    const reported = new Map<string, Reported>();
     const changed: Buffer[] = [];
     const end = Math.min(list.length, CONNECTIONS_MAX * RECORD_BYTES);
     for (let at = 0; at + RECORD_BYTES <= end; at += RECORD_BYTES) {
       const key = list.toString("latin1", at, at + KEY_BYTES);
-      const before = this.#told.get(key);
+      const before = this.#reported.get(key);
       const now = { next: list.readUInt32LE(at + NEXT_AT), expected: list.readUInt32LE(at + EXPECTED_AT) };
       const isSame = before !== undefined && this.#isSame(before, now);
-      const isKnown = isSame && nowMs - before.atMs < TELL_AGAIN_MS;
-      const isTold = !isKnown && (isSame || this.#tells === "changed");
-      told.set(key, isKnown ? before : { ...now, atMs: isTold ? nowMs : Number.NEGATIVE_INFINITY });
-      if (isTold) changed.push(list.subarray(at, at + RECORD_BYTES));
+      const isKnown = isSame && nowMs - before.atMs < REPORT_AGAIN_MS;
+      const isReported = !isKnown && (isSame || this.#reports === "changed");
+      reported.set(key, isKnown ? before : { ...now, atMs: isReported ? nowMs : Number.NEGATIVE_INFINITY });
+      if (isReported) changed.push(list.subarray(at, at + RECORD_BYTES));
     }
-    this.#told = told;
+    this.#reported = reported;
     const datagrams: Buffer[] = [];
     for (let first = 0; first < changed.length; first += RECORDS_PER_DATAGRAM)
       datagrams.push(
@@ -68,7 +68,7 @@ export class ToldConnections {
   }
 
   #isSame(before: Numbers, now: Numbers): boolean {
-    const step = this.#tells === "still" ? 1 : NUMBERS_STEP;
+    const step = this.#reports === "still" ? 1 : NUMBERS_STEP;
     // Numbers begin again at 0.
     return (now.next - before.next) >>> 0 < step && (now.expected - before.expected) >>> 0 < step;
   }

@@ -25,7 +25,7 @@ export class ConnectionsThread {
     return this.#worker !== null;
   }
 
-  tell(message: ToWorker): void {
+  send(message: ToWorker): void {
     if (this.#isClosed) return;
     this.#worker ??= this.#start();
     this.#worker.postMessage(message);
@@ -37,8 +37,8 @@ export class ConnectionsThread {
   }
 
   #start(): Worker {
-    const { tells, send, onFreed, log } = this.#options;
-    const workerData: ConnectionsOptions = { tells };
+    const { reports, send, onFreed, log } = this.#options;
+    const workerData: ConnectionsOptions = { reports };
     const worker = new Worker(programUrl("connectionsWorker"), {
       execArgv: ["--disable-warning=ExperimentalWarning"],
       workerData,

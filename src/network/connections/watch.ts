@@ -24,12 +24,12 @@ export class ConnectionWatch {
   readonly #known = new KnownConnections();
   #own: readonly string[] = [];
   /** The list that was last sent to the thread. */
-  #told: readonly string[] = [];
+  #reported: readonly string[] = [];
   #starting: NodeJS.Timeout | undefined;
 
   constructor({ send, log }: ConnectionWatchOptions) {
     this.#thread = new ConnectionsThread({
-      tells: "changed",
+      reports: "changed",
       send,
       log,
       onFreed: (address, connections) =>
@@ -40,20 +40,20 @@ export class ConnectionWatch {
   /** All addresses that roles of this node have or are about to have. */
   own(addresses: readonly string[]): void {
     this.#own = addresses;
-    if (this.#thread.isRunning) this.#tell();
-    else this.#starting ??= setTimeout(() => this.#tell(), THREAD_AFTER_MS).unref();
+    if (this.#thread.isRunning) this.#report();
+    else this.#starting ??= setTimeout(() => this.#report(), THREAD_AFTER_MS).unref();
   }
 
-  #tell(): void {
+  #report(): void {
     const addresses = this.#own;
-    const added = addresses.filter((address) => !this.#told.includes(address));
-    this.#told = addresses;
+    const added = addresses.filter((address) => !this.#reported.includes(address));
+    this.#reported = addresses;
     this.#starting = undefined;
     if (!this.#thread.isRunning && addresses.length === 0) return;
-    this.#thread.tell({ kind: "own", addresses });
+    this.#thread.send({ kind: "own", addresses });
     for (const address of added) {
       const records = this.#known.take(address);
-      if (records.length > 0) this.#thread.tell({ kind: "free", address, records });
+      if (records.length > 0) this.#thread.send({ kind: "free", address, records });
     }
   }
 

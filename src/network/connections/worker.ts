@@ -4,7 +4,7 @@ import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { ConnectionListing } from "./listing.ts";
 import type { ConnectionsOptions, FromWorker, ToWorker } from "./messages.ts";
 import { send } from "./probes.ts";
-import { RECORD_BYTES, ToldConnections } from "./records.ts";
+import { RECORD_BYTES, ReportedConnections } from "./records.ts";
 
 /** The thread that lists the connections of this node's clustered addresses, and frees the clients of former owners. */
 
@@ -18,7 +18,7 @@ const PROBES_MS = [0, 600, 2_000];
 const RESETS_MS = [0, 300];
 
 const port = parentPort!;
-const told = new ToldConnections((workerData as ConnectionsOptions).tells);
+const reported = new ReportedConnections((workerData as ConnectionsOptions).reports);
 let own: readonly string[] = [];
 
 port.on("message", (message: ToWorker) => {
@@ -28,7 +28,7 @@ port.on("message", (message: ToWorker) => {
 });
 void keepListing();
 
-function say(message: FromWorker): void {
+function post(message: FromWorker): void {
   port.postMessage(message);
 }
 
@@ -38,13 +38,13 @@ async function keepListing(): Promise<void> {
     for (;;) {
       if (own.length > 0) {
         listing.follow(own);
-        const datagrams = told.changes(listing.read(), monotonicMs());
-        if (datagrams.length > 0) say({ kind: "changes", datagrams });
+        const datagrams = reported.changes(listing.read(), monotonicMs());
+        if (datagrams.length > 0) post({ kind: "changes", datagrams });
       }
       await sleepMs(LIST_EVERY_MS);
     }
   } catch (error) {
-    say({ kind: "problem", problem: error instanceof Error ? error.message : String(error) });
+    post({ kind: "problem", problem: error instanceof Error ? error.message : String(error) });
   }
 }
 
@@ -60,7 +60,7 @@ async function free(address: string, records: Buffer): Promise<void> {
     await sleepMs(thereMs + afterMs - monotonicMs());
     if (isOwn()) await send("probe", records, isOwn);
   }
-  if (isOwn()) say({ kind: "freed", of: address, connections: records.length / RECORD_BYTES });
+  if (isOwn()) post({ kind: "freed", of: address, connections: records.length / RECORD_BYTES });
 }
 
 async function reset(host: string, records: Buffer): Promise<void> {
@@ -68,7 +68,7 @@ async function reset(host: string, records: Buffer): Promise<void> {
     await sleepMs(afterMs);
     await send("reset", records, () => true);
   }
-  say({ kind: "freed", of: host, connections: records.length / RECORD_BYTES });
+  post({ kind: "freed", of: host, connections: records.length / RECORD_BYTES });
 }
 
 function isThere(address: string): boolean {

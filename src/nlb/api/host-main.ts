@@ -13,7 +13,7 @@ import { createNlbApi } from "./server.ts";
 /** Reports progress to the process supervisor. */
 export interface NlbObserver {
   ready(status: string): void;
-  say(status: string): void;
+  setStatus(status: string): void;
   stopping(reason: string): void;
 }
 
@@ -93,7 +93,7 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
     agent.onChange(
       () =>
         void line().then(
-          (text) => observer.say(text),
+          (text) => observer.setStatus(text),
           () => undefined,
         ),
     );

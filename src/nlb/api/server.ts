@@ -11,10 +11,10 @@ import type { NlbFacade } from "../host/facade.ts";
 import { answerComponents } from "./answers.ts";
 import { JOIN_PATH, changingRoutes } from "./changing.ts";
 import { consoleRoutes } from "./console.ts";
-import { lookingRoutes } from "./looking.ts";
 import { metricsText } from "./metrics.ts";
 import { mapRoute, peerRoutes } from "./peers.ts";
 import { loadBalancing } from "./provider/index.ts";
+import { queryRoutes } from "./queries.ts";
 import { PREFIX, addRoute } from "./routes.ts";
 import { requestComponents } from "./schemas.ts";
 
@@ -45,7 +45,7 @@ export async function createNlbApi(facade: NlbFacade, options: NlbApiOptions): P
   await server.register(
     async (routes) => {
       const api = routes as ApiServer;
-      for (const one of [...lookingRoutes, ...changingRoutes, ...peerRoutes]) addRoute(api, facade, one);
+      for (const one of [...queryRoutes, ...changingRoutes, ...peerRoutes]) addRoute(api, facade, one);
       watchRoute(api, facade);
       mapRoute(api, facade);
     },

@@ -128,11 +128,11 @@ function warnOfEqualPriorities(turn: Turn, map: NlbMap, configuration: Configura
 }
 
 /** From now on that life may be served by an echo for H at most. */
-export function hold({ state, nowMs }: Turn, life: HostLifecycle): void {
-  const known: EchoHold | undefined = state.holds.find((other) => sameIncarnation(other, life));
+export function hold({ state, nowMs }: Turn, lifecycle: HostLifecycle): void {
+  const known: EchoHold | undefined = state.holds.find((other) => sameIncarnation(other, lifecycle));
   // Parameters may be about to change: the longer of both lengths.
   const untilMs = nowMs + Math.max(state.wanted.timing.holdMs, timing(state).holdMs);
-  if (known === undefined) state.holds.push({ host: life.host, incarnation: life.incarnation, untilMs });
+  if (known === undefined) state.holds.push({ host: lifecycle.host, incarnation: lifecycle.incarnation, untilMs });
   else known.untilMs = Math.max(known.untilMs, untilMs);
 }
 
@@ -176,13 +176,13 @@ export function whyNotTaking(state: NlbState, nowMs: number): Waiting | null {
       untilMs: 0,
     };
   const own = state.holds.filter((one) => !isInMap(state, one)).map(({ host, untilMs }) => ({ host, untilMs }));
-  const told = otherMembers(state).flatMap((member) => {
+  const reported = otherMembers(state).flatMap((member) => {
     const { heardAtMs, heartbeat } = peerOf(state, member)!;
     return heartbeat.peers
       .filter((peer) => peer.holdLeftMs !== null)
       .map(({ host, holdLeftMs }) => ({ host, untilMs: heardAtMs + holdLeftMs! }));
   });
-  const longest = [...own, ...told].sort((a, b) => b.untilMs - a.untilMs)[0];
+  const longest = [...own, ...reported].sort((a, b) => b.untilMs - a.untilMs)[0];
   if (longest !== undefined && longest.untilMs > nowMs) return { for: "hold", ...longest };
   if (!state.isAffinityReady)
     return { for: "lists", host: 0, untilMs: state.adoptedAtMs + 2 * timing(state).silenceMs };

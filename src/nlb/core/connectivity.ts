@@ -36,7 +36,7 @@ function graph(state: NlbState): {
   const hosts = new Set([self, ...heard.keys()]);
   for (const peer of heard.values())
     for (const other of peer.heartbeat.peers) if (other.isCandidate) hosts.add(other.host);
-  const says = (a: HostId, b: HostId): boolean => {
+  const reports = (a: HostId, b: HostId): boolean => {
     const peer = heard.get(a);
     // Nothing is known of a host that is not heard, and nothing is held against it.
     return peer === undefined || peer.heartbeat.peers.some((other) => other.host === b && other.isCandidate);
@@ -44,7 +44,7 @@ function graph(state: NlbState): {
   const isLinked = (a: HostId, b: HostId): boolean => {
     if (a === self) return heard.has(b);
     if (b === self) return heard.has(a);
-    return says(a, b) && says(b, a);
+    return reports(a, b) && reports(b, a);
   };
   return { hosts: [...hosts], isLinked };
 }

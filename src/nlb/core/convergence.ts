@@ -154,7 +154,7 @@ function settle(turn: Turn): void {
   if (isRunning(state)) reconsider(turn);
   updateHearing(turn);
   standAsideOrReturn(turn);
-  giveWay(turn);
+  yieldToRival(turn);
   follow(turn);
   propose(turn);
   releaseWhenDue(turn);
@@ -206,7 +206,7 @@ function reconsider(turn: Turn): void {
   if (reason === "filterFailed" && state.awaited === null) return listen(turn);
   if (!state.isLinkUp) return;
   if (reason === "listening" && nowMs - state.listeningSinceMs >= state.wanted.timing.holdMs) comeBack();
-  if (reason === "mapUnreachable" && (nowMs - sinceMs >= unreachableForMs(state) || isNobodyServing(turn))) comeBack();
+  if (reason === "mapUnreachable" && (nowMs - sinceMs >= unreachableForMs(state) || isNoHostServing(turn))) comeBack();
 }
 
 function unreachableForMs(state: NlbState): number {
@@ -215,7 +215,7 @@ function unreachableForMs(state: NlbState): number {
 }
 
 /** Then coming back costs no other host its lease; they may be those that cannot fetch from a host that is gone. */
-function isNobodyServing({ state, nowMs }: Turn): boolean {
+function isNoHostServing({ state, nowMs }: Turn): boolean {
   return (
     nowMs - state.out.sinceMs >= UNREACHABLE_AFTER * timing(state).silenceMs &&
     [...state.peers.values()].every(({ heartbeat }) => heartbeat.map.proposer === 0)
@@ -244,7 +244,7 @@ function standAsideOrReturn(turn: Turn): void {
 }
 
 /** Two that converged apart hear each other: the map of the lower proposer stays (rule 6). */
-function giveWay(turn: Turn): void {
+function yieldToRival(turn: Turn): void {
   const { state } = turn;
   const before = whoGoesBefore(state);
   if (before === null) return;

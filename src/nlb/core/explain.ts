@@ -10,7 +10,7 @@ import { ruleKey, ruleSeed, virtualAddresses } from "./parameters.ts";
 
 /** Which host takes a packet, and why: the order of decisions of the filter (reference: NLB 2), in words. */
 
-export interface Question {
+export interface ConnectionQuery {
   readonly client: string;
   /** Needed where the rule has no affinity. */
   readonly clientPort: number | null;
@@ -37,14 +37,14 @@ export interface Answer {
  * @throws MusterError MUSTER_INVALID_ARGUMENT when an address is wrong or a port is missing
  */
 export function whoTakes(
-  question: Question,
+  query: ConnectionQuery,
   cluster: ClusterParameters,
   map: NlbMap,
   dedicated: ReadonlyMap<string, HostId> = new Map(),
 ): Answer {
-  const client = addressBytes(question.client, "client");
-  const address = normalizeAddress(question.address, "address");
-  const { port, protocol } = question;
+  const client = addressBytes(query.client, "client");
+  const address = normalizeAddress(query.address, "address");
+  const { port, protocol } = query;
   if (!Number.isInteger(port) || port < 0 || port > 65_535)
     throw new MusterError("MUSTER_PROPERTY_RANGE", {
       field: "port",
@@ -67,11 +67,11 @@ export function whoTakes(
       `No port rule covers ${protocol} port ${port}.`,
       `The default host takes what no rule covers: host ${map.defaultHost}.`,
     );
-  const taken = byRule(question, client, cluster.rules[position]!, map, position);
+  const taken = byRule(query, client, cluster.rules[position]!, map, position);
   return { ...taken, steps: [first, ...taken.steps] };
 }
 
-function byRule(question: Question, client: Uint8Array, rule: PortRule, map: NlbMap, position: number): Answer {
+function byRule(query: ConnectionQuery, client: Uint8Array, rule: PortRule, map: NlbMap, position: number): Answer {
   const key = ruleKey(rule);
   const owners = map.owners[position]!;
   const steps = [
@@ -96,13 +96,13 @@ function byRule(question: Question, client: Uint8Array, rule: PortRule, map: Nlb
           `(${map.reports[position]?.[place]?.value}) of the hosts that are enabled and healthy.`;
     return { host, rule: key, bucket: null, steps: [...steps, why] };
   }
-  if (rule.affinity === "none" && question.clientPort === null)
+  if (rule.affinity === "none" && query.clientPort === null)
     throw invalid("clientPort", `it is required, because the rule '${key}' has no affinity`);
-  const bucket = bucketOf(client, question.clientPort ?? 0, rule.affinity, ruleSeed(rule), owners.length);
+  const bucket = bucketOf(client, query.clientPort ?? 0, rule.affinity, ruleSeed(rule), owners.length);
   const hashed = {
-    none: `the client ${question.client} and its port ${question.clientPort}`,
-    single: `the client ${question.client}`,
-    network: `the network of the client ${question.client} (its first ${client.length === 4 ? 24 : 64} bits)`,
+    none: `the client ${query.client} and its port ${query.clientPort}`,
+    single: `the client ${query.client}`,
+    network: `the network of the client ${query.client} (its first ${client.length === 4 ? 24 : 64} bits)`,
   }[rule.affinity];
   const host = owners[bucket] === 0 ? null : owners[bucket]!;
   steps.push(

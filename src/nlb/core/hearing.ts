@@ -25,7 +25,7 @@ export function hear(turn: Turn, heartbeat: Heartbeat): void {
     // Two hosts with one number: the first one stays, unless the new incarnation reports that it has cleared the old
     // one.
     const isSuccessor = heartbeat.incarnation > known.incarnation && heartbeat.cleared === known.incarnation;
-    const isGone = known.heardAtMs + timing(state).silenceMs <= nowMs && listsLife(heartbeat, state.self);
+    const isGone = known.heardAtMs + timing(state).silenceMs <= nowMs && listsIncarnation(heartbeat, state.self);
     if (!isSuccessor && !isGone) return;
     state.peers.set(heartbeat.host, newPeer(heartbeat, nowMs));
   }
@@ -62,12 +62,12 @@ function countEcho(state: NlbState, peer: Peer): void {
 }
 
 /** The heartbeat's entry for this incarnation, or null. */
-export function reportOf(heartbeat: Heartbeat, life: HostLifecycle): Heartbeat["peers"][number] | null {
-  return heartbeat.peers.find((peer) => sameIncarnation(peer, life)) ?? null;
+export function reportOf(heartbeat: Heartbeat, lifecycle: HostLifecycle): Heartbeat["peers"][number] | null {
+  return heartbeat.peers.find((peer) => sameIncarnation(peer, lifecycle)) ?? null;
 }
 
-function listsLife(heartbeat: Heartbeat, life: HostLifecycle): boolean {
-  return (reportOf(heartbeat, life)?.sequence ?? 0) > 0;
+function listsIncarnation(heartbeat: Heartbeat, lifecycle: HostLifecycle): boolean {
+  return (reportOf(heartbeat, lifecycle)?.sequence ?? 0) > 0;
 }
 
 function sameReports(a: Heartbeat, b: Heartbeat): boolean {
@@ -97,7 +97,7 @@ function hearRival(turn: Turn, heartbeat: Heartbeat): void {
     ...(isSame ? known : newPeer(heartbeat, nowMs)),
     heartbeat,
     heardAtMs: nowMs,
-    isMutual: listsLife(heartbeat, state.self),
+    isMutual: listsIncarnation(heartbeat, state.self),
   };
 }
 
@@ -124,7 +124,7 @@ export function updateHearing(turn: Turn): void {
   const wants = wantsIn(state);
   const candidates: HostLifecycle[] = wants ? [state.self] : [];
   for (const peer of state.peers.values()) {
-    const isMutual = listsLife(peer.heartbeat, state.self);
+    const isMutual = listsIncarnation(peer.heartbeat, state.self);
     if (isMutual !== peer.isMutual) state.sendSoon = true;
     peer.isMutual = isMutual;
     peer.isCandidate = wants && isMutual && peer.heartbeat.wants && isCompatible(state, peer.heartbeat);
@@ -159,8 +159,9 @@ function candidatesOf(heartbeat: Heartbeat): HostLifecycle[] {
 /** Whether all hosts that would share a map with this one see the same set of hosts. */
 export function isAgreed(state: NlbState): boolean {
   return state.candidates.every(
-    (life) =>
-      life.host === state.self.host || sameIncarnations(state.peers.get(life.host)!.candidates, state.candidates),
+    (lifecycle) =>
+      lifecycle.host === state.self.host ||
+      sameIncarnations(state.peers.get(lifecycle.host)!.candidates, state.candidates),
   );
 }
 
@@ -170,18 +171,18 @@ export function otherMembers(state: NlbState): readonly HostLifecycle[] {
 }
 
 /** The peer that lives this very life; null = it is not heard. */
-export function peerOf(state: NlbState, life: HostLifecycle): Peer | null {
-  const peer = state.peers.get(life.host);
-  return peer !== undefined && peer.incarnation === life.incarnation ? peer : null;
+export function peerOf(state: NlbState, lifecycle: HostLifecycle): Peer | null {
+  const peer = state.peers.get(lifecycle.host);
+  return peer !== undefined && peer.incarnation === lifecycle.incarnation ? peer : null;
 }
 
 /** It is in this host's present map, has let go what the map gives to others, and is heard. */
-export function followsMap(state: NlbState, life: HostLifecycle): boolean {
-  const peer = peerOf(state, life);
+export function followsMap(state: NlbState, lifecycle: HostLifecycle): boolean {
+  const peer = peerOf(state, lifecycle);
   return state.map !== null && peer !== null && peer.heartbeat.isReleased && sameMap(peer.heartbeat.map, state.map.id);
 }
 
 /** This life is in the present map. */
-export function isInMap(state: NlbState, life: HostLifecycle): boolean {
-  return state.map !== null && isMember(state.map, life);
+export function isInMap(state: NlbState, lifecycle: HostLifecycle): boolean {
+  return state.map !== null && isMember(state.map, lifecycle);
 }

@@ -148,12 +148,12 @@ function read(reader: ByteReader): Heartbeat {
   const rules = Array.from({ length: reader.within(1, 0, RULES_MAX) }, () => readReport(reader));
   const peers: PeerReport[] = [];
   for (let left = reader.within(1, 0, HOSTS_MAX); left > 0; left--) {
-    const life = { host: reader.within(1, 1, HOSTS_MAX), incarnation: reader.number(6) };
-    if (life.host <= (peers.at(-1)?.host ?? 0)) throw new Malformed("peers are not in order");
+    const lifecycle = { host: reader.within(1, 1, HOSTS_MAX), incarnation: reader.number(6) };
+    if (lifecycle.host <= (peers.at(-1)?.host ?? 0)) throw new Malformed("peers are not in order");
     const bits = reader.within(1, 0, 31);
     const heard = reader.number(4);
     peers.push({
-      ...life,
+      ...lifecycle,
       sequence: heard,
       isMutual: (bits & 1) !== 0,
       isCandidate: (bits & 2) !== 0,

@@ -50,11 +50,11 @@ export function sameIncarnation(a: HostLifecycle, b: HostLifecycle): boolean {
 }
 
 export function sameIncarnations(a: readonly HostLifecycle[], b: readonly HostLifecycle[]): boolean {
-  return a.length === b.length && a.every((life, position) => sameIncarnation(life, b[position]!));
+  return a.length === b.length && a.every((lifecycle, position) => sameIncarnation(lifecycle, b[position]!));
 }
 
-export function isMember(map: NlbMap, life: HostLifecycle): boolean {
-  return map.members.some((member) => sameIncarnation(member, life));
+export function isMember(map: NlbMap, lifecycle: HostLifecycle): boolean {
+  return map.members.some((member) => sameIncarnation(member, lifecycle));
 }
 
 /** Identifies a map in JSON and in the rule set: `7 by 1 (3f2a)`. */

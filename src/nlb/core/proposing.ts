@@ -19,7 +19,7 @@ export function propose(turn: Turn): void {
   const { state, nowMs } = turn;
   const { candidates, map } = state;
   if (!wantsIn(state) || candidates[0]?.host !== state.self.host || nowMs < state.actsFromMs) return;
-  const peers = candidates.slice(1).map((life) => peerOf(state, life)!);
+  const peers = candidates.slice(1).map((lifecycle) => peerOf(state, lifecycle)!);
   const isSame = map !== null && sameIncarnations(map.members, candidates);
   const isOvertaken = peers.some(
     (peer) => peer.heartbeat.map.counter >= state.floor && !(map !== null && sameMap(peer.heartbeat.map, map.id)),
@@ -39,10 +39,10 @@ export function propose(turn: Turn): void {
     proposer: state.self.host,
     parameters: configuration.digest,
     rules: configuration.cluster.rules,
-    members: candidates.map((life) => {
-      const peer = life.host === state.self.host ? null : peerOf(state, life)!;
+    members: candidates.map((lifecycle) => {
+      const peer = lifecycle.host === state.self.host ? null : peerOf(state, lifecycle)!;
       return {
-        ...life,
+        ...lifecycle,
         reports: reportsFor(
           configuration,
           peer === null ? own : peer.heartbeat.rules,
@@ -148,7 +148,7 @@ export function follow(turn: Turn): void {
   // The lowest host adopts only what it proposed itself.
   if (!wantsIn(state) || state.candidates[0]?.host === state.self.host) return;
   const having = state.candidates
-    .flatMap((life) => (life.host === state.self.host ? [] : [peerOf(state, life)!]))
+    .flatMap((lifecycle) => (lifecycle.host === state.self.host ? [] : [peerOf(state, lifecycle)!]))
     .filter(({ heartbeat }) => heartbeat.map.proposer !== 0 && heartbeat.map.counter > state.floor)
     // From the proposer if it still has it, as others may be on their way to another one.
     .sort(

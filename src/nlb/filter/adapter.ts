@@ -88,7 +88,7 @@ export class ClusterAdapter {
         }
         const now = table.link(name)?.isUp ?? false;
         if (now !== isUp) onLink((isUp = now));
-        adapter.#look();
+        adapter.#check();
       });
       return adapter;
     } catch (error) {
@@ -137,7 +137,7 @@ export class ClusterAdapter {
   apply(plan: AdapterPlan): void {
     if (this.#plan !== null && JSON.stringify(this.#plan) === JSON.stringify(plan)) return;
     this.#plan = plan;
-    this.#look();
+    this.#check();
   }
 
   /** Virtual addresses that the adapter has now. */
@@ -165,7 +165,7 @@ export class ClusterAdapter {
   }
 
   /** One change after the other; asked while one is on its way, it looks again afterwards. */
-  #look(): void {
+  #check(): void {
     if (this.#isClosed || this.#plan === null) return;
     this.#changing = this.#changing.then(async () => {
       const problems: string[] = [];
@@ -178,14 +178,14 @@ export class ClusterAdapter {
   #settle(problem: string): void {
     if (problem !== "" && problem !== this.#problem) this.#log(`the adapter ${this.name}: ${problem}`);
     this.#problem = problem;
-    if (problem !== "") this.#lookAgain();
+    if (problem !== "") this.#recheck();
   }
 
-  #lookAgain(): void {
+  #recheck(): void {
     if (this.#isClosed) return;
     this.#retry ??= setTimeout(() => {
       this.#retry = null;
-      this.#look();
+      this.#check();
     }, RETRY_MS);
   }
 
@@ -256,10 +256,10 @@ export class ClusterAdapter {
   }
 
   /** A few times in the life of a host: not worth a dialect of netlink. What goes wrong is logged. */
-  async #command(program: string, words: readonly string[]): Promise<void> {
-    const result = await runProgram(program, words, COMMAND_LIMIT_MS).catch((error: NodeJS.ErrnoException) => error);
+  async #command(program: string, args: readonly string[]): Promise<void> {
+    const result = await runProgram(program, args, COMMAND_LIMIT_MS).catch((error: NodeJS.ErrnoException) => error);
     if (result.code === 0 || (!(result instanceof Error) && /File exists|No such/.test(result.errors))) return;
-    this.#log(`${program} ${words.join(" ")}: ${failureOf(result)}`);
+    this.#log(`${program} ${args.join(" ")}: ${failureOf(result)}`);
   }
 
   #setGroup(group: string | null, interfaceAddress: string | null): void {
@@ -294,7 +294,7 @@ export class ClusterAdapter {
     this.#group = null;
     if (problem !== this.#groupProblem) this.#log(problem);
     this.#groupProblem = problem;
-    this.#lookAgain();
+    this.#recheck();
   }
 
   get #announcePath(): string {

@@ -4,8 +4,8 @@ import type { AffinityEntry } from "./contract.ts";
 
 /** Parses nftables listings. Pure. */
 
-/** The life kept by `lifeText`; null = none. */
-export function parseLife(text: string): number | null {
+/** The life kept by `incarnationText`; null = none. */
+export function parseIncarnation(text: string): number | null {
   const address = /elements = \{ (\S+) \}/.exec(text)?.[1];
   if (address === undefined) return null;
   return addressBytes(address)

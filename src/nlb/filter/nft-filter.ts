@@ -5,9 +5,9 @@ import type { Nftables } from "../../network/nftables.ts";
 import type { FilterLeftover, FilterPlan, LeaseOrder } from "../core/filter-contract.ts";
 import type { AffinityEntry, KernelFilter, TakenCounts } from "./contract.ts";
 import type { Delivery } from "./delivery.ts";
-import { parseAffinity, parseCounters, parseLife } from "./listing.ts";
+import { parseAffinity, parseCounters, parseIncarnation } from "./listing.ts";
 import type { Ruleset } from "./ruleset.ts";
-import { LEASE_FAMILY, filterTable, installText, lifeText, removeText, rulesetOf } from "./ruleset.ts";
+import { LEASE_FAMILY, filterTable, installText, incarnationText, removeText, rulesetOf } from "./ruleset.ts";
 
 const NOTHING: Ruleset = { chains: new Map(), kept: new Map() };
 /** Elements in one statement: a longer one is slow to read for the library. */
@@ -46,7 +46,9 @@ export class NftFilter implements KernelFilter {
   }
 
   leftover(): FilterLeftover {
-    return { incarnation: this.#isThere() ? parseLife(this.#nftables.run(`list set inet ${this.#table} life`)) : null };
+    return {
+      incarnation: this.#isThere() ? parseIncarnation(this.#nftables.run(`list set inet ${this.#table} life`)) : null,
+    };
   }
 
   apply(plan: FilterPlan): void {
@@ -65,18 +67,18 @@ export class NftFilter implements KernelFilter {
     return true;
   }
 
-  #load(plan: FilterPlan, isAnew: boolean): void {
+  #load(plan: FilterPlan, isFresh: boolean): void {
     const masks = plan.operationMode === "windowsUnicast";
     const ruleset = rulesetOf(plan, this.#delivery, (key) => this.#numberOf(key), this.#decides);
-    const change = this.#change(isAnew ? NOTHING : this.#loaded, ruleset);
+    const change = this.#change(isFresh ? NOTHING : this.#loaded, ruleset);
     // An empty change makes no kernel call, so it would not reveal missing tables.
     if (change.length === 0 && this.#isGone())
       throw new MusterError("MUSTER_PACKET_FILTER", { problem: `the tables ${this.#table} are gone` });
     this.#nftables.run(
-      isAnew
+      isFresh
         ? [
             installText(this.#table, this.#delivery.adapter, masks),
-            lifeText(this.#table, this.#incarnation),
+            incarnationText(this.#table, this.#incarnation),
             ...change,
           ].join("\n")
         : change.join("\n"),

@@ -79,7 +79,7 @@ export function removeText(table: string): string {
 }
 
 /** The life that loaded the rules, kept beside them. */
-export function lifeText(table: string, incarnation: number): string {
+export function incarnationText(table: string, incarnation: number): string {
   const digits = incarnation.toString(16).padStart(16, "0");
   const groups = [0, 4, 8, 12].map((start) => digits.slice(start, start + 4)).join(":");
   return `flush set inet ${table} life\nadd element inet ${table} life { fd00:0:0:0:${groups} }`;

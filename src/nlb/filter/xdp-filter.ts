@@ -117,7 +117,7 @@ export class EngineFilter implements KernelFilter {
       case "arm": {
         // Read before the kernel is updated, so that a pause in between makes it expire earlier.
         const end = endAfter(monotonicNs(), order.lengthMs);
-        this.#look();
+        this.#check();
         this.#tables.lease(order);
         this.#front?.arm(order.slot, end);
         this.#ends.set(order.slot, end);
@@ -265,7 +265,7 @@ export class EngineFilter implements KernelFilter {
   }
 
   /** With every new lease: without its program a host would answer all clients. */
-  #look(): void {
+  #check(): void {
     if (this.#front === null || this.#front.isAttached()) return;
     this.#toTables(this.#front);
     this.#call("nftables", `another program detached the XDP program from ${this.#adapter}`);

@@ -74,7 +74,7 @@ export class XdpFront {
     const object = await loadObject(path);
     try {
       const front = new XdpFront(adapter, object, program);
-      front.#put("nlb_lease", number32(LeasePlace.life), number64(BigInt(incarnation)));
+      front.#put("nlb_lease", number32(LeasePlace.incarnation), number64(BigInt(incarnation)));
       return front;
     } catch (error) {
       bpf().bpf_object__close(object);

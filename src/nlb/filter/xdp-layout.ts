@@ -9,7 +9,7 @@ import type { OpenFlow } from "./xdp-connections.ts";
 
 export const RULES_MAX = 64;
 export const DEFAULT_NUMBER = RULES_MAX;
-export const LeasePlace = { pointed: 8, life: 9 } as const;
+export const LeasePlace = { pointed: 8, incarnation: 9 } as const;
 export const CLIENT_KEY_BYTES = 20;
 
 const PLAN_BYTES = 5_656;

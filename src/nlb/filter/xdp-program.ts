@@ -106,9 +106,12 @@ export class LeftoverProgram {
   }
 
   get incarnation(): number {
-    const life = Buffer.alloc(8);
-    checked("reading the owner of a program", bpf().bpf_map_lookup_elem(this.#lease, number32(LeasePlace.life), life));
-    return Number(readNumber64(life, 0));
+    const incarnation = Buffer.alloc(8);
+    checked(
+      "reading the owner of a program",
+      bpf().bpf_map_lookup_elem(this.#lease, number32(LeasePlace.incarnation), incarnation),
+    );
+    return Number(readNumber64(incarnation, 0));
   }
 
   /** It takes no new clients from now on. */

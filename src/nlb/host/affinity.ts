@@ -67,7 +67,7 @@ export class AffinityExchange {
    * The map may be another one. Clients of a host that is no longer in it belong to any host, but not before that
    * host's lease has run out: until then its kernel may still answer them.
    */
-  look({ map, lease }: Pick<BalancerSnapshot, "map" | "lease">): void {
+  check({ map, lease }: Pick<BalancerSnapshot, "map" | "lease">): void {
     if (map === null) return;
     for (const host of this.#lists.keys()) {
       if (map.members.some((member) => member.host === host)) this.#gone.delete(host);
@@ -103,7 +103,7 @@ export class AffinityExchange {
   async own(): Promise<Lists> {
     const lists: Record<string, readonly AffinityEntry[]> = {};
     for (const rule of this.#rules())
-      lists[rule] = await this.#thread().question<readonly AffinityEntry[]>({ what: "staying", rule });
+      lists[rule] = await this.#thread().query<readonly AffinityEntry[]>({ what: "staying", rule });
     return lists;
   }
 
@@ -125,7 +125,7 @@ export class AffinityExchange {
     const { map, peers, self, lease } = this.#thread().snapshot;
     if (map === null) return;
     // An answer of a host may have come after the map without it.
-    this.look({ map, lease });
+    this.check({ map, lease });
     const members = map.members.filter(({ host }) => host !== self.host).map(({ host }) => host);
     await Promise.all(
       members.map((host) => this.#fetch(host, peers.find((peer) => peer.host === host)?.address ?? null)),

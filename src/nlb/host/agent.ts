@@ -3,7 +3,7 @@ import type { EventName } from "../../model/events.ts";
 import type { Mismatch } from "../core/consistency.ts";
 import { inCanonicalOrder } from "../core/consistency.ts";
 import { whoTakes, whyShare } from "../core/explain.ts";
-import type { Answer, Question } from "../core/explain.ts";
+import type { Answer, ConnectionQuery } from "../core/explain.ts";
 import type { MapId, NlbMap } from "../core/map.ts";
 import type { ClusterParameters, HostId, HostParameters } from "../core/parameters.ts";
 import type { AffinityEntry } from "../filter/contract.ts";
@@ -68,7 +68,7 @@ export class NlbAgent implements NlbFacade {
   readonly #counter: ConnectionCounter;
   readonly #listings: Listings;
   readonly #control: HostControl;
-  readonly #life: BalancerLifecycle;
+  readonly #lifecycle: BalancerLifecycle;
   readonly #configuration: HostConfiguration;
 
   private constructor(options: AgentOptions, file: BalancedHost) {
@@ -78,31 +78,31 @@ export class NlbAgent implements NlbFacade {
     const peers = new Peers(authority, peerToken(key), file.apiPort);
     this.#others = new Others(peers);
     this.#roster = new Roster(hostPaths.others(directory), log);
-    this.#life = new BalancerLifecycle({ directory, log, onEnd, onMessage: (message) => this.#receive(message) });
+    this.#lifecycle = new BalancerLifecycle({ directory, log, onEnd, onMessage: (message) => this.#receive(message) });
     this.#configuration = new HostConfiguration(file, {
       directory,
-      life: this.#life,
+      lifecycle: this.#lifecycle,
       others: this.#others,
       onCluster: (cluster) => {
         this.#probes.use(cluster);
         this.#waiting.use(cluster);
-        this.#tell();
+        this.#report();
       },
       restart: () => this.#restart(),
     });
     this.#probes = new Probes((rule, { isHealthy, capacity }) => {
-      this.#life.thread?.send({ kind: "health", rule, isHealthy, capacity });
-      this.#tell();
+      this.#lifecycle.thread?.send({ kind: "health", rule, isHealthy, capacity });
+      this.#report();
     });
     this.#affinity = new AffinityExchange(
-      () => this.#life.running,
+      () => this.#lifecycle.running,
       peers,
       () => this.configuration.cluster,
       options.log,
     );
     this.#waiting = new WaitingClients({ peers, log: options.log });
     this.#control = new HostControl(
-      () => this.#life.running,
+      () => this.#lifecycle.running,
       this.#others,
       () => this.configuration.cluster,
       options.log,
@@ -110,24 +110,24 @@ export class NlbAgent implements NlbFacade {
     this.#counter = new ConnectionCounter(
       () => this.configuration.cluster,
       () => {
-        const snapshot = this.#life.thread?.snapshot;
+        const snapshot = this.#lifecycle.thread?.snapshot;
         return { isDraining: snapshot?.mode === "draining", map: snapshot?.map?.id.hash ?? null };
       },
-      (count) => this.#life.thread?.send({ kind: "connections", ...count }),
+      (count) => this.#lifecycle.thread?.send({ kind: "connections", ...count }),
       options.log,
     );
     this.#listings = new Listings(this.#others, this.#counter, this.#affinity);
     this.#admission = new Admission(
       options.directory,
       () => this.configuration,
-      () => [this.configuration.host.id, ...this.#life.running.snapshot.peers.map(({ host }) => host)],
+      () => [this.configuration.host.id, ...this.#lifecycle.running.snapshot.peers.map(({ host }) => host)],
     );
   }
 
   /** @throws MusterError MUSTER_NLB_NO_HOST, or the error of the adapter or kernel */
   static async start(options: AgentOptions): Promise<NlbAgent> {
     const agent = new NlbAgent(options, balancedHost(options.directory));
-    await agent.#life.start(agent.configuration);
+    await agent.#lifecycle.start(agent.configuration);
     agent.#probes.repeat();
     agent.#counter.start();
     agent.#probes.use(agent.configuration.cluster);
@@ -143,7 +143,7 @@ export class NlbAgent implements NlbFacade {
     this.#probes.stop();
     this.#affinity.stop();
     await this.#waiting.stop();
-    await this.#life.stop();
+    await this.#lifecycle.stop();
   }
 
   get configuration(): BalancedHost {
@@ -153,7 +153,7 @@ export class NlbAgent implements NlbFacade {
   // ---- looking -----------------------------------------------------------------
 
   async snapshot(): Promise<BalancerSnapshot> {
-    return this.#life.running.question<BalancerSnapshot>({ what: "snapshot" });
+    return this.#lifecycle.running.query<BalancerSnapshot>({ what: "snapshot" });
   }
 
   async status(): Promise<NlbStatus> {
@@ -171,10 +171,10 @@ export class NlbAgent implements NlbFacade {
     );
   }
 
-  async who(question: Question): Promise<Answer> {
+  async who(query: ConnectionQuery): Promise<Answer> {
     const snapshot = await this.snapshot();
     const { cluster, map } = mapOf(snapshot);
-    return whoTakes(question, cluster, map, this.#configuration.dedicated(snapshot));
+    return whoTakes(query, cluster, map, this.#configuration.dedicated(snapshot));
   }
 
   async why(name: string | null): Promise<readonly Explanation[]> {
@@ -284,7 +284,7 @@ export class NlbAgent implements NlbFacade {
     const left = [...silent, ...outcomes.filter(({ problem }) => problem === null)].map(({ host }) => host);
     if (!dryRun && left.length > 0) {
       this.#roster.forget(left);
-      await this.#others.tellThatLeft(peers, left, clusterId);
+      await this.#others.announceDeparture(peers, left, clusterId);
     }
     return { hosts: outcomes, silent };
   }
@@ -295,7 +295,7 @@ export class NlbAgent implements NlbFacade {
 
   async announceLeaving(): Promise<void> {
     const { peers, self } = await this.snapshot();
-    await this.#others.tellThatLeft(peers, [self.host], this.configuration.clusterId);
+    await this.#others.announceDeparture(peers, [self.host], this.configuration.clusterId);
   }
 
   leave(clusterId: string): Promise<void> {
@@ -323,25 +323,25 @@ export class NlbAgent implements NlbFacade {
   /** Another ID of the host is another life, in which nothing drains. */
   async #restart(): Promise<void> {
     this.#control.stop();
-    await this.#life.restart(this.configuration);
+    await this.#lifecycle.restart(this.configuration);
     this.#probes.repeat();
   }
 
   #receive(message: FromBalancer): void {
     switch (message.kind) {
       case "changed":
-        this.#affinity.look(message.snapshot);
-        this.#waiting.look(message.snapshot);
+        this.#affinity.check(message.snapshot);
+        this.#waiting.check(message.snapshot);
         this.#missSilent(message.snapshot);
-        return this.#tell();
+        return this.#report();
       case "ready":
-        return this.#tell();
+        return this.#report();
       case "log":
         return this.#options.log(message.line);
       case "event":
         return this.#note(message.name, message.cause, message.text, message.next);
       case "persist":
-        return this.#life.note(message.mode);
+        return this.#lifecycle.note(message.mode);
       case "fetchMap":
         return void this.#fetchMap(message.address, message.map);
       case "exchangeAffinity":
@@ -358,7 +358,7 @@ export class NlbAgent implements NlbFacade {
     if (address === null) return;
     try {
       const map = await this.#others.map(address, id);
-      if (map !== null) this.#life.thread?.send({ kind: "map", map });
+      if (map !== null) this.#lifecycle.thread?.send({ kind: "map", map });
     } catch (error) {
       // It is asked for again as long as it is wanted.
       this.#options.log(`the map of ${address} cannot be fetched: ${MusterError.from(error).message}`);
@@ -367,7 +367,7 @@ export class NlbAgent implements NlbFacade {
 
   /** A failed host cannot report its own failure, so its peers do. */
   #missSilent(snapshot: BalancerSnapshot): void {
-    for (const { id, name, hasStopped } of this.#roster.look(snapshot, this.#others.names)) {
+    for (const { id, name, hasStopped } of this.#roster.check(snapshot, this.#others.names)) {
       const host = name ?? `host ${id}`;
       if (!hasStopped) this.#note("NlbHostNotHeard", null, `${host} has stopped responding.`, `muster nlb why ${id}`);
     }
@@ -378,7 +378,7 @@ export class NlbAgent implements NlbFacade {
     this.#journal.add(this.configuration.host.id, name, cause, text, next);
   }
 
-  #tell(): void {
+  #report(): void {
     for (const listener of this.#listeners) listener();
   }
 }

@@ -3,7 +3,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { Mode } from "../core/inputs.ts";
 import { BalancerThread } from "./balancer-thread.ts";
 import type { BalancedHost } from "./files.ts";
-import { hostPaths, noteLife, readLife, writeLife } from "./files.ts";
+import { hostPaths, noteIncarnation, readLifecycle, writeLifecycle } from "./files.ts";
 import type { FromBalancer } from "./messages.ts";
 
 /** As the thread of the failover cluster's lease: before every ordinary program, after the kernel's own threads. */
@@ -45,10 +45,10 @@ export class BalancerLifecycle {
   /** @throws MusterError if the adapter or the kernel cannot be used */
   async start({ cluster, host, adapter, heartbeatPort, engine }: BalancedHost): Promise<void> {
     const { directory, onMessage, onEnd } = this.#options;
-    const life = readLife(directory);
+    const lifecycle = readLifecycle(directory);
     // Higher than any before, even if the clock was set back.
-    this.#incarnation = Math.max(Date.now(), life.incarnation + 1);
-    writeLife(directory, { incarnation: this.#incarnation, mode: life.mode });
+    this.#incarnation = Math.max(Date.now(), lifecycle.incarnation + 1);
+    writeLifecycle(directory, { incarnation: this.#incarnation, mode: lifecycle.mode });
     const key = Buffer.from(readFileSync(hostPaths.key(directory), "utf8").trim(), "hex");
     this.#thread = await BalancerThread.start(
       {
@@ -58,7 +58,7 @@ export class BalancerLifecycle {
         key,
         heartbeatPort,
         incarnation: this.#incarnation,
-        persisted: life.mode,
+        persisted: lifecycle.mode,
         engine,
         realTimePriority: REAL_TIME_PRIORITY,
       },
@@ -86,6 +86,6 @@ export class BalancerLifecycle {
 
   /** Keeps what the host is doing for its next start. */
   note(mode: Mode): void {
-    noteLife(this.#options.directory, { incarnation: this.#incarnation, mode }, this.#options.log);
+    noteIncarnation(this.#options.directory, { incarnation: this.#incarnation, mode }, this.#options.log);
   }
 }

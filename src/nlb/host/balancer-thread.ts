@@ -2,7 +2,7 @@ import { Worker } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
 import { HangTimer } from "../../platform/clock.ts";
 import { programUrl } from "../../platform/programs.ts";
-import type { BalancerOptions, BalancerSnapshot, FromBalancer, Question, ToBalancer } from "./messages.ts";
+import type { BalancerOptions, BalancerSnapshot, FromBalancer, BalancerQuery, ToBalancer } from "./messages.ts";
 
 const ANSWER_LIMIT_MS = 10_000;
 const WAITING_MAX = 1_000;
@@ -90,8 +90,8 @@ export class BalancerThread {
   }
 
   /** @throws MusterError MUSTER_TIMEOUT, or MUSTER_INTERNAL with the kernel's error */
-  async question<Result extends object>(question: Question): Promise<Result> {
-    const result = await this.ask<Result | { readonly problem: string }>({ kind: "ask", question });
+  async query<Result extends object>(query: BalancerQuery): Promise<Result> {
+    const result = await this.ask<Result | { readonly problem: string }>({ kind: "ask", query });
     if ("problem" in result) throw new MusterError("MUSTER_INTERNAL", { problem: result.problem });
     return result;
   }

@@ -17,17 +17,17 @@ import { NftFilter } from "../filter/nft-filter.ts";
 import { EngineFilter } from "../filter/xdp-filter.ts";
 import { carryOutStep } from "./carrying-out.ts";
 import { HeartbeatSocket } from "./heartbeat-socket.ts";
-import type { BalancerOptions, FromBalancer, Question, ToBalancer } from "./messages.ts";
+import type { BalancerOptions, FromBalancer, BalancerQuery, ToBalancer } from "./messages.ts";
 import { snapshotOf } from "./snapshot.ts";
 import { tryCommand } from "./trial.ts";
 
 /** Snapshots are for people: no more often than they can look. */
-const TELL_AT_MOST_MS = 100;
+const REPORT_AT_MOST_MS = 100;
 /** Between checks whether another program deleted the filter's tables. */
-const LOOK_EVERY_MS = 1_000;
+const POLL_EVERY_MS = 1_000;
 /** How long a host that stops may take to notify the others, and how often it checks whether it has. */
 const FAREWELL_LIMIT_MS = 200;
-const FAREWELL_LOOK_MS = 2;
+const FAREWELL_POLL_MS = 2;
 
 /**
  * Carries out what the convergence decides: the shell around src/nlb. It runs in a thread of its own, whose main loop
@@ -35,7 +35,7 @@ const FAREWELL_LOOK_MS = 2;
  */
 export class Balancer {
   readonly #options: BalancerOptions;
-  readonly #tell: (message: FromBalancer) => void;
+  readonly #send: (message: FromBalancer) => void;
   readonly #nowMs: () => number;
   readonly #authenticate: Authenticate;
   readonly #adapter: ClusterAdapter;
@@ -46,9 +46,9 @@ export class Balancer {
   #receiver: HeartbeatReceiver;
   #plan: FilterPlan | null = null;
   #timer: NodeJS.Timeout | null = null;
-  #telling: NodeJS.Timeout | null = null;
+  #reportTimer: NodeJS.Timeout | null = null;
   #sent = 0;
-  #lookedAtMs = 0;
+  #checkedAtMs = 0;
   #isAdapterUp: boolean;
   #isStopped = false;
   #stopping: Promise<void> | null = null;
@@ -61,13 +61,13 @@ export class Balancer {
     adapter: ClusterAdapter,
     filter: EngineFilter,
     isLinkUp: boolean,
-    tell: (message: FromBalancer) => void,
+    send: (message: FromBalancer) => void,
     nowMs: () => number,
   ) {
     this.#options = options;
     this.#adapter = adapter;
     this.#filter = filter;
-    this.#tell = tell;
+    this.#send = send;
     this.#nowMs = nowMs;
     const key = createSecretKey(options.key);
     this.#authenticate = (bytes) => createHmac("sha256", key).update(bytes).digest();
@@ -88,14 +88,14 @@ export class Balancer {
       options.heartbeatPort,
       (bytes, from) => this.#receive(bytes, from),
       () => this.#noteLink(),
-      (line) => tell({ kind: "log", line }),
+      (line) => send({ kind: "log", line }),
     );
   }
 
   /** @throws MusterError when the adapter or the kernel cannot be used */
   static async start(
     options: BalancerOptions,
-    tell: (message: FromBalancer) => void,
+    send: (message: FromBalancer) => void,
     nowMs: () => number,
   ): Promise<Balancer> {
     let balancer: Balancer | null = null;
@@ -112,18 +112,18 @@ export class Balancer {
         throw new MusterError("MUSTER_ADDRESS_LOST", { address: options.adapter, problem });
       });
     const adapter = await ClusterAdapter.open(options.adapter, onLink, onReplaced, (line) =>
-      tell({ kind: "log", line }),
+      send({ kind: "log", line }),
     );
     try {
-      const filter = makeFilter(options, adapter, tell);
-      balancer = new Balancer(options, adapter, filter, isLinkUp, tell, nowMs);
+      const filter = makeFilter(options, adapter, send);
+      balancer = new Balancer(options, adapter, filter, isLinkUp, send, nowMs);
     } catch (error) {
       await adapter.close();
       throw error;
     }
     balancer.#input({ kind: "begin" });
     balancer.#useSocket();
-    tell({ kind: "ready", snapshot: balancer.snapshot() });
+    send({ kind: "ready", snapshot: balancer.snapshot() });
     return balancer;
   }
 
@@ -141,11 +141,11 @@ export class Balancer {
         this.#attempt(() => this.#filter.setAway(message.rule, message.entries));
         return;
       case "ask":
-        return this.#tell({ kind: "answer", request: message.request, result: this.#answer(message.question) });
+        return this.#send({ kind: "answer", request: message.request, result: this.#answer(message.query) });
       case "engine":
-        return void this.#filter.use(message.engine).then(() => this.#tellSoon());
+        return void this.#filter.use(message.engine).then(() => this.#reportSoon());
       case "stop":
-        void this.stop().finally(() => this.#tell({ kind: "answer", request: message.request, result: null }));
+        void this.stop().finally(() => this.#send({ kind: "answer", request: message.request, result: null }));
         return;
       default:
         return this.#input(message);
@@ -163,7 +163,7 @@ export class Balancer {
     await this.#farewell();
     this.#isStopped = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
-    if (this.#telling !== null) clearTimeout(this.#telling);
+    if (this.#reportTimer !== null) clearTimeout(this.#reportTimer);
     this.#socket.close();
     // The addresses first: without the filter every packet would be answered.
     await this.#adapter.close();
@@ -178,7 +178,7 @@ export class Balancer {
    */
   async #farewell(): Promise<void> {
     const untilMs = this.#nowMs() + FAREWELL_LIMIT_MS;
-    while (!this.#hasLeft && this.#nowMs() < untilMs) await sleep(FAREWELL_LOOK_MS);
+    while (!this.#hasLeft && this.#nowMs() < untilMs) await sleep(FAREWELL_POLL_MS);
     await Promise.race([this.#lastSent, sleep(FAREWELL_LIMIT_MS)]);
   }
 
@@ -195,12 +195,12 @@ export class Balancer {
     });
   }
 
-  #answer(question: Question): unknown {
+  #answer(query: BalancerQuery): unknown {
     try {
-      if (question.what === "snapshot") return this.snapshot();
-      return question.what === "try"
-        ? tryCommand(this.#state, question.command, this.#nowMs())
-        : this.#filter.staying(question.rule);
+      if (query.what === "snapshot") return this.snapshot();
+      return query.what === "try"
+        ? tryCommand(this.#state, query.command, this.#nowMs())
+        : this.#filter.staying(query.rule);
     } catch (error) {
       return { problem: MusterError.from(error).message };
     }
@@ -255,7 +255,7 @@ export class Balancer {
       input.kind === "health" ||
       input.kind === "command"
     )
-      this.#tellSoon();
+      this.#reportSoon();
   }
 
   /** @returns false = it failed, and what comes after it must not happen */
@@ -279,7 +279,7 @@ export class Balancer {
         return problem === null;
       }
       case "fetchMap":
-        this.#tell({
+        this.#send({
           kind: "fetchMap",
           from: effect.from,
           address: this.#addresses.get(effect.from) ?? null,
@@ -287,20 +287,20 @@ export class Balancer {
         });
         return true;
       case "exchangeAffinity":
-        this.#tell({
+        this.#send({
           kind: "exchangeAffinity",
           map: effect.map,
           from: effect.from.map((host) => ({ host, address: this.#addresses.get(host) ?? null })),
         });
         return true;
       case "persist":
-        this.#tell({ kind: "persist", mode: effect.mode });
+        this.#send({ kind: "persist", mode: effect.mode });
         return true;
       case "answer":
-        this.#tell({ kind: "answer", request: effect.request, result: effect.code });
+        this.#send({ kind: "answer", request: effect.request, result: effect.code });
         return true;
       case "event":
-        this.#tell({ kind: "event", name: effect.name, cause: effect.cause, text: effect.text, next: effect.next });
+        this.#send({ kind: "event", name: effect.name, cause: effect.cause, text: effect.text, next: effect.next });
         return true;
     }
   }
@@ -329,7 +329,7 @@ export class Balancer {
       action();
       return true;
     } catch (error) {
-      this.#tell({ kind: "log", line: MusterError.from(error).message });
+      this.#send({ kind: "log", line: MusterError.from(error).message });
       return false;
     }
   }
@@ -340,7 +340,7 @@ export class Balancer {
     this.#timer = setTimeout(
       () => {
         this.#useSocket();
-        this.#look(this.#nowMs());
+        this.#check(this.#nowMs());
         this.#input({ kind: "tick" });
       },
       Math.max(1, Math.ceil(nextWakeMs(this.#state, nowMs) - nowMs)),
@@ -348,31 +348,31 @@ export class Balancer {
   }
 
   /** A host that was stopped gives the filter no orders, which would reveal that its tables are gone. */
-  #look(nowMs: number): void {
-    if (nowMs - this.#lookedAtMs < LOOK_EVERY_MS) return;
-    this.#lookedAtMs = nowMs;
+  #check(nowMs: number): void {
+    if (nowMs - this.#checkedAtMs < POLL_EVERY_MS) return;
+    this.#checkedAtMs = nowMs;
     this.#attempt(() => this.#filter.repair());
   }
 
-  #tellSoon(): void {
+  #reportSoon(): void {
     if (this.#isStopped) return;
-    this.#telling ??= setTimeout(() => {
-      this.#telling = null;
-      this.#tell({ kind: "changed", snapshot: this.snapshot() });
-    }, TELL_AT_MOST_MS);
+    this.#reportTimer ??= setTimeout(() => {
+      this.#reportTimer = null;
+      this.#send({ kind: "changed", snapshot: this.snapshot() });
+    }, REPORT_AT_MOST_MS);
   }
 }
 
 function makeFilter(
   { incarnation, engine }: BalancerOptions,
   { name, hardwareAddress }: ClusterAdapter,
-  tell: (message: FromBalancer) => void,
+  send: (message: FromBalancer) => void,
 ): EngineFilter {
   return new EngineFilter(
     new NftFilter(new Nftables(), { adapter: name, hardwareAddress }, incarnation),
     name,
     incarnation,
     engine,
-    (line) => tell({ kind: "log", line }),
+    (line) => send({ kind: "log", line }),
   );
 }

@@ -186,8 +186,8 @@ export function movesOf(
     ...(mode === "draining" ? [self.host] : []),
     ...peers.filter(({ heartbeat }) => heartbeat.isDraining).map(({ host }) => host),
   ]);
-  const members = map.members.map((life, place) => ({
-    ...life,
+  const members = map.members.map((lifecycle, place) => ({
+    ...lifecycle,
     reports: rules.map((rule) => {
       const key = keyBefore(before, after, rule);
       const position = former.findIndex((other) => ruleKey(other) === key);
@@ -198,12 +198,12 @@ export function movesOf(
         state: "enabled" as const,
         ...known,
         value:
-          life.host === self.host
+          lifecycle.host === self.host
             ? valueOf(hostRule(own, rule), rule)
-            : valueFrom(known, former[position], rule, life.host),
+            : valueFrom(known, former[position], rule, lifecycle.host),
       };
     }),
-    isDraining: draining.has(life.host),
+    isDraining: draining.has(lifecycle.host),
   }));
   const next = proposeMap({
     counter: map.id.counter + 1,

@@ -19,7 +19,7 @@ interface DryRun {
 
 export interface ConfigurationOptions {
   readonly directory: string;
-  readonly life: BalancerLifecycle;
+  readonly lifecycle: BalancerLifecycle;
   readonly others: Others;
   /** Parameters of the cluster have changed, and count from now on. */
   readonly onCluster: (cluster: ClusterParameters) => void;
@@ -66,7 +66,7 @@ export class HostConfiguration {
         return { before, after, moves, hosts };
       }
       this.#use(after, host);
-      const hosts = await this.#turns.tell(() => Promise.all(others.map((id) => this.#send(snapshot, id, after))));
+      const hosts = await this.#turns.announce(() => Promise.all(others.map((id) => this.#send(snapshot, id, after))));
       return {
         before,
         after,
@@ -87,15 +87,15 @@ export class HostConfiguration {
 
   changeHost(change: HostChange, { dryRun }: DryRun): Promise<HostParameters> {
     return this.#turns.take(async () => {
-      const { life, restart } = this.#options;
+      const { lifecycle, restart } = this.#options;
       const { engine = this.#file.engine, ...parameters } = change;
       const host = changedHost(this.#file.host, parameters, this.#file.cluster);
       if (dryRun) return host;
       const isNew = host.id !== this.#file.host.id;
-      if (engine !== this.#file.engine) life.running.send({ kind: "engine", engine });
+      if (engine !== this.#file.engine) lifecycle.running.send({ kind: "engine", engine });
       this.#keep({ ...this.#file, engine, host });
       if (isNew) await restart();
-      else life.running.send({ kind: "configuration", cluster: this.#file.cluster, host });
+      else lifecycle.running.send({ kind: "configuration", cluster: this.#file.cluster, host });
       return host;
     });
   }
@@ -128,7 +128,7 @@ export class HostConfiguration {
   }
 
   async #snapshot(): Promise<BalancerSnapshot> {
-    return this.#options.life.running.question<BalancerSnapshot>({ what: "snapshot" });
+    return this.#options.lifecycle.running.query<BalancerSnapshot>({ what: "snapshot" });
   }
 
   async #send({ peers }: BalancerSnapshot, host: HostId, cluster: ClusterParameters): Promise<HostOutcome> {
@@ -145,7 +145,7 @@ export class HostConfiguration {
 
   #use(cluster: ClusterParameters, host: HostParameters): void {
     this.#keep({ ...this.#file, cluster, host });
-    this.#options.life.running.send({ kind: "configuration", cluster, host });
+    this.#options.lifecycle.running.send({ kind: "configuration", cluster, host });
     this.#options.onCluster(cluster);
   }
 

@@ -28,7 +28,7 @@ export class ConnectionCounter {
   #timer: NodeJS.Timeout | null = null;
   #isStopped = false;
   #trackingProblem: string | null = null;
-  #said = "";
+  #reported = "";
 
   constructor(
     cluster: () => ClusterParameters,
@@ -60,7 +60,7 @@ export class ConnectionCounter {
   /** @param rule only those of this rule; null = all @throws the error of the system */
   async list(rule: string | null, limit: number): Promise<ConnectionList> {
     const cluster = this.#cluster();
-    const all = await this.#look();
+    const all = await this.#check();
     const wanted = all
       .map((connection) => ({ ...connection, rule: keyOf(connection, cluster) }))
       .filter((connection) => rule === null || connection.rule === rule);
@@ -93,20 +93,20 @@ export class ConnectionCounter {
   async #count(situation: CountingSituation): Promise<void> {
     const startedMs = monotonicMs();
     try {
-      const all = await this.#look();
+      const all = await this.#check();
       if (this.#isStopped) return;
       const cluster = this.#cluster();
       this.#onCount({ open: countByRule(all, cluster), buckets: bucketsByRule(all, cluster) });
-      this.#said = "";
+      this.#reported = "";
     } catch (error) {
       const { message } = error as Error;
-      if (message !== this.#said) this.#log(`open connections cannot be counted: ${message}`);
-      this.#said = message;
+      if (message !== this.#reported) this.#log(`open connections cannot be counted: ${message}`);
+      this.#reported = message;
     }
     this.#pace.counted(situation, startedMs, monotonicMs());
   }
 
-  async #look(): Promise<OpenConnection[]> {
+  async #check(): Promise<OpenConnection[]> {
     const virtual = virtualAddresses(this.#cluster());
     let found = forwarded(parseTracked(await this.#tracked(), virtual, ENDED));
     for (const path of SOCKET_TABLES) found = found.concat(parseSockets(await readKernelTable(path), virtual));

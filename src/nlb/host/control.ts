@@ -85,7 +85,7 @@ export class HostControl {
   }
 
   tries(request: CommandRequest): Promise<Trial> {
-    return this.#thread().question<Trial>({ what: "try", command: commandOf(request) });
+    return this.#thread().query<Trial>({ what: "try", command: commandOf(request) });
   }
 
   /** A host without a map uses the view of one that has a map. */

@@ -1,5 +1,5 @@
 import type { Mismatch } from "../core/consistency.ts";
-import type { Answer, Question } from "../core/explain.ts";
+import type { Answer, ConnectionQuery } from "../core/explain.ts";
 import type { NlbMap } from "../core/map.ts";
 import type { ClusterParameters, HostId, HostParameters, HostRule, PortRule } from "../core/parameters.ts";
 import type { BalancingView, Forecast, NlbEvent } from "../core/views.ts";
@@ -30,7 +30,7 @@ export interface NlbFacade {
   /** Extended affinity of this host: the clients that stay with it, and those that it leaves to others. */
   affinity(limit: number): Promise<AffinityList>;
   /** Which host takes a packet, and why. */
-  who(question: Question): Promise<Answer>;
+  who(connection: ConnectionQuery): Promise<Answer>;
   /**
    * Why a host, or a rule on each host, is as it is.
    *

@@ -48,7 +48,7 @@ export interface ClusterSecrets {
 
 export const hostPaths = {
   configuration: (directory: string) => join(directory, "host.json"),
-  life: (directory: string) => join(directory, "life.json"),
+  lifecycle: (directory: string) => join(directory, "life.json"),
   others: (directory: string) => join(directory, "others.json"),
   key: (directory: string) => join(directory, "key"),
   authority: (directory: string) => join(directory, "authority.pem"),
@@ -92,25 +92,25 @@ export function writeBalancedHost(directory: string, file: BalancedHost): void {
   writeWhole(hostPaths.configuration(directory), `${JSON.stringify(file, null, 2)}\n`);
 }
 
-export function readLife(directory: string): HostLifecycleRecord {
+export function readLifecycle(directory: string): HostLifecycleRecord {
   try {
-    return JSON.parse(readFileSync(hostPaths.life(directory), "utf8")) as HostLifecycleRecord;
+    return JSON.parse(readFileSync(hostPaths.lifecycle(directory), "utf8")) as HostLifecycleRecord;
   } catch {
     return { incarnation: 0, mode: null };
   }
 }
 
 /** @throws the error of the system: a life that is not on the disk must not begin */
-export function writeLife(directory: string, life: HostLifecycleRecord): void {
-  writeWhole(hostPaths.life(directory), JSON.stringify(life));
+export function writeLifecycle(directory: string, lifecycle: HostLifecycleRecord): void {
+  writeWhole(hostPaths.lifecycle(directory), JSON.stringify(lifecycle));
 }
 
 /** The same of a host that serves: a full disk is not a reason to stop serving. */
-export function noteLife(directory: string, life: HostLifecycleRecord, log: (line: string) => void): void {
+export function noteIncarnation(directory: string, lifecycle: HostLifecycleRecord, log: (line: string) => void): void {
   try {
-    writeLife(directory, life);
+    writeLifecycle(directory, lifecycle);
   } catch (error) {
-    log(`the state '${life.mode}' cannot be saved for the next start: ${(error as Error).message}`);
+    log(`the state '${lifecycle.mode}' cannot be saved for the next start: ${(error as Error).message}`);
   }
 }
 

@@ -13,7 +13,7 @@ export interface NlbHealth {
 }
 
 /** Host states as the command line and the console show them. JSON keeps the Windows names. */
-export const HOST_STATE_WORDS: Readonly<Record<HostView["state"], string>> = {
+export const HOST_STATE_LABELS: Readonly<Record<HostView["state"], string>> = {
   converged: "Serving",
   default: "Serving (default host)",
   converging: "Converging",
@@ -35,7 +35,7 @@ function isInMaintenance({ state }: HostView): boolean {
 
 /** Derives health from the displayed status, so that the two always agree. */
 export function nlbHealth({ hosts, rules, map }: NlbStatus): NlbHealth {
-  const isSettling = hosts.some(isOnItsWay);
+  const isSettling = hosts.some(isInTransition);
   const served = rules.filter(({ rule }) => rule.mode !== "disabled");
   const maintenance = hosts.filter(isInMaintenance).flatMap(hostLine);
   const broken = [
@@ -52,14 +52,14 @@ export function nlbHealth({ hosts, rules, map }: NlbStatus): NlbHealth {
 }
 
 /** A transient state is not a fault. */
-function isOnItsWay({ state, reason }: HostView): boolean {
+function isInTransition({ state, reason }: HostView): boolean {
   return state === "converging" && ["none", "listening", "yielded"].includes(reason);
 }
 
 function hostLine(host: HostView): HealthLine[] {
   const { id, state, why } = host;
-  if (why === null || isOnItsWay(host)) return [];
-  const is = HOST_STATE_WORDS[state].toLowerCase();
+  if (why === null || isInTransition(host)) return [];
+  const is = HOST_STATE_LABELS[state].toLowerCase();
   return [{ text: `Host ${nameOf(host)} is ${is}: ${why.text}`, command: why.next ?? `muster nlb why ${id}` }];
 }
 

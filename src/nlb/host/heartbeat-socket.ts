@@ -24,7 +24,7 @@ export class HeartbeatSocket {
   #retry: NodeJS.Timeout | null = null;
   #isOpen = false;
   #sendFailures = 0;
-  #said = "";
+  #reported = "";
 
   /** @param onOpen called when {@link isOpen} has changed */
   constructor(
@@ -54,7 +54,7 @@ export class HeartbeatSocket {
   use(adapter: string, address: string | null, primary: string): void {
     const group = address?.includes(":") === true ? `${GROUP_IPV6}%${adapter}` : groupOf(primary);
     const place = address === null ? null : { address, group, adapter };
-    if (place === null) this.#say(`${adapter} has no address of its own to send them from`);
+    if (place === null) this.#report(`${adapter} has no address of its own to send them from`);
     if (
       JSON.stringify(place) === JSON.stringify(this.#place) &&
       (place === null || this.#socket !== null || this.#retry !== null)
@@ -103,7 +103,7 @@ export class HeartbeatSocket {
         socket.addMembership(place.group, isSix ? `::%${place.adapter}` : place.address);
         socket.setMulticastTTL(HOPS);
         socket.setMulticastLoopback(false);
-        this.#said = "";
+        this.#reported = "";
         this.#sendFailures = 0;
         this.#setOpen(true);
       } catch (error) {
@@ -114,15 +114,15 @@ export class HeartbeatSocket {
 
   #failed(socket: Socket, error: Error): void {
     if (this.#socket !== socket) return;
-    this.#say(error.message);
+    this.#report(error.message);
     this.#shut();
     this.#retry = setTimeout(() => this.#open(), RETRY_MS);
     this.#setOpen(false);
   }
 
-  #say(problem: string): void {
-    if (problem !== this.#said) this.#log(`heartbeats: ${problem}`);
-    this.#said = problem;
+  #report(problem: string): void {
+    if (problem !== this.#reported) this.#log(`heartbeats: ${problem}`);
+    this.#reported = problem;
   }
 
   #setOpen(isOpen: boolean): void {

@@ -2,7 +2,7 @@ import { Nftables } from "../../network/nftables.ts";
 import { ClusterAdapter } from "../filter/adapter.ts";
 import { NftFilter } from "../filter/nft-filter.ts";
 import { EngineFilter } from "../filter/xdp-filter.ts";
-import { readBalancedHost, readLife } from "./files.ts";
+import { readBalancedHost, readLifecycle } from "./files.ts";
 
 /**
  * Removes what a crashed host left in the kernel, where no later incarnation will. Nothing of the host may run.
@@ -13,7 +13,7 @@ import { readBalancedHost, readLife } from "./files.ts";
 export async function clearLeftovers(directory: string, log: (line: string) => void): Promise<boolean> {
   const file = readBalancedHost(directory);
   if (file === null) return false;
-  const { incarnation } = readLife(directory);
+  const { incarnation } = readLifecycle(directory);
   const filter = new EngineFilter(
     new NftFilter(new Nftables(), { adapter: file.adapter, hardwareAddress: "" }, incarnation),
     file.adapter,

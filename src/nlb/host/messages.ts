@@ -42,11 +42,11 @@ export type ToBalancer =
   | { readonly kind: "affinityReady"; readonly map: MapId }
   | { readonly kind: "engine"; readonly engine: FilterEngine }
   /** Answered by `answer` with the same request. */
-  | { readonly kind: "ask"; readonly request: number; readonly question: Question }
+  | { readonly kind: "ask"; readonly request: number; readonly query: BalancerQuery }
   | { readonly kind: "stop"; readonly request: number };
 
 /** `staying` answers {@link AffinityEntry}s; `snapshot` a {@link BalancerSnapshot}; `try` a Trial. */
-export type Question =
+export type BalancerQuery =
   | { readonly what: "snapshot" }
   | { readonly what: "try"; readonly command: Command }
   | { readonly what: "staying"; readonly rule: string };

@@ -81,7 +81,7 @@ export class Others {
   }
 
   /** Best effort: a host that is not notified only continues to list them as missing. */
-  async tellThatLeft(heard: Heard, hosts: readonly HostId[], clusterId: string): Promise<void> {
+  async announceDeparture(heard: Heard, hosts: readonly HostId[], clusterId: string): Promise<void> {
     const rest = heard.filter(({ host }) => !hosts.includes(host));
     await Promise.all(rest.map(({ host }) => this.ask(heard, host, "POST", "/v1/nlb/forget", { clusterId, hosts })));
   }

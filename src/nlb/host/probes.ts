@@ -10,7 +10,7 @@ import type { Health } from "../core/views.ts";
 /** Answers that must agree before a host changes its mind: one lost answer is not an illness. */
 const FAILURES_UNTIL_ILL = 2;
 const OUTPUT_CHARACTERS_MAX = 4_096;
-const WELL: Health = { isHealthy: true, capacity: 100, reason: null };
+const HEALTHY: Health = { isHealthy: true, capacity: 100, reason: null };
 
 /**
  * Checks the applications behind the rules, each at its own pace. A host that is not healthy for a rule drains itself
@@ -37,14 +37,14 @@ export class Probes {
       if (rule !== undefined && textOf(rule) === text) continue;
       stop();
       this.#running.delete(key);
-      this.#tell(key, WELL);
+      this.#report(key, HEALTHY);
     }
     for (const [key, rule] of wanted)
       if (!this.#running.has(key)) this.#running.set(key, { text: textOf(rule), stop: this.#watch(key, rule) });
   }
 
   health(rule: string): Health {
-    return this.#known.get(rule) ?? WELL;
+    return this.#known.get(rule) ?? HEALTHY;
   }
 
   /** Sends the current results to a new balancer, because otherwise only changes are sent. */
@@ -59,11 +59,11 @@ export class Probes {
 
   #watch(key: string, { probe, metric }: PortRule): () => void {
     let failures = 0;
-    let health = WELL;
+    let health = HEALTHY;
     let isOver = false;
     const update = (change: Partial<Health>): void => {
       // Discard a result that arrives after the probe was stopped: no later one would correct it.
-      if (!isOver) this.#tell(key, (health = { ...health, ...change }));
+      if (!isOver) this.#report(key, (health = { ...health, ...change }));
     };
     const stops = [
       probe === null
@@ -88,7 +88,7 @@ export class Probes {
     };
   }
 
-  #tell(key: string, health: Health): void {
+  #report(key: string, health: Health): void {
     const known = this.health(key);
     if (known.isHealthy === health.isHealthy && known.capacity === health.capacity && known.reason === health.reason)
       return;

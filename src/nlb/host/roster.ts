@@ -37,7 +37,7 @@ export class Roster {
   }
 
   /** @returns the hosts that have gone silent since the last check without leaving */
-  look({ peers }: Heard, names: ReadonlyMap<HostId, string>, wallMs = Date.now()): readonly KnownHost[] {
+  check({ peers }: Heard, names: ReadonlyMap<HostId, string>, wallMs = Date.now()): readonly KnownHost[] {
     const hosts = new Map(this.#hosts);
     for (const { host: id, address, incarnation, heartbeat, heardAgoMs } of peers) {
       const known = hosts.get(id);

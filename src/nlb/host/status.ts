@@ -36,12 +36,12 @@ export function statusOf(
       address: null,
       state: snapshot.state,
       reason: snapshot.out.reason,
-      why: isWell(snapshot.state) ? null : { text: snapshot.why.reason, next: snapshot.why.next },
+      why: isHealthy(snapshot.state) ? null : { text: snapshot.why.reason, next: snapshot.why.next },
       heardAgoMs: null,
     }),
     ...snapshot.peers.map(({ host, address, heartbeat, heardAgoMs, isMutual }) => {
       // A heartbeat that does not name this host's incarnation may be a recording.
-      const state = isMutual || !isWell(heartbeat.state) ? heartbeat.state : "converging";
+      const state = isMutual || !isHealthy(heartbeat.state) ? heartbeat.state : "converging";
       // The peer cannot join: the parameters in its heartbeats differ from those of this host's map.
       const differs =
         heartbeat.reason === "none" && map !== null && !members.has(host) && heartbeat.wanted !== map.parameters;
@@ -100,12 +100,12 @@ function silentView(
       heardAgoMs < GONE_AFTER_MS
         ? {
             text:
-              `${what} for ${inWords(heardAgoMs)}. Check its machine and its network: it rejoins when it is back. ` +
+              `${what} for ${asText(heardAgoMs)}. Check its machine and its network: it rejoins when it is back. ` +
               `Only if it is gone for good: muster nlb host remove ${id}.`,
             next: "muster nlb events",
           }
         : {
-            text: `${what} for ${inWords(heardAgoMs)}. Check its machine and its network. If it will not come back:`,
+            text: `${what} for ${asText(heardAgoMs)}. Check its machine and its network. If it will not come back:`,
             next: `muster nlb host remove ${id}`,
           },
     heardAgoMs,
@@ -113,7 +113,7 @@ function silentView(
 }
 
 /** "12 s", "3 min", "2 h" */
-export function inWords(ms: number): string {
+export function asText(ms: number): string {
   const seconds = Math.round(ms / 1_000);
   if (seconds < 120) return `${seconds} s`;
   return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
@@ -121,8 +121,11 @@ export function inWords(ms: number): string {
 
 /** Weights and priorities as hosts report them now: one that changes no owner makes no new map. */
 function valuesNow({ self, reports, wanted, peers }: BalancerSnapshot, place: number): ReadonlyMap<HostId, number> {
-  const said = peers.filter(({ heartbeat }) => heartbeat.wanted === wanted);
-  const all = [[self.host, reports] as const, ...said.map(({ host, heartbeat }) => [host, heartbeat.rules] as const)];
+  const reported = peers.filter(({ heartbeat }) => heartbeat.wanted === wanted);
+  const all = [
+    [self.host, reports] as const,
+    ...reported.map(({ host, heartbeat }) => [host, heartbeat.rules] as const),
+  ];
   return new Map(all.flatMap(([host, { [place]: report }]) => (report === undefined ? [] : [[host, report.value]])));
 }
 
@@ -172,7 +175,7 @@ function share(
   };
 }
 
-function isWell(state: HostState): boolean {
+function isHealthy(state: HostState): boolean {
   return state === "converged" || state === "default";
 }
 

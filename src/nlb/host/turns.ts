@@ -3,7 +3,7 @@ import { MusterError } from "../../model/errors.ts";
 /** Serializes the changes of a host. */
 export class Turns {
   #last: Promise<unknown> = Promise.resolve();
-  #isTelling = false;
+  #isNotifying = false;
 
   take<Result>(action: () => Promise<Result>): Promise<Result> {
     const turn = this.#last.then(action);
@@ -12,12 +12,12 @@ export class Turns {
   }
 
   /** Within a turn: other hosts are notified of a change, and wait for no other one meanwhile. */
-  async tell<Result>(action: () => Promise<Result>): Promise<Result> {
-    this.#isTelling = true;
+  async announce<Result>(action: () => Promise<Result>): Promise<Result> {
+    this.#isNotifying = true;
     try {
       return await action();
     } finally {
-      this.#isTelling = false;
+      this.#isNotifying = false;
     }
   }
 
@@ -28,7 +28,7 @@ export class Turns {
    * @throws MusterError MUSTER_BUSY
    */
   async takeFromOther<Result>(action: () => Promise<Result>): Promise<Result> {
-    if (this.#isTelling)
+    if (this.#isNotifying)
       throw new MusterError("MUSTER_BUSY", {
         what: "The list of changes that are being sent to other hosts",
         limit: 1,

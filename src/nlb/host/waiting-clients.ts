@@ -41,8 +41,8 @@ export class WaitingClients {
   constructor(options: WaitingClientsOptions) {
     this.#options = options;
     this.#thread = new ConnectionsThread({
-      tells: "still",
-      send: (datagram) => this.#tell(datagram),
+      reports: "still",
+      send: (datagram) => this.#send(datagram),
       onFreed: (host, connections) =>
         options.log(`clients of host ${host} were notified that it is gone (connections: ${connections})`),
       log: options.log,
@@ -50,7 +50,7 @@ export class WaitingClients {
   }
 
   use(cluster: ClusterParameters): void {
-    this.#thread.tell({ kind: "own", addresses: virtualAddresses(cluster) });
+    this.#thread.send({ kind: "own", addresses: virtualAddresses(cluster) });
   }
 
   async stop(): Promise<void> {
@@ -67,7 +67,7 @@ export class WaitingClients {
   }
 
   /** The map may be another one. */
-  look(seen: Seen): void {
+  check(seen: Seen): void {
     this.#seen = seen;
     for (const { host, address } of seen.peers) if (address !== null) this.#addresses.set(host, address);
     for (const host of this.#known.keys()) {
@@ -83,25 +83,25 @@ export class WaitingClients {
   #lose(host: HostId, holdMs: number): void {
     const lost: Lost = { sinceMs: monotonicMs(), timer: null };
     this.#lost.set(host, lost);
-    const look = (afterMs: number): void => {
+    const check = (afterMs: number): void => {
       // While its lease may still be open there is time to ask it.
       const answered = this.#answers(host, afterMs);
       lost.timer = setTimeout(() => {
         void answered.then((isAnswered) => {
           if (this.#lost.get(host) !== lost) return;
-          if (isAnswered || this.#seen?.lease.isOpen !== true) look(ASK_AGAIN_MS);
+          if (isAnswered || this.#seen?.lease.isOpen !== true) check(ASK_AGAIN_MS);
           else this.#free(host);
         });
       }, afterMs);
     };
-    look(holdMs);
+    check(holdMs);
   }
 
   #free(host: HostId): void {
     const records = this.#known.get(host)?.take(null) ?? Buffer.alloc(0);
     this.#known.delete(host);
     this.#lost.delete(host);
-    if (records.length >= RECORD_BYTES) this.#thread.tell({ kind: "reset", host: String(host), records });
+    if (records.length >= RECORD_BYTES) this.#thread.send({ kind: "reset", host: String(host), records });
   }
 
   async #answers(host: HostId, limitMs: number): Promise<boolean> {
@@ -115,7 +115,7 @@ export class WaitingClients {
     return Promise.race([answer, silence]);
   }
 
-  #tell(datagram: Uint8Array): void {
+  #send(datagram: Uint8Array): void {
     const { self, map } = this.#seen ?? { self: null, map: null };
     if (self === null || map === null) return;
     const others = map.members

@@ -12,16 +12,16 @@ import type { BalancerOptions, FromBalancer, ToBalancer } from "./messages.ts";
 
 const port = parentPort!;
 const options = workerData as BalancerOptions;
-const tell = (message: FromBalancer): void => port.postMessage(message);
+const send = (message: FromBalancer): void => port.postMessage(message);
 
 try {
   if (options.realTimePriority !== null)
     for (const problem of becomeRealTime(options.realTimePriority).problems)
-      tell({ kind: "log", line: `${problem}. On a busy machine, the lease may expire for a moment` });
-  const balancer = await Balancer.start(options, tell, monotonicMs);
+      send({ kind: "log", line: `${problem}. On a busy machine, the lease may expire for a moment` });
+  const balancer = await Balancer.start(options, send, monotonicMs);
   port.on("message", (message: ToBalancer) => balancer.handle(message));
 } catch (error) {
   // The other side makes an error of it again.
-  tell({ kind: "failed", error: MusterError.from(error).toBody() });
+  send({ kind: "failed", error: MusterError.from(error).toBody() });
   port.close();
 }

@@ -157,8 +157,8 @@ function aboutProperty(one: CimProperty): string[] {
   ];
 }
 
-function aboutTyped({ about, words, type, refersTo }: CimTyped): string[] {
-  const entries = Object.entries(words ?? {});
+function aboutTyped({ about, words: choices, type, refersTo }: CimTyped): string[] {
+  const entries = Object.entries(choices ?? {});
   const numbers = entries.map(([, number]) => String(number));
   return [
     textQualifier("Description", about),
@@ -189,8 +189,8 @@ function methodXml(method: CimMethod, qualifiers: (...all: string[]) => string):
 function parameterXml(one: CimParameter, qualifiers: (...all: string[]) => string): string {
   const element = one.isArray === true ? "PARAMETER.ARRAY" : "PARAMETER";
   const inside = qualifiers(
-    one.way === "out" ? "" : flagQualifier("In"),
-    one.way === "in" ? "" : flagQualifier("Out"),
+    one.direction === "out" ? "" : flagQualifier("In"),
+    one.direction === "in" ? "" : flagQualifier("Out"),
     one.isNeeded === true ? flagQualifier("Required") : "",
     ...aboutTyped(one),
   );

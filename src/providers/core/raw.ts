@@ -49,9 +49,9 @@ function readText(typed: CimTyped, text: string): string | number | boolean {
   return value >= minimum && value <= maximum ? value : refuse(typed, text);
 }
 
-function refuse({ name, type, words }: CimTyped, raw: unknown): never {
+function refuse({ name, type, words: choices }: CimTyped, raw: unknown): never {
   const [minimum, maximum] = LIMITS[type] ?? [];
-  const known = Object.keys(words ?? {});
+  const known = Object.keys(choices ?? {});
   const range =
     minimum === undefined
       ? { boolean: "true or false", string: "a text" }[type as string]
@@ -93,7 +93,7 @@ export function readArguments(
   parameters: readonly CimParameter[],
   raws: ReadonlyMap<string, Raw>,
 ): Given {
-  const known = parameters.filter(({ way }) => way !== "out");
+  const known = parameters.filter(({ direction }) => direction !== "out");
   const given: Record<string, CimValue> = {};
   for (const [name, raw] of raws) {
     const parameter = parameters.find((one) => sameName(one.name, name));
@@ -103,9 +103,9 @@ export function readArguments(
         object: `method ${method}`,
         known: names(known),
       });
-    if (parameter.way === "out" || raw === null) continue;
+    if (parameter.direction === "out" || raw === null) continue;
     const isEmpty = Array.isArray(raw) ? raw.includes("") : raw === "";
-    if (isEmpty && parameter.way === "in") throw new MusterError("MUSTER_CIM_EMPTY", { field: parameter.name });
+    if (isEmpty && parameter.direction === "in") throw new MusterError("MUSTER_CIM_EMPTY", { field: parameter.name });
     if (!isEmpty) given[parameter.name] = readValue(parameter, raw);
   }
   const missing = known.find(({ name, isNeeded }) => isNeeded === true && given[name] === undefined);

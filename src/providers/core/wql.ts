@@ -158,8 +158,8 @@ class Parser {
     if (token === undefined) throw misread("a value is missing at the end");
     if (token.kind === "text") return token.text;
     if (token.kind === "number") return Number(token.text);
-    const words: Readonly<Record<string, Literal>> = { true: true, false: false, null: null };
-    const value = token.kind === "word" ? words[token.text.toLowerCase()] : undefined;
+    const choices: Readonly<Record<string, Literal>> = { true: true, false: false, null: null };
+    const value = token.kind === "word" ? choices[token.text.toLowerCase()] : undefined;
     if (value === undefined) throw misread(`'${token.text}' is not a value; strings must be quoted`);
     return value;
   }
@@ -215,11 +215,11 @@ function compared(name: string, operator: Operator, literal: Literal): Test {
 }
 
 /** Texts are compared in any case, and numbers may stand in quotes or have their word. */
-function meant({ type, words }: CimProperty, literal: Literal): Literal {
+function meant({ type, words: choices }: CimProperty, literal: Literal): Literal {
   if (literal === null) return null;
   if (type === "string") return String(literal).toLowerCase();
   if (type === "boolean") return typeof literal === "string" ? literal.toLowerCase() === "true" : Boolean(literal);
-  const word = Object.entries(words ?? {}).find(([one]) => one.toLowerCase() === String(literal).toLowerCase());
+  const word = Object.entries(choices ?? {}).find(([one]) => one.toLowerCase() === String(literal).toLowerCase());
   return word?.[1] ?? Number(literal);
 }
 

@@ -62,7 +62,7 @@ export interface CimProperty<View = unknown> extends CimTyped {
 }
 
 export interface CimParameter extends CimTyped {
-  readonly way: "in" | "out" | "inout";
+  readonly direction: "in" | "out" | "inout";
   readonly isNeeded?: true;
 }
 

@@ -16,15 +16,15 @@ type More = Partial<Omit<CimTyped, "name" | "about">>;
 
 /** An argument that the method cannot do without. */
 export function needed(name: string, about: string, more: More = {}): CimParameter {
-  return { name, type: "string", about, way: "in", isNeeded: true, ...more };
+  return { name, type: "string", about, direction: "in", isNeeded: true, ...more };
 }
 
 export function optional(name: string, about: string, more: More = {}): CimParameter {
-  return { name, type: "string", about, way: "in", ...more };
+  return { name, type: "string", about, direction: "in", ...more };
 }
 
 export function output(name: string, about: string, more: More = {}): CimParameter {
-  return { name, type: "string", about, way: "out", ...more };
+  return { name, type: "string", about, direction: "out", ...more };
 }
 
 export const timeOut = optional("TimeOut", "How many seconds to wait until it is done; without it, return at once.", {

@@ -16,7 +16,7 @@ import { faultFrom, notUnderstood } from "./faults.ts";
 import type { Answer } from "./faults.ts";
 import { NAMESPACES, readResourceUri } from "./names.ts";
 
-interface Said {
+interface Content {
   readonly body: string;
   /** More of the header. */
   readonly header?: string;
@@ -74,7 +74,7 @@ function headersFor({ message, newId }: Asked): Readonly<Record<string, string>>
   };
 }
 
-type Operation = (asked: Asked) => Promise<Said>;
+type Operation = (asked: Asked) => Promise<Content>;
 
 const operations: Readonly<Record<string, Operation>> = {
   [`${NAMESPACES.wxf}/Get`]: async (asked) => {
@@ -119,7 +119,7 @@ function operationOf({ action, resourceUri }: Message): Operation {
   return async (asked) => invoke(asked, action.slice(at + 1));
 }
 
-async function invoke(asked: Asked, name: string): Promise<Said> {
+async function invoke(asked: Asked, name: string): Promise<Content> {
   const { provider, namespace, message, className, naming } = asked;
   const given = message.body === null ? new Map() : readValues(message.body);
   const path = { className, keys: message.selectors };
@@ -141,7 +141,7 @@ function bodyOf({ body }: Message): XmlElement {
 }
 
 /** The object, or the one property that it is about. */
-function show({ message, naming }: Asked, found: CimObject): Said {
+function show({ message, naming }: Asked, found: CimObject): Content {
   if (message.fragment === null) return { body: objectXml(found, naming, null) };
   const [name = "", isText] = message.fragment.split("/");
   const property = propertyNamed(found.of, name.replace(/^\w+:/, ""));

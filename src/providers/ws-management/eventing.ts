@@ -13,7 +13,7 @@ import type { Subscription } from "./lists.ts";
 
 /** Events as they happen: the client subscribes, and then pulls again and again. Nothing is sent by itself. */
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_EVERY_MS = 1_000;
 /** An answer comes before a client, or something between, gives up. */
 const PATIENCE_DEFAULT_S = 20;
 const PATIENCE_MAX_S = 60;
@@ -79,7 +79,7 @@ export async function heard(asked: Asked, id: string, subscription: Subscription
         "</wsen:Items></wsen:PullResponse>"
       );
     if (nowMs() >= untilMs) throw new MusterError("MUSTER_CIM_NOTHING_NEW", { seconds });
-    await sleepMs(LOOK_EVERY_MS);
+    await sleepMs(POLL_EVERY_MS);
     // The subscription was cancelled in the meantime.
     if (!lists.has(id)) throw new MusterError("MUSTER_CIM_CONTEXT", { seconds: LIST_LASTS_MS / 1_000 });
   }

@@ -90,6 +90,12 @@ export async function remove(...removal: Removal): Promise<void> {
 }
 
 export function remedyOf(owner: string): Remedy {
-  const words = ["-ec", REMOVALS, "sh", "server", owner];
-  return { command: "/bin/sh", words, environment: { PATH: TOOL_PATH }, limitMs: REMOVE_LIMIT_MS, goodCodes: [0] };
+  const args = ["-ec", REMOVALS, "sh", "server", owner];
+  return {
+    command: "/bin/sh",
+    words: args,
+    environment: { PATH: TOOL_PATH },
+    limitMs: REMOVE_LIMIT_MS,
+    goodCodes: [0],
+  };
 }

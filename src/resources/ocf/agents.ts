@@ -7,7 +7,7 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { printable } from "../../model/untrusted.ts";
 import { findExecutable } from "../../platform/executables.ts";
 import { killGroup, runProgram } from "../../platform/run.ts";
-import { OCF_ROOT, QUESTION, environmentOf } from "./environment.ts";
+import { OCF_ROOT, QUERY_INSTANCE, environmentOf } from "./environment.ts";
 import type { Answer } from "./judgement.ts";
 
 /** The agents of this machine: which there are, and questions that change nothing. */
@@ -62,7 +62,7 @@ export async function ask(
   values: PropertyBag,
   limitMs: number,
 ): Promise<{ readonly answer: Answer | null; readonly output: string }> {
-  const call = { name, instance: QUESTION, values, intervalMs: 0, checkLevel: 0, limitMs };
+  const call = { name, instance: QUERY_INSTANCE, values, intervalMs: 0, checkLevel: 0, limitMs };
   let leader: number | undefined;
   const result = await runProgram(agentPath(name), [action], limitMs, {
     directory: "/",

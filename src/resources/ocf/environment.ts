@@ -13,7 +13,7 @@ export const PATH = SYSTEM_PATH;
 const SHARE = 2 / 3;
 
 /** Instead of the name of a resource, when there is none. */
-export const QUESTION = "muster-question";
+export const QUERY_INSTANCE = "muster-question";
 
 export interface AgentCall {
   readonly name: AgentName;

@@ -19,7 +19,7 @@ import {
   judgeEnd,
   judgeStart,
   judgeStop,
-  say,
+  describeAnswer,
   STOPPED_CODES,
 } from "./judgement.ts";
 import type { Answer } from "./judgement.ts";
@@ -114,7 +114,7 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
       const limitMs = numberPropertyOf(resourceProperties, context.resource.properties, "PendingTimeout");
       // Otherwise DeadlockTimeout would abort a start for which PendingTimeout allows more.
       const waits = setInterval(() => context.stillWaiting("the start of the agent has not returned"), WAITS_MS);
-      const starting = tell(context, name, service, { action: "start", limitMs, isLimited: true });
+      const starting = callAgent(context, name, service, { action: "start", limitMs, isLimited: true });
       const answer = await starting.finally(() => clearInterval(waits));
       service.wasRefused = isRefusal(answer);
       const problem = judgeStart(answer);
@@ -138,16 +138,16 @@ export function agentType(record: ResourceTypeRecord): ResourceType | undefined 
 async function stopUnmanagedCopy(context: ResourceContext, name: AgentName, service: Service): Promise<void> {
   // Clients of a role that comes from another node do not wait for a probe. An address or a mount has no processes.
   if ((context.isHandover && !context.isRestart) || hasNoProcesses(name)) return;
-  const probe = await tell(context, name, service, { action: "monitor", limitMs: PROBE_LIMIT_MS, isProbe: true });
+  const probe = await callAgent(context, name, service, { action: "monitor", limitMs: PROBE_LIMIT_MS, isProbe: true });
   if (probe?.code !== 0) return;
   context.log("the agent reports that it is already running, and the cluster did not start it. It is restarted");
-  const problem = judgeStop(await tellToStop(context, name, service));
+  const problem = judgeStop(await requestStop(context, name, service));
   if (problem !== null) context.log(`it could not be stopped, and is adopted as it runs: ${problem}`);
 }
 
 async function check(context: ResourceContext, name: AgentName, service: Service): Promise<Health> {
   const limitMs = Number(context.values[AgentProperty.CheckTimeout]);
-  const answer = await tell(context, name, service, { action: "monitor", limitMs });
+  const answer = await callAgent(context, name, service, { action: "monitor", limitMs });
   const processes = service.mains.evidence();
   const { problem, doubt } = judgeCheck(answer, { processes, wasSilent: service.isSilent });
   service.isSilent = isSilent(answer);
@@ -165,12 +165,12 @@ async function check(context: ResourceContext, name: AgentName, service: Service
   return true;
 }
 
-async function tellToStop(context: ResourceContext, name: AgentName, service: Service): Promise<Answer | null> {
+async function requestStop(context: ResourceContext, name: AgentName, service: Service): Promise<Answer | null> {
   const limitMs = Number(context.values[AgentProperty.StopTimeout]);
   // The time is bounded by StopTimeout, which may be longer than PendingTimeout.
   const progress = setInterval(() => context.progress(), 1_000);
   try {
-    return await tell(context, name, service, { action: "stop", limitMs });
+    return await callAgent(context, name, service, { action: "stop", limitMs });
   } finally {
     clearInterval(progress);
   }
@@ -178,9 +178,9 @@ async function tellToStop(context: ResourceContext, name: AgentName, service: Se
 
 async function stop(context: ResourceContext, name: AgentName, service: Service): Promise<void> {
   const limitMs = Number(context.values[AgentProperty.StopTimeout]);
-  service.stopped = await tellToStop(context, name, service);
+  service.stopped = await requestStop(context, name, service);
   if (service.stopped === null) throw new LimitExceededError("it did not stop", "StopTimeout", limitMs);
-  if (judgeStop(service.stopped) !== null) throw new Error(say(service.stopped));
+  if (judgeStop(service.stopped) !== null) throw new Error(describeAnswer(service.stopped));
   const left = await service.mains.settled();
   if (left === 0) return;
   // A second stop makes the agent clear its state about them.
@@ -194,7 +194,7 @@ async function clear(context: ResourceContext, name: AgentName, service: Service
   const { wasRefused } = service;
   let { stopped } = service;
   // Once more without its processes: they may have been in the way.
-  if (stopped?.code !== 0) stopped = await tell(context, name, service, { action: "stop", limitMs });
+  if (stopped?.code !== 0) stopped = await callAgent(context, name, service, { action: "stop", limitMs });
   const traces = tracesOf(
     name,
     service.parameters,
@@ -202,7 +202,9 @@ async function clear(context: ResourceContext, name: AgentName, service: Service
     await withoutAddress(context, name, service),
   );
   const isDoubtful = stopped?.code !== 0 && !service.mains.exist;
-  const asked = isDoubtful ? await tell(context, name, service, { action: "monitor", limitMs, isProbe: true }) : null;
+  const asked = isDoubtful
+    ? await callAgent(context, name, service, { action: "monitor", limitMs, isProbe: true })
+    : null;
   const problem = judgeEnd({ traces, stop: stopped, check: asked, wasProcesses: service.mains.exist, wasRefused });
   service.stopped = null;
   if (problem === null) context.noteRemainder(null);
@@ -230,18 +232,18 @@ async function withoutAddress(
 ): Promise<readonly Held[]> {
   const address = addressOf(name, parameters);
   if (address === null) return [];
-  const look = async (): Promise<readonly Held[]> => {
+  const poll = async (): Promise<readonly Held[]> => {
     const child = context.spawn("ip", ["-o", "address", "show"], { ...ASIDE, capture: true });
     await child.exited;
     return heldIn(await child.output(), address);
   };
-  const left = await look();
+  const left = await poll();
   if (left.length === 0) return [];
   for (const held of left) {
     context.log(`the agent left the address ${held.address} on ${held.adapter}; it is removed`);
     await context.spawn("ip", ["address", "del", held.address, "dev", held.adapter], ASIDE).exited;
   }
-  return look();
+  return poll();
 }
 
 /**
@@ -249,7 +251,7 @@ async function withoutAddress(
  *
  * @returns null when it did not answer in time; it is killed then
  */
-async function tell(
+async function callAgent(
   context: ResourceContext,
   name: AgentName,
   { parameters }: Service,

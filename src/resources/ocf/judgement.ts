@@ -30,7 +30,7 @@ const REFUSALS: readonly number[] = [2, 3, 4, NOT_INSTALLED, 6];
 export const STOPPED_CODES: readonly number[] = [0, NOT_INSTALLED];
 
 /** Describes an agent's result, preferring the agent's own message. */
-export function say(answer: Answer | null): string {
+export function describeAnswer(answer: Answer | null): string {
   if (answer === null) return "the agent did not answer in time";
   const { code, signal, reason } = answer;
   const meaning = code === null ? undefined : MEANINGS[code];
@@ -51,12 +51,12 @@ export function isRefusal(answer: Answer | null): boolean {
 /** Whether a start went well. @returns what is wrong; null = nothing */
 export function judgeStart(answer: Answer | null): string | null {
   if (answer?.code === PROMOTED) return "it runs as promoted, which a role cannot be. Set it up without replication";
-  return answer?.code === 0 ? null : say(answer);
+  return answer?.code === 0 ? null : describeAnswer(answer);
 }
 
 /** Whether a stop went well. */
 export function judgeStop(answer: Answer | null): string | null {
-  return STOPPED_CODES.includes(answer?.code ?? -1) ? null : say(answer);
+  return STOPPED_CODES.includes(answer?.code ?? -1) ? null : describeAnswer(answer);
 }
 
 /** Facts about a resource that are independent of its agent. */
@@ -87,7 +87,7 @@ export function judgeCheck(answer: Answer | null, { processes, wasSilent }: Evid
     return { problem: "its processes are gone, although the agent reports that it runs", doubt: null };
   }
   if (processes === "all" && (answer?.code === NOT_RUNNING || (isSilent(answer) && !wasSilent)))
-    return { problem: null, doubt: `${say(answer)}. But all its processes are there, so it is left alone` };
+    return { problem: null, doubt: `${describeAnswer(answer)}. But all its processes are there, so it is left alone` };
   return { problem: judgeStart(answer), doubt: null };
 }
 
@@ -115,5 +115,5 @@ export function judgeEnd({ traces, stop, check, wasProcesses, wasRefused }: Rema
   if (wasProcesses || judgeStop(stop) === null) return null;
   if (wasRefused && isRefusal(stop)) return null;
   if (check?.code === NOT_RUNNING || check?.code === NOT_INSTALLED) return null;
-  return `it could not be stopped: ${say(stop)}`;
+  return `it could not be stopped: ${describeAnswer(stop)}`;
 }

@@ -4,7 +4,7 @@ import { AgentProperty, agentTypeName } from "../../model/agents.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyDefinition } from "../../model/property-definition.ts";
 import { isSecretName } from "../../model/secrets.ts";
-import { QUESTION, waitFor } from "./environment.ts";
+import { QUERY_INSTANCE, waitFor } from "./environment.ts";
 
 /** Turns an agent's `meta-data` into a resource type. Everything that can be checked is. */
 
@@ -70,7 +70,7 @@ function propertyOf(parameter: Record<string, unknown>, obeyed: Readonly<Record<
   const described = text(parameter["name"]);
   const content = nodeOf(parameter["content"]);
   // Defaults with the name of a resource are another one for each.
-  const value = text(content["default"]).includes(QUESTION) ? "" : text(content["default"]);
+  const value = text(content["default"]).includes(QUERY_INSTANCE) ? "" : text(content["default"]);
   const common = {
     name: obeyed[described] ?? described,
     description: sentenceOf(parameter["longdesc"]) || sentenceOf(parameter["shortdesc"]) || "Not described.",
@@ -78,15 +78,15 @@ function propertyOf(parameter: Record<string, unknown>, obeyed: Readonly<Record<
     keepDefault: true,
     ...(isTrue(text(parameter["required"])) ? { required: true } : {}),
   };
-  const words = content["type"] === "boolean" ? wordsLike(value) : null;
-  if (words !== null) return { ...common, type: "string", default: value, oneOf: words };
+  const texts = content["type"] === "boolean" ? spellingsLike(value) : null;
+  if (texts !== null) return { ...common, type: "string", default: value, oneOf: texts };
   if (content["type"] === "integer" && /^\d{1,12}$/.test(value))
     return { ...common, type: "number", default: Number(value), minimum: -1, maximum: NUMBER_MAX };
   return { ...common, type: "string", default: value, ...(isSecretName(common.name) ? { secret: true } : {}) };
 }
 
 /** Agents know few words for yes, and some only the one that they use themselves. */
-function wordsLike(value: string): readonly string[] | null {
+function spellingsLike(value: string): readonly string[] | null {
   const pairs = [
     ["true", "false"],
     ["yes", "no"],
@@ -140,8 +140,8 @@ function isTrue(word: string): boolean {
 /** Descriptions are written in lines, some in several languages. */
 function sentenceOf(value: unknown): string {
   const first: unknown = Array.isArray(value) ? value[0] : value;
-  const words = (typeof first === "object" ? text(nodeOf(first)["text"]) : text(first)).replaceAll(/\s+/g, " ").trim();
-  return words.length <= DESCRIPTION_MAX ? words : `${words.slice(0, DESCRIPTION_MAX - 1).replace(/\s\S*$/, "")} …`;
+  const phrase = (typeof first === "object" ? text(nodeOf(first)["text"]) : text(first)).replaceAll(/\s+/g, " ").trim();
+  return phrase.length <= DESCRIPTION_MAX ? phrase : `${phrase.slice(0, DESCRIPTION_MAX - 1).replace(/\s\S*$/, "")} …`;
 }
 
 function nodeOf(value: unknown): Record<string, unknown> {

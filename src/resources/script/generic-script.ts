@@ -79,9 +79,9 @@ export const genericScript = defineResourceType<Script>({
   async online(context, script) {
     const path = text(context.values, "ScriptFilepath");
     // This only improves the message, so another file system that hangs must not fail the start.
-    const look = (): Promise<string | null> =>
+    const check = (): Promise<string | null> =>
       new Probe().whyNoProgram(path, "/", process.env["PATH"]).catch(() => null);
-    const problem = isModule(path) || !mayRun(path) ? null : await look();
+    const problem = isModule(path) || !mayRun(path) ? null : await check();
     if (problem !== null) throw new Error(problem);
     if (isModule(path)) await load(context, script);
     await mustSucceed(context, script, "Open");
@@ -119,14 +119,14 @@ async function load(context: ResourceContext, script: Script): Promise<void> {
   script.channel = channel;
   script.has = new Set();
   const place = placeOf(context, script.user);
-  const words = [
+  const args = [
     "--disable-warning=ExperimentalWarning",
     programPath("scriptHost"),
     text(context.values, "ScriptFilepath"),
     ...(context.values["Environment"] as readonly string[]),
   ];
   const environment = { ...place.environment, ...(await channel.listen()) };
-  const child = context.spawn(process.execPath, words, { ...place, environment });
+  const child = context.spawn(process.execPath, args, { ...place, environment });
   script.end = child.exited.then(({ code, signal }) => `the process of the script ${describeExit(code, signal)}`);
   void script.end.then((how) => {
     channel.close();

@@ -17,14 +17,14 @@ const socket = connect(process.env[SCRIPT_SOCKET] ?? "");
 // The monitor has gone: so does the role.
 socket.on("error", () => process.exit(1)).on("close", () => process.exit(1));
 
-function say(message: ScriptMessage): void {
+function send(message: ScriptMessage): void {
   socket.write(`${JSON.stringify(message).slice(0, MESSAGE_LENGTH_MAX)}\n`);
 }
 
 /** The object of the same name in Windows' script host; properties last as long as the script is loaded. */
 const resource: Record<string, unknown> = {
   Name: process.env["MUSTER_RESOURCE"] ?? "",
-  LogInformation: (text: unknown) => say({ kind: "log", text: String(text).slice(0, MESSAGE_LENGTH_MAX / 8) }),
+  LogInformation: (text: unknown) => send({ kind: "log", text: String(text).slice(0, MESSAGE_LENGTH_MAX / 8) }),
   AddProperty: (name: string) => void (resource[name] ??= ""),
   RemoveProperty: (name: string) => void delete resource[name],
 };
@@ -40,17 +40,17 @@ try {
     const { id, entry } = JSON.parse(line) as ScriptCall;
     void call(id, entries.get(entry));
   });
-  say({ kind: "hello", key, entries: [...entries.keys()] });
+  send({ kind: "hello", key, entries: [...entries.keys()] });
 } catch (error) {
-  say({ kind: "broken", key, problem: messageOf(error) });
+  send({ kind: "broken", key, problem: messageOf(error) });
 }
 
 async function call(id: number, entry: Entry | undefined): Promise<void> {
   try {
     const value = await entry?.();
-    say({ kind: "returned", id, value: typeof value === "boolean" || typeof value === "number" ? value : null });
+    send({ kind: "returned", id, value: typeof value === "boolean" || typeof value === "number" ? value : null });
   } catch (error) {
-    say({ kind: "threw", id, problem: messageOf(error) });
+    send({ kind: "threw", id, problem: messageOf(error) });
   }
 }
 

@@ -25,7 +25,7 @@ import { isDown, judgeUnit, unitNameOf, unitNameProblem, wasStopped } from "./un
 import { whyNotHere } from "./why-not-here.ts";
 
 const OWN_UNIT = "muster.service";
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** The time allowed for a restart from outside the cluster, such as by a package upgrade. */
 const RESTART_LIMIT_MS = 60_000;
 /** Scripts restart a service with `stop` and `start`. If it is back within this time, it is still the cluster's. */
@@ -119,16 +119,16 @@ export const genericService = defineResourceType<Service>({
     await keepNeedsAtShutdown(context, service, manager, [family.main, ...parts]);
     const { health } = service;
     const isOver = (): boolean => service.hasEnded || service.isStopping;
-    if (health.areWanted) await health.untilWell(startedMs, isOver);
+    if (health.areWanted) await health.untilHealthy(startedMs, isOver);
     else if (service.mainProcess > 0) await untilSettled(service.mainProcess, startedMs, context.signal, isOver);
-    const now = await look(context, service);
+    const now = await check(context, service);
     if (now !== true) throw new Error(reasonOf(now));
   },
 
-  looksAlive: look,
+  looksAlive: check,
 
   async isAlive(context, service) {
-    const health = await look(context, service);
+    const health = await check(context, service);
     if (health !== true) return health;
     const problem = await service.health.problem();
     return problem === null ? true : { reason: `health check: ${problem}` };
@@ -146,7 +146,7 @@ export const genericService = defineResourceType<Service>({
       context.log(`D-Bus does not answer (${String(error)}), so systemctl stops ${service.unit}`);
       await stopWithoutBus(context, units);
     }
-    tellStrays(context, service);
+    reportStrays(context, service);
   },
 
   async terminate(_context, service) {
@@ -179,7 +179,7 @@ async function stopUnits(context: ResourceContext, manager: UnitManager, units: 
     const result = await manager.stop(name);
     if (result !== "done" && result !== "lost") context.log(`systemd reports '${result}' for stopping ${name}`);
     views = await viewAll();
-    if (!views.every(isDown)) await sleepMs(LOOK_MS, context.signal);
+    if (!views.every(isDown)) await sleepMs(POLL_MS, context.signal);
   }
   for (const { name, result } of views)
     if (result === "timeout")
@@ -275,7 +275,7 @@ async function start(
     const result = await manager.start(unit);
     let views = await viewAll();
     while (views.some((view) => judgeUnit(view).kind === "changing") && !context.signal.aborted) {
-      await sleepMs(LOOK_MS, context.signal);
+      await sleepMs(POLL_MS, context.signal);
       views = await viewAll();
     }
     const [main, ...parts] = views as [UnitView, ...UnitView[]];
@@ -340,13 +340,13 @@ async function attach(context: ResourceContext, service: Service): Promise<UnitM
 /** Something has changed: an exit is reported at once, and not at the next poll. */
 async function notice(context: ResourceContext, service: Service): Promise<void> {
   if (!service.isStarted || service.isStopping || service.hasEnded) return;
-  const health = await look(context, service);
+  const health = await check(context, service);
   if (typeof health !== "object" || service.isStopping) return;
   // On hold, the polls report a part that has exited, and notice when it is back.
   if (health.isFinal === true || (service.hasEnded && !context.isOnHold)) context.signalFailure(health);
 }
 
-async function look(context: ResourceContext, service: Service): Promise<Health> {
+async function check(context: ResourceContext, service: Service): Promise<Health> {
   const asked = attach(context, service).then((manager) =>
     Promise.all(unitsOf(service, service.watchedParts).map((unit) => manager.view(unit))),
   );
@@ -388,7 +388,7 @@ async function look(context: ResourceContext, service: Service): Promise<Health>
 function mayComeBack(context: ResourceContext, service: Service): boolean {
   if (service.stoppedSinceMs === null) {
     service.stoppedSinceMs = monotonicMs();
-    setTimeout(() => void notice(context, service), STOP_GRACE_MS + LOOK_MS).unref();
+    setTimeout(() => void notice(context, service), STOP_GRACE_MS + POLL_MS).unref();
   }
   return monotonicMs() - service.stoppedSinceMs < STOP_GRACE_MS;
 }
@@ -396,7 +396,7 @@ function mayComeBack(context: ResourceContext, service: Service): boolean {
 /**
  * Programs that changed their user with `su` are in a session of their own; they are killed with the role all the same.
  */
-function tellStrays({ clusterId, resource, log }: ResourceContext, { lifeline, unit }: Service): void {
+function reportStrays({ clusterId, resource, log }: ResourceContext, { lifeline, unit }: Service): void {
   const strays = findRoleProcesses(clusterId, resource.id).filter(({ processId }) => processId !== lifeline?.processId);
   if (strays.length === 0) return;
   log(`processes that ${unit} left when it stopped are killed: ${strays.map(({ processId }) => processId).join(", ")}`);

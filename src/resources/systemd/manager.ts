@@ -245,9 +245,9 @@ function toView(unit: Record<string, unknown>, service: Record<string, unknown>)
   const names = (...keys: readonly string[]): string[] =>
     keys.flatMap((key) => (unit[key] as string[] | undefined) ?? []).sort();
   const commands = (key: string): UnitCommand[] =>
-    ((service[key] as readonly [string, string[], string[]][] | undefined) ?? []).map(([path, words, flags]) => ({
+    ((service[key] as readonly [string, string[], string[]][] | undefined) ?? []).map(([path, args, flags]) => ({
       path,
-      words,
+      words: args,
       flags,
     }));
   const [, loadError] = (unit["LoadError"] as readonly unknown[] | undefined) ?? [];

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { withinMs } from "../../platform/clock.ts";
-import { MACHINES_SCOPE } from "../../platform/control-group.ts";
+import { VMS_SCOPE } from "../../platform/control-group.ts";
 import { connectSystemd } from "./manager.ts";
 
 const SCOPE_LIMIT_MS = 2_000;
@@ -14,7 +14,7 @@ const SCOPE_LIMIT_MS = 2_000;
  */
 export async function leaveServiceUnit(): Promise<void> {
   if (!/\/muster\.service(\/|$)/m.test(readFileSync("/proc/self/cgroup", "utf8"))) return;
-  const scope = `${MACHINES_SCOPE}${process.pid}.scope`;
+  const scope = `${VMS_SCOPE}${process.pid}.scope`;
   const creating = connectSystemd().then((systemd) =>
     systemd.createScope(scope, process.pid, "Muster's virtual machines"),
   );

@@ -12,7 +12,7 @@ import { isDown } from "./unit-view.ts";
 
 /** File times and the uptime are coarse. */
 const CLOCK_SLACK_MS = 2_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const READ_BYTES = 32;
 
 /** The live process that the PIDFile= of an inactive unit names; null = there is none, or it belongs to a role. */
@@ -38,7 +38,7 @@ export function isCopyRunning({ processId, startTicks }: ProcessCopy): boolean {
 /** Sends SIGTERM, and returns when the process has exited or `signal` aborts. @throws Error if that is not permitted */
 export async function stopCopy(copy: ProcessCopy, signal: AbortSignal): Promise<void> {
   if (isCopyRunning(copy)) process.kill(copy.processId, "SIGTERM");
-  while (isCopyRunning(copy) && !signal.aborted) await sleepMs(LOOK_MS, signal);
+  while (isCopyRunning(copy) && !signal.aborted) await sleepMs(POLL_MS, signal);
 }
 
 function readPidFile(path: string): { processId: number; user: number; writtenMs: number } | null {

@@ -82,10 +82,10 @@ export function whyNoFamily(wanted: string, { main, parts, pulledIn }: UnitFamil
   );
 }
 
-function programsOf({ path, words }: UnitCommand): string[] {
+function programsOf({ path, words: args }: UnitCommand): string[] {
   const program = basename(path);
   if (!WRAPPERS.has(program)) return [program];
   // Only bare names and programs: /var/lib/docker is an argument.
-  const tokens = words.flatMap((word) => word.split(/[\s;&|()`'"]+/));
+  const tokens = args.flatMap((word) => word.split(/[\s;&|()`'"]+/));
   return tokens.map((token) => token.replace(/^\S*\/s?bin\//, ""));
 }

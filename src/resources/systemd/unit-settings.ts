@@ -24,7 +24,7 @@ export function environmentLines(pairs: readonly string[]): string[] {
 /** The unit's commands once more, with more arguments for the last one; that is the service. */
 export function startLines(commands: readonly UnitCommand[], more: readonly string[]): string[] {
   if (more.length === 0 || commands.length === 0) return [];
-  const lines = commands.map(({ path, words: [name = path, ...words], flags }, place) => {
+  const lines = commands.map(({ path, words: [name = path, ...args], flags }, place) => {
     const prefix = flags.map((flag) => PREFIXES[flag] ?? "").join("");
     // The unit's own arguments may name variables. Those that an administrator adds are literal.
     const expands = !flags.includes("no-env-expand");
@@ -32,7 +32,7 @@ export function startLines(commands: readonly UnitCommand[], more: readonly stri
       place < commands.length - 1 ? [] : more.map((word) => (expands ? word.replaceAll("$", "$$$$") : word));
     const called = name === path ? [] : [name];
     const program = `${called.length === 0 ? "" : "@"}${prefix}${path}`;
-    return `ExecStart=${[program, ...[...called, ...words, ...added].map(quoted)].join(" ")}`;
+    return `ExecStart=${[program, ...[...called, ...args, ...added].map(quoted)].join(" ")}`;
   });
   // An empty assignment resets the values from other files.
   return ["ExecStart=", ...lines];

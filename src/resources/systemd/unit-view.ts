@@ -212,6 +212,6 @@ export function besideCluster(
     ...(strays.length === 0 ? [] : [["systemctl", "stop", ...strays]]),
     ...daemons.map((processId) => ["kill", String(processId)]),
   ];
-  const pasted = commands.map((words) => words.join(" ")).join(" && ");
+  const pasted = commands.map((args) => args.join(" ")).join(" && ");
   return { text: `${name} ${facts.join(" and ")}. Leave it to the cluster: ${pasted}`, commands };
 }

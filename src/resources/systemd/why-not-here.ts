@@ -5,7 +5,7 @@ import { claimOf, claimedUnits, hasSystemd, isLifeline } from "../../monitor/pro
 import type { Examining, PrivateValues } from "../../monitor/resource-type.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 import type { Probe } from "../../platform/probe.ts";
-import { about, text, whyNoCommand, whyNoWords, whyPortIsTaken } from "../application-place.ts";
+import { about, text, whyNoCommand, whyNotRunnable, whyPortIsTaken } from "../application-place.ts";
 import type { UnitManager } from "./manager.ts";
 import { connectSystemd } from "./manager.ts";
 import { pidFileCopy } from "./pid-file.ts";
@@ -71,9 +71,9 @@ async function whyUnitFails({ name, commands, needs }: UnitView, place: Examinin
   const { directory, fragment, files } = needs.paths;
   // systemd keeps a deleted unit until it reloads, which the cluster has it do before some starts.
   if (fragment !== "" && (await probe.file(fragment)) === null) return `the unit file of ${name} was deleted`;
-  for (const { path, words, flags } of [...commands, ...needs.hooks]) {
+  for (const { path, words: args, flags } of [...commands, ...needs.hooks]) {
     if (flags.includes("ignore-failure")) continue;
-    const problem = await whyNoWords([path, ...words.slice(1)], place, directory ?? "/", SYSTEM_PATH);
+    const problem = await whyNotRunnable([path, ...args.slice(1)], place, directory ?? "/", SYSTEM_PATH);
     if (problem !== null) return problem;
   }
   for (const file of files) if ((await probe.whyNoFile(file)) !== null) return `there is no file ${file}`;

@@ -1,11 +1,11 @@
-import { rbdDiskOf } from "../../model/machines.ts";
-import type { MachineSpec } from "../../model/machines.ts";
 import type { RbdImage } from "../../model/rbd.ts";
 import { NO_STORAGE, STORAGE_PROBE_MS } from "../../model/storage-outage.ts";
+import { rbdDiskOf } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { attempt, commandFor } from "../../storage/ceph/programs.ts";
 
-/** The machines of a monitor share the newest probe of a pool. It resolves with whether Ceph stayed silent. */
+/** The VMs of a monitor share the newest probe of a pool. It resolves with whether Ceph stayed silent. */
 const probes = new Map<string, Promise<boolean>>();
 
 /** Whether Ceph answers for the images of a guest. QEMU waits for it without a limit, and does not report that. */
@@ -15,7 +15,7 @@ export class CephWatch {
   /** A clause; null = it answers. */
   #problem: string | null = null;
 
-  constructor(context: ResourceContext, { disks }: MachineSpec) {
+  constructor(context: ResourceContext, { disks }: VmSpec) {
     this.#context = context;
     this.#images = disks.filter(({ kind }) => kind === "rbd").map((disk) => rbdDiskOf(disk));
   }

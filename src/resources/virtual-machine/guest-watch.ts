@@ -1,7 +1,7 @@
 import { QEMU_SILENCE_MS } from "../../model/fault-times.ts";
-import { machineSockets, machineValue } from "../../model/machines.ts";
 import { RunningTime } from "../../model/running-time.ts";
 import { printable } from "../../model/untrusted.ts";
+import { vmSockets, vmValue } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { AGENT_DEVICE } from "../../qemu/arguments.ts";
@@ -63,7 +63,7 @@ export class GuestWatch {
 
   static async open(context: ResourceContext, qemu: QemuProcess): Promise<GuestWatch> {
     let hasWarned = false;
-    const agent = await GuestAgent.connect(machineSockets(qemu.spec.uuid).agent, ({ message }) => {
+    const agent = await GuestAgent.connect(vmSockets(qemu.spec.uuid).agent, ({ message }) => {
       if (!hasWarned) context.warn(`${message}. Such answers count as none. Check qemu-guest-agent in the guest`);
       hasWarned = true;
     });
@@ -128,7 +128,7 @@ export class GuestWatch {
         if (this.#isActive) this.#judge(state, mayRetry);
       }
     } catch (error) {
-      // An exit of QEMU is signalled by the machine.
+      // An exit of QEMU is signalled by the VM.
       if (this.#context.storageVerdict !== "wait") this.#fail(await this.#qemu.explain(error));
     } finally {
       this.#isExaminingState = false;
@@ -142,7 +142,7 @@ export class GuestWatch {
     if (state in FAILURES) return this.#fail(FAILURES[state]!);
     if (state === "io-error") return this.#judgeDiskError(isPoll);
     if (state === "shutdown") {
-      if (machineValue(context.values, "ShutdownAction") === 1) return this.#fail("the guest has powered itself off");
+      if (vmValue(context.values, "ShutdownAction") === 1) return this.#fail("the guest has powered itself off");
       this.deactivate();
       context.log("the guest has powered itself off");
       return context.requestOffline();
@@ -199,7 +199,7 @@ export class GuestWatch {
     if (answers !== this.#hasHeartbeat) this.#context.setStatus({ osHeartbeat: answers });
     this.#hasHeartbeat = answers;
     this.#silentSinceMs = unansweredMs === null ? null : (this.#silentSinceMs ?? unansweredMs);
-    const limitMs = Number(machineValue(this.#context.values, "HeartbeatTimeout"));
+    const limitMs = Number(vmValue(this.#context.values, "HeartbeatTimeout"));
     // Measured between two pings, so that one pause of this process cannot fail the guest.
     if (limitMs > 0 && unansweredMs !== null && unansweredMs - this.#silentSinceMs! >= limitMs)
       this.#fail(`the guest agent has not answered for ${limitMs / 1_000} s (HeartbeatTimeout)`);
@@ -207,7 +207,7 @@ export class GuestWatch {
 
   async #checkServices(): Promise<void> {
     this.#wantsServices = false;
-    const units = machineValue(this.#context.values, "MonitoredServices") as readonly string[];
+    const units = vmValue(this.#context.values, "MonitoredServices") as readonly string[];
     let states: string[] = [];
     try {
       if (units.length > 0) {

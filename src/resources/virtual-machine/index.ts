@@ -1,24 +1,24 @@
-import { machineSpecOf, VIRTUAL_MACHINE } from "../../model/machines.ts";
+import { vmSpecOf, VIRTUAL_MACHINE } from "../../model/vms.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
 import { builtIn } from "../built-in.ts";
-import type { Machine } from "./machine.ts";
+import type { Vm } from "./vm.ts";
 
 /** Virtual Machine (Windows: Virtual Machine resource): a guest on QEMU. Its code is loaded at the first use. */
-export const virtualMachine = defineResourceType<Machine>({
+export const virtualMachine = defineResourceType<Vm>({
   ...builtIn(VIRTUAL_MACHINE),
 
-  validate: (values) => void machineSpecOf(values),
-  whyNotHere: async (values, place) => (await import("./why-not-here.ts")).whyNotHere(machineSpecOf(values), place),
+  validate: (values) => void vmSpecOf(values),
+  whyNotHere: async (values, place) => (await import("./why-not-here.ts")).whyNotHere(vmSpecOf(values), place),
 
-  open: async (context) => new (await import("./machine.ts")).Machine(context),
-  online: (_context, machine) => machine.start(),
+  open: async (context) => new (await import("./vm.ts")).Vm(context),
+  online: (_context, vm) => vm.start(),
   migration: {
-    receive: (_context, machine, receiving) => machine.receive(receiving),
-    send: (_context, machine, sending) => machine.send(sending),
-    resume: (_context, machine) => machine.resume(),
+    receive: (_context, vm, receiving) => vm.receive(receiving),
+    send: (_context, vm, sending) => vm.send(sending),
+    resume: (_context, vm) => vm.resume(),
   },
-  looksAlive: (_context, machine) => machine.check(false),
-  isAlive: (_context, machine) => machine.check(true),
-  offline: (_context, machine) => machine.stop(),
-  clear: (_context, machine) => machine.clear(),
+  looksAlive: (_context, vm) => vm.check(false),
+  isAlive: (_context, vm) => vm.check(true),
+  offline: (_context, vm) => vm.stop(),
+  clear: (_context, vm) => vm.clear(),
 });

@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { machineSockets } from "../../model/machines.ts";
-import type { MachineSpec } from "../../model/machines.ts";
+import { vmSockets } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { withinMs } from "../../platform/clock.ts";
@@ -9,12 +9,12 @@ import { SYSTEM_PATH } from "../../platform/executables.ts";
 import { runScript } from "../../platform/run.ts";
 import { qemuArguments, tapName } from "../../qemu/arguments.ts";
 import { QEMU_PROGRAM, qemuCapabilities, qemuPath } from "../../qemu/capabilities.ts";
-import { pinFiles, requireSingleFiles } from "../../qemu/machine-files.ts";
 import { keyFiles } from "../../qemu/migration.ts";
 import type { Pinned, Pins } from "../../qemu/pins.ts";
 import { Qmp } from "../../qemu/qmp.ts";
-import { machineUser } from "./machine-user.ts";
-import type { MachineUser } from "./machine-user.ts";
+import { pinFiles, requireSingleFiles } from "../../qemu/vm-files.ts";
+import { vmUser } from "./vm-user.ts";
+import type { VmUser } from "./vm-user.ts";
 
 /** PendingTimeout normally aborts a start sooner. */
 const START_LIMIT_MS = 600_000;
@@ -27,10 +27,10 @@ export const ERROR_LINE = new RegExp(String.raw`^${QEMU_PROGRAM}: (?:-\w+ \{.*\}
 
 /** One QEMU, in the role's process tree. */
 export class QemuProcess {
-  readonly spec: MachineSpec;
+  readonly spec: VmSpec;
   readonly qmp: Qmp;
   readonly hasKvm: boolean;
-  readonly user: MachineUser;
+  readonly user: VmUser;
   /** Resolves, with a clause, when it has exited. */
   readonly exited: Promise<string>;
   readonly #process: RoleProcess;
@@ -52,21 +52,21 @@ export class QemuProcess {
    */
   static async start(
     context: ResourceContext,
-    spec: MachineSpec,
+    spec: VmSpec,
     incoming: string | null,
     pins: Pins,
   ): Promise<QemuProcess> {
     const [{ version, hasKvm }, user, files] = await Promise.all([
       qemuCapabilities(),
-      machineUser(spec.uuid),
+      vmUser(spec.uuid),
       pinFiles(pins, spec),
     ]);
     const fileOf = (path: string): Pinned => files.get(path)!;
-    const sockets = machineSockets(spec.uuid);
+    const sockets = vmSockets(spec.uuid);
     createRunDirectory(sockets.directory, user);
-    const words = qemuArguments(spec, { name: context.groupName, version, hasKvm, user, fileOf, incoming });
+    const args = qemuArguments(spec, { name: context.groupName, version, hasKvm, user, fileOf, incoming });
     // With this mask only root can connect to the sockets, and so one guest's QEMU cannot control another's.
-    const child = context.spawn("/bin/sh", ["-c", 'umask 077; exec "$0" "$@"', qemuPath(), ...words], {
+    const child = context.spawn("/bin/sh", ["-c", 'umask 077; exec "$0" "$@"', qemuPath(), ...args], {
       main: true,
       isBare: true,
       currentDirectory: "/",
@@ -93,7 +93,7 @@ export class QemuProcess {
 
   /** Stores the key of a migration where QEMU can read it, or with null removes it. @returns the directory */
   setKey(key: string | null): string {
-    const { directory } = machineSockets(this.spec.uuid);
+    const { directory } = vmSockets(this.spec.uuid);
     for (const [name, content] of Object.entries(keyFiles(key ?? ""))) {
       const path = `${directory}/${name}`;
       rmSync(path, { force: true });
@@ -112,12 +112,12 @@ export class QemuProcess {
   }
 }
 
-/** Removes the sockets of a machine whose QEMU has exited. */
-export function removeRunDirectory({ uuid }: MachineSpec): void {
-  rmSync(machineSockets(uuid).directory, { recursive: true, force: true });
+/** Removes the sockets of a VM whose QEMU has exited. */
+export function removeRunDirectory({ uuid }: VmSpec): void {
+  rmSync(vmSockets(uuid).directory, { recursive: true, force: true });
 }
 
-function createRunDirectory(directory: string, { groupId }: MachineUser): void {
+function createRunDirectory(directory: string, { groupId }: VmUser): void {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   chmodSync(dirname(directory), 0o711);
@@ -126,7 +126,7 @@ function createRunDirectory(directory: string, { groupId }: MachineUser): void {
 }
 
 /** The adapters whose tap is down, or not in its bridge although that exists. @throws Error if a tap is gone */
-export function detachedNetworks(spec: MachineSpec): MachineSpec["networks"] {
+export function detachedNetworks(spec: VmSpec): VmSpec["networks"] {
   return spec.networks.filter((network) => {
     const [tap, ports] = [tapName(spec, network), `/sys/class/net/${network.bridge}/brif`];
     const flags = `/sys/class/net/${tap}/flags`;
@@ -137,7 +137,7 @@ export function detachedNetworks(spec: MachineSpec): MachineSpec["networks"] {
 }
 
 /** Adds the taps of a running QEMU to their bridges. @throws Error, as a clause */
-export async function connectTaps(spec: MachineSpec, networks = spec.networks): Promise<void> {
+export async function connectTaps(spec: VmSpec, networks = spec.networks): Promise<void> {
   for (const network of networks) {
     const { bridge, mac } = network;
     // A bridge takes the lowest address and MTU of its ports. Neither may change when a guest arrives.

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
-import { hardwareValues } from "../../model/machine-plans.ts";
-import { machineSpecOf } from "../../model/machines.ts";
-import type { MachineSpec } from "../../model/machines.ts";
+import { hardwareValues } from "../../model/vm-plans.ts";
+import { vmSpecOf } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms.ts";
 
 /**
- * A saved machine is restored with the hardware that its state directory describes. Others may be able to write there,
+ * A saved VM is restored with the hardware that its state directory describes. Others may be able to write there,
  * so the description counts only if the Cluster Database confirms it.
  */
 
@@ -12,7 +12,7 @@ import type { MachineSpec } from "../../model/machines.ts";
 const ZEROS = "0".repeat(20);
 
 /** The memo of the copy that runs: its start generation, and a digest of its hardware as a decimal fraction. */
-export function memoOf(generation: number, spec: MachineSpec): string {
+export function memoOf(generation: number, spec: VmSpec): string {
   return `${generation}.${ZEROS}${digestOf(spec)}`;
 }
 
@@ -21,7 +21,7 @@ export function generationOf(memo: string | null): number {
   return Number.parseInt(memo ?? "0", 10) || 0;
 }
 
-function digestOf(spec: MachineSpec): bigint {
+function digestOf(spec: VmSpec): bigint {
   const values = hardwareValues({ ...spec, stateDirectory: "/" });
   return BigInt(`0x${createHash("sha256").update(JSON.stringify(values)).digest("hex")}`);
 }
@@ -29,12 +29,12 @@ function digestOf(spec: MachineSpec): bigint {
 /**
  * @param claimed what the state directory holds, which may be anything
  * @returns the hardware to restore the guest with
- * @throws Error, as a clause, if the machine has not run with it and it has more than the configured hardware
+ * @throws Error, as a clause, if the VM has not run with it and it has more than the configured hardware
  */
-export function savedHardware(claimed: unknown, configured: MachineSpec, memo: string | null): MachineSpec {
-  let saved: MachineSpec;
+export function savedHardware(claimed: unknown, configured: VmSpec, memo: string | null): VmSpec {
+  let saved: VmSpec;
   try {
-    saved = machineSpecOf(hardwareValues({ ...(claimed as MachineSpec), stateDirectory: configured.stateDirectory }));
+    saved = vmSpecOf(hardwareValues({ ...(claimed as VmSpec), stateDirectory: configured.stateDirectory }));
   } catch (error) {
     throw new Error("the saved state is damaged", { cause: error });
   }
@@ -50,7 +50,7 @@ export function savedHardware(claimed: unknown, configured: MachineSpec, memo: s
 }
 
 /** The properties by which `saved` would get something of the node that `configured` does not. */
-function excessOf(saved: MachineSpec, configured: MachineSpec): string[] {
+function excessOf(saved: VmSpec, configured: VmSpec): string[] {
   const isWithin = (some: readonly object[], all: readonly object[]): boolean =>
     some.every((one) => all.some((other) => JSON.stringify(one) === JSON.stringify(other)));
   const isAllowed = {

@@ -5,55 +5,55 @@ import { chmodSync, chownSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
-import { machineSockets, savedStatePath, uefiVariablesPath } from "../../model/machines.ts";
-import type { MachineSpec } from "../../model/machines.ts";
 import { quoteWord } from "../../model/quote.ts";
+import { vmSockets, savedStatePath, uefiVariablesPath } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 import { UEFI_VARIABLES_TEMPLATE } from "../../qemu/arguments.ts";
 import { connectWithin } from "../../qemu/json-lines.ts";
 import type { Pins } from "../../qemu/pins.ts";
-import type { MachineUser } from "./machine-user.ts";
+import type { VmUser } from "./vm-user.ts";
 
 /**
- * A machine's files: its saved state and its UEFI variables. They may be on a volume that is paused, so only other
+ * A VM's files: its saved state and its UEFI variables. They may be on a volume that is paused, so only other
  * processes touch them. Those that change what a later start finds belong to the role, and are killed with it.
  * Others may be able to write there, so scripts get pinned directories, and follow no link inside them.
  */
 
 /** The metadata stored with the guest's memory. */
 export interface SavedState {
-  /** A MachineSpec, unless the file was edited. */
+  /** A VmSpec, unless the file was edited. */
   readonly spec: unknown;
   /** The start generation of the copy that was saved. */
   readonly generation: number;
 }
 
 const CONNECT_LIMIT_MS = 10_000;
-/** Far more than the hardware of a machine with all slots in use. */
+/** Far more than the hardware of a VM with all slots in use. */
 const RECORD_BYTES_MAX = 256 * 1024;
 /** Stores its input durably. It fails if the name exists, also as a link. */
 const CREATE = "dd bs=1M conv=excl,fsync status=none";
 const ENVIRONMENT = { PATH: SYSTEM_PATH, LC_ALL: "C" };
 
 /** @throws Error that begins with `what` */
-async function shell(context: ResourceContext, what: string, script: string, ...words: string[]): Promise<void> {
+async function shell(context: ResourceContext, what: string, script: string, ...args: string[]): Promise<void> {
   const options = { main: false, capture: true, isBare: true, currentDirectory: "/", environment: ENVIRONMENT };
-  const child = context.spawn("/bin/sh", ["-ec", `umask 077; ${script}`, "sh", ...words], options);
+  const child = context.spawn("/bin/sh", ["-ec", `umask 077; ${script}`, "sh", ...args], options);
   const exit = await child.exited;
   if (exit.code !== 0)
     throw new Error(`${what}: ${(await child.lastLine()) ?? `sh ${describeExit(exit.code, exit.signal)}`}`);
 }
 
-/** Gives a UEFI machine its variables, unless it has them. */
-export async function createVariables(context: ResourceContext, pins: Pins, spec: MachineSpec): Promise<void> {
+/** Gives a UEFI VM its variables, unless it has them. */
+export async function createVariables(context: ResourceContext, pins: Pins, spec: VmSpec): Promise<void> {
   if (spec.firmware !== "uefi") return;
   const script = `[ ! -e "$2" ] && [ ! -L "$2" ] || exit 0
     rm -f "$2.next"; ${CREATE} of="$2.next" < "$3"; mv -T "$2.next" "$2"; sync "$1"`;
   const directory = await pins.directory(spec.stateDirectory!);
-  const words = [directory, uefiVariablesPath(directory), UEFI_VARIABLES_TEMPLATE];
-  await shell(context, "the UEFI variables cannot be created", script, ...words);
+  const args = [directory, uefiVariablesPath(directory), UEFI_VARIABLES_TEMPLATE];
+  await shell(context, "the UEFI variables cannot be created", script, ...args);
 }
 
 /** The advice for a saved state that cannot be used. */
@@ -61,7 +61,7 @@ export function discardAdvice(directory: string): string {
   return `To discard the saved state and boot: rm -r ${quoteWord(savedStatePath(directory))}`;
 }
 
-/** @returns null if the machine is not saved @throws Error unless that is certain */
+/** @returns null if the VM is not saved @throws Error unless that is certain */
 export async function readSavedState(pins: Pins, directory: string): Promise<SavedState | null> {
   const path = savedStatePath(directory);
   if ((await pins.find({ path, isDirectory: true })) === null) return null;
@@ -86,12 +86,12 @@ export async function removeSavedState(context: ResourceContext, pins: Pins, pat
 }
 
 /** The socket through which the guest's memory passes between QEMU and the file. */
-export function memorySocket({ uuid }: MachineSpec): string {
-  return `${machineSockets(uuid).directory}/memory`;
+export function memorySocket({ uuid }: VmSpec): string {
+  return `${vmSockets(uuid).directory}/memory`;
 }
 
 /** Sends the saved memory to a QEMU that listens on {@link memorySocket}. */
-export async function readMemory(context: ResourceContext, pins: Pins, spec: MachineSpec): Promise<void> {
+export async function readMemory(context: ResourceContext, pins: Pins, spec: VmSpec): Promise<void> {
   const memory = await pins.file(`${savedStatePath(spec.stateDirectory!)}/memory`);
   const socket = await connectWithin(memorySocket(spec), CONNECT_LIMIT_MS);
   const child = copier(context, 'exec cat "$1"', memory.path);
@@ -107,7 +107,7 @@ export async function readMemory(context: ResourceContext, pins: Pins, spec: Mac
 export async function writeMemory(
   context: ResourceContext,
   pins: Pins,
-  { spec, user }: { readonly spec: MachineSpec; readonly user: MachineUser },
+  { spec, user }: { readonly spec: VmSpec; readonly user: VmUser },
   send: () => Promise<unknown>,
 ): Promise<void> {
   const unwritable = "StateDirectory cannot be written";
@@ -146,9 +146,9 @@ export async function publishSavedState(context: ResourceContext, pins: Pins, pa
 }
 
 /** The role's processes have no pipes. This one exits when its pipe closes. */
-function copier({ signal }: ResourceContext, script: string, ...words: string[]): ChildProcess {
+function copier({ signal }: ResourceContext, script: string, ...args: string[]): ChildProcess {
   const options = { cwd: "/", env: ENVIRONMENT, signal, killSignal: "SIGKILL" } as const;
-  return spawn("/bin/sh", ["-c", `umask 077; ${script}`, "sh", ...words], options);
+  return spawn("/bin/sh", ["-c", `umask 077; ${script}`, "sh", ...args], options);
 }
 
 async function succeeded(child: ChildProcess): Promise<void> {

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
-import { clusterAddressesPath, filteredNetworks } from "../../model/machines.ts";
-import type { MachineSpec } from "../../model/machines.ts";
 import { quoteWord } from "../../model/quote.ts";
+import { clusterAddressesPath, filteredNetworks } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil } from "../../platform/clock.ts";
 import { isInstalled, runTool, startTool } from "../../platform/run.ts";
@@ -9,10 +9,10 @@ import { tapName } from "../../qemu/arguments.ts";
 import { droppedFrames, tapRules } from "../../qemu/tap-rules.ts";
 
 const TOOL_LIMIT_MS = 10_000;
-/** The service writes the addresses within a second after the cluster has got its first machine. */
+/** The service writes the addresses within a second after the cluster has got its first VM. */
 const ADDRESSES_LIMIT_MS = 10_000;
 const RETRY_MS = 50;
-/** The machines of a monitor share a listing of the tables for this long. */
+/** The VMs of a monitor share a listing of the tables for this long. */
 const LISTING_MS = 2_000;
 
 let listing: { readonly atMs: number; readonly text: Promise<string | null> } | null = null;
@@ -20,7 +20,7 @@ let listing: { readonly atMs: number; readonly text: Promise<string | null> } | 
 /** The filter on the taps of one running QEMU. It outlasts the service, as the guest may. */
 export class TapFilter {
   readonly #context: ResourceContext;
-  readonly #spec: MachineSpec;
+  readonly #spec: VmSpec;
   #addresses: readonly string[] | null = null;
   /** What the kernel was last given. */
   #loaded: { readonly rules: string; readonly hasTable: boolean; readonly atMs: number } | null = null;
@@ -29,7 +29,7 @@ export class TapFilter {
   #hasWarnedOfDrops = false;
   #isClosed = false;
 
-  constructor(context: ResourceContext, spec: MachineSpec) {
+  constructor(context: ResourceContext, spec: VmSpec) {
     this.#context = context;
     this.#spec = spec;
   }

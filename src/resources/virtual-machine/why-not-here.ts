@@ -1,15 +1,15 @@
 import { existsSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
-import { rbdDiskOf } from "../../model/machines.ts";
-import type { MachineDisk, MachineSpec } from "../../model/machines.ts";
+import { rbdDiskOf } from "../../model/vms.ts";
+import type { VmDisk, VmSpec } from "../../model/vms.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import type { Probe } from "../../platform/probe.ts";
-import { machineSize } from "../../platform/usage.ts";
+import { hostSize } from "../../platform/usage.ts";
 import { UEFI_CODE, UEFI_VARIABLES_TEMPLATE } from "../../qemu/arguments.ts";
 import { qemuCapabilities, whyCannotRun } from "../../qemu/capabilities.ts";
-import { pinFiles } from "../../qemu/machine-files.ts";
 import { Pins } from "../../qemu/pins.ts";
+import { pinFiles } from "../../qemu/vm-files.ts";
 import { requirePrograms } from "../../storage/ceph/programs.ts";
 import { ask } from "../../storage/drivers/rbd/images.ts";
 import { about } from "../application-place.ts";
@@ -18,17 +18,17 @@ const MIB = 1024 ** 2;
 /** A readiness check that takes 10 s has no result. */
 const IMAGE_LIMIT_MS = 9_000;
 
-/** Why this node cannot run the machine, as a clause; null = it can. @throws Error, as a clause, without QEMU */
-export async function whyNotHere(spec: MachineSpec, { probe, isReadinessCheck }: Examining): Promise<string | null> {
+/** Why this node cannot run the VM, as a clause; null = it can. @throws Error, as a clause, without QEMU */
+export async function whyNotHere(spec: VmSpec, { probe, isReadinessCheck }: Examining): Promise<string | null> {
   let problem = await whyNoHardware(spec, totalmem(), "has");
   for (const [property, path] of bootFilesOf(spec)) problem ??= about(property, await probe.whyNoFile(path));
   for (const disk of spec.disks) problem ??= about("Disks", await whyNoDisk(disk, probe));
-  // Each start repeats this. It takes a process, which is too much for every machine and minute.
+  // Each start repeats this. It takes a process, which is too much for every VM and minute.
   return problem ?? (isReadinessCheck ? null : whyUnsafe(spec, probe));
 }
 
 /** The same refusals as at a start, for the files that exist already. */
-async function whyUnsafe(spec: MachineSpec, probe: Probe): Promise<string | null> {
+async function whyUnsafe(spec: VmSpec, probe: Probe): Promise<string | null> {
   const signal = hangSignal(IMAGE_LIMIT_MS);
   const isThere = (path: string): boolean => !probe.follows(path);
   const disks = spec.disks.filter(({ source }) => isThere(source));
@@ -40,22 +40,22 @@ async function whyUnsafe(spec: MachineSpec, probe: Probe): Promise<string | null
 }
 
 /** The same just before a start, without the files: they may be on a paused volume. */
-export function whyNotNow(spec: MachineSpec): Promise<string | null> {
+export function whyNotNow(spec: VmSpec): Promise<string | null> {
   const freeKib = /^MemAvailable:\s*(\d+)/m.exec(readFileSync("/proc/meminfo", "utf8"))![1];
   return whyNoHardware(spec, Number(freeKib) * 1024, "can spare");
 }
 
-function bootFilesOf({ kernel }: MachineSpec): (readonly [property: string, path: string])[] {
+function bootFilesOf({ kernel }: VmSpec): (readonly [property: string, path: string])[] {
   return Object.entries({ Kernel: kernel?.path ?? "", Initrd: kernel?.initrd ?? "" }).filter(([, path]) => path !== "");
 }
 
-async function whyNoHardware(spec: MachineSpec, memoryBytes: number, verb: string): Promise<string | null> {
+async function whyNoHardware(spec: VmSpec, memoryBytes: number, verb: string): Promise<string | null> {
   if (process.getuid!() !== 0) return "virtual machines need a Cluster Service that runs as root";
   const problem = whyCannotRun(await qemuCapabilities(), spec);
   if (problem !== null) return problem;
   if (spec.memoryMib * MIB > memoryBytes)
     return `Memory: the guest needs ${spec.memoryMib} MiB, and this node ${verb} ${Math.floor(memoryBytes / MIB)} MiB`;
-  const { processors } = machineSize();
+  const { processors } = hostSize();
   if (spec.processors > processors)
     return `Processors: the guest needs ${spec.processors}, and this node has ${processors}`;
   if (spec.firmware === "uefi" && ![UEFI_CODE, UEFI_VARIABLES_TEMPLATE].every((path) => existsSync(path)))
@@ -67,7 +67,7 @@ async function whyNoHardware(spec: MachineSpec, memoryBytes: number, verb: strin
   return null;
 }
 
-async function whyNoDisk(disk: MachineDisk, probe: Probe): Promise<string | null> {
+async function whyNoDisk(disk: VmDisk, probe: Probe): Promise<string | null> {
   if (disk.kind === "file") return probe.whyNoFile(disk.source);
   if (!(await qemuCapabilities()).blockDrivers.includes(disk.kind))
     return `QEMU has no driver for ${disk.kind}. On Debian: apt install qemu-block-extra`;

@@ -56,12 +56,12 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "cluster.set": (_state, { properties = {} }) => checkCertificate(String(properties[API_CERTIFICATE] ?? "")),
   "alert.create": (_state, { to }) => void checkTarget(to),
   "alert.set": (_state, { to }) => void (to === undefined || checkTarget(to)),
-  "update.scan": refuseSharedMachine,
-  "update.run": refuseSharedMachine,
+  "update.scan": refuseSharedHost,
+  "update.run": refuseSharedHost,
   "update.set": (state, command, surroundings) => {
     const { properties = {} } = command;
     nextScheduledWallMs({ ...updateSettings(state).properties, ...properties }, Date.now());
-    if ((properties["Schedule"] ?? "") !== "") refuseSharedMachine(state, command, surroundings);
+    if ((properties["Schedule"] ?? "") !== "") refuseSharedHost(state, command, surroundings);
   },
   "network.unlink": checkUnlink,
   "node.set": (state, command) => {
@@ -86,7 +86,7 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
 };
 
 /** The nodes of `muster try` or of a plain lab would install packages on the machine of their user, and reboot it. */
-function refuseSharedMachine(_state: ClusterState, _command: unknown, { isGated }: Surroundings): void {
+function refuseSharedHost(_state: ClusterState, _command: unknown, { isGated }: Surroundings): void {
   if (!isGated || isLabHostWithSharedRoot()) throw new MusterError("MUSTER_NOT_UPDATABLE", {});
 }
 

@@ -41,7 +41,7 @@ interface Group {
 export class JoinedBatches {
   readonly #send: SendBatch;
   #waiting: Group | null = null;
-  #underWay = 0;
+  #inProgress = 0;
   /** The writers of the last batch and those who waited for it: a client that writes in a loop will be back. */
   #crowd = { writers: 0, untilMs: 0 };
 
@@ -63,7 +63,7 @@ export class JoinedBatches {
 
   #mayGo(count: number): boolean {
     const { writers, untilMs } = this.#crowd;
-    return this.#underWay === 0 && (writers < CROWD_MIN || count >= writers || monotonicMs() >= untilMs);
+    return this.#inProgress === 0 && (writers < CROWD_MIN || count >= writers || monotonicMs() >= untilMs);
   }
 
   #join(writer: Writer, timeoutMs: number): void {
@@ -96,7 +96,7 @@ export class JoinedBatches {
   }
 
   async #commit(writers: readonly Writer[], timeoutMs: number): Promise<void> {
-    this.#underWay++;
+    this.#inProgress++;
     try {
       const outcome = await this.#send(joined(writers), timeoutMs);
       for (const { resolve } of writers) resolve(outcome);
@@ -107,7 +107,7 @@ export class JoinedBatches {
         for (const some of [writers.slice(0, half), writers.slice(half)]) void this.#commit(some, timeoutMs);
       } else for (const { reject } of writers) reject(error);
     } finally {
-      this.#underWay--;
+      this.#inProgress--;
       const waiting = this.#waiting?.writers.length ?? 0;
       this.#crowd = { writers: writers.length + waiting, untilMs: monotonicMs() + WAIT_MS };
       if (this.#mayGo(waiting)) this.#release();

@@ -12,11 +12,11 @@ import {
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
-import { ISCSI_PREFIX } from "../../model/machines.ts";
-import type { MachineNetwork } from "../../model/machines.ts";
 import type { WitnessRecord } from "../../model/objects.ts";
 import { CEPH_TARGET, ROUTES_PER_TARGET_MAX } from "../../model/routes.ts";
 import type { Route } from "../../model/routes.ts";
+import { ISCSI_PREFIX } from "../../model/vms.ts";
+import type { VmNetwork } from "../../model/vms.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { devicesWithId } from "../../storage/devices.ts";
 import type { BlockDevice } from "../../storage/devices.ts";
@@ -122,7 +122,7 @@ export function cablesBelow(adapter: string): string[] {
 }
 
 /** The network adapters of all virtual machines. */
-export function allGuestAdapters(state: ClusterState): MachineNetwork[] {
+export function allGuestAdapters(state: ClusterState): VmNetwork[] {
   const { resources } = state.tables;
   return resources.keys().flatMap((id) => guestAdaptersOf(state, resources.get(id)!));
 }

@@ -62,9 +62,9 @@ function post(url: URL, body: string, headers: Readonly<Record<string, string>>)
 
 /** Discard the output: it may repeat the arguments. */
 async function run(line: string, message: AlertMessage): Promise<string | null> {
-  const [name = "", ...words] = parseCommandLine(line);
+  const [name = "", ...args] = parseCommandLine(line);
   try {
-    const { code, signal, killedFor } = await runProgram(name, words, PROGRAM_LIMIT_MS, {
+    const { code, signal, killedFor } = await runProgram(name, args, PROGRAM_LIMIT_MS, {
       environment: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C.UTF-8", ...environmentOf(message) },
       directory: "/",
       input: `${JSON.stringify(message)}\n`,

@@ -88,7 +88,7 @@ export class AlertSender {
   /** Something happened. */
   onEvent({ level, code }: Pick<ClusterEvent, "level" | "code">): void {
     this.#refresh();
-    if (this.#alerts.length === 0 && this.#options.state() === null) return this.#lookLater();
+    if (this.#alerts.length === 0 && this.#options.state() === null) return this.#checkLater();
     const rank = EVENT_LEVELS.indexOf(level);
     // In a new view it may be this node's turn.
     const isTurn = code === EventCatalogue.ViewActive.code;
@@ -165,7 +165,7 @@ export class AlertSender {
   }
 
   /** A service that is starting does not know yet where to send anything. */
-  #lookLater(): void {
+  #checkLater(): void {
     if (this.#isStopping) return;
     this.#later ??= setTimeout(() => {
       this.#later = null;

@@ -12,7 +12,7 @@ const PAUSE_MIN_MS = 1_000;
 const PAUSE_GROWTH = 1.25;
 const PAUSE_MAX_MS = 60_000;
 /** Poll this often, whether or not the system reports changes. */
-const LOOK_EVERY_MS = 60_000;
+const POLL_EVERY_MS = 60_000;
 const RETRY_MS = 10_000;
 /** A resource that has stayed online for so long works with the files that it started with. */
 const WORKS_AFTER_MS = 10_000;
@@ -108,7 +108,7 @@ export class FileFollower {
       this.#savedMs = nowMs;
     }
     this.#watch.follow(this.#resource.checkpoints ?? [], directoriesOf(files));
-    this.#soon(what === "failed" ? RETRY_MS : LOOK_EVERY_MS);
+    this.#soon(what === "failed" ? RETRY_MS : POLL_EVERY_MS);
   }
 }
 

@@ -30,7 +30,7 @@ export interface IncarnationFiles {
 
 /** A disk or a node that does not answer is a failure of the start: another node may do better. */
 const TAKE_LIMIT_MS = 60_000;
-const TELL_AFTER_MS = 1_000;
+const REPORT_AFTER_MS = 1_000;
 /** Time limit for saving what a resource wrote while it stopped. */
 const LAST_SAVE_LIMIT_MS = 5_000;
 
@@ -147,8 +147,8 @@ export class MonitorWithFiles implements MonitorHost {
     if (!isNewest()) return;
     const where = `its files are being put on ${this.#incarnation.nodeName}`;
     const timer = setTimeout(() => {
-      if (isNewest()) this.#say(order, "onlinePending", "", where);
-    }, TELL_AFTER_MS);
+      if (isNewest()) this.#report(order, "onlinePending", "", where);
+    }, REPORT_AFTER_MS);
     try {
       const isOurs = await withinMs(this.#incarnation.files.take(resource, generation), TAKE_LIMIT_MS, null);
       if (isOurs === null) throw new Error(`that took longer than ${TAKE_LIMIT_MS / 1_000} s`);
@@ -161,13 +161,13 @@ export class MonitorWithFiles implements MonitorHost {
       if (!isNewest()) return;
       this.#starting.delete(resource.id);
       const problem = (error as Error).message;
-      this.#say(order, "failed", `its files could not be put on ${this.#incarnation.nodeName}: ${problem}`);
+      this.#report(order, "failed", `its files could not be put on ${this.#incarnation.nodeName}: ${problem}`);
     } finally {
       clearTimeout(timer);
     }
   }
 
-  #say(
+  #report(
     { resource, generation, effect }: OnlineOrder,
     state: StateReport["state"],
     reason: string,

@@ -35,7 +35,7 @@ export interface ResourceFilesOptions {
 /** "over" = another node has the resource by now, or it no longer has checkpoints. */
 export type Saved = "saved" | "same" | "failed" | "over";
 
-const LOOK_EVERY_MS = 5_000;
+const POLL_EVERY_MS = 5_000;
 
 /**
  * The files that follow resources, as one node has them. Their contents do not go through the log, which every node
@@ -44,8 +44,8 @@ const LOOK_EVERY_MS = 5_000;
  */
 export class ResourceFiles {
   readonly #options: ResourceFilesOptions;
-  #lookedAtMs = 0;
-  #isLooking = false;
+  #checkedAtMs = 0;
+  #isChecking = false;
   #isVerified = false;
 
   constructor(options: ResourceFilesOptions) {
@@ -96,7 +96,7 @@ export class ResourceFiles {
     generation: Generation,
   ): Promise<{ readonly what: Saved; readonly files: FileSet | null }> {
     const { self, store, sealing, state, record, directory } = this.#options;
-    const say = { verb: "checkpoint.record", resource: id, node: self.id, generation } as const;
+    const command = { verb: "checkpoint.record", resource: id, node: self.id, generation } as const;
     let files: FileSet | null = null;
     try {
       const own = checkpoints.find((path) => isWithin(path, directory) || isWithin(directory, path));
@@ -110,7 +110,7 @@ export class ResourceFiles {
       await store.write(id, digest, sealed);
       await this.#spread({ resource: id, digest });
       const refusal = await record({
-        ...say,
+        ...command,
         saved: { digest, files: files.files.length, bytes: sealed.length },
       });
       if (refusal?.code === "MUSTER_LIMIT") throw new CannotFollow(`${refusal.message} ${refusal.next}`);
@@ -120,7 +120,7 @@ export class ResourceFiles {
     } catch (error) {
       const problem = error instanceof CannotFollow ? error.message : `On ${self.name}: ${(error as Error).message}.`;
       if (state().tables.checkpoints.get(id)?.problem === problem) return { what: "failed", files };
-      return { what: (await record({ ...say, problem })) === null ? "failed" : "over", files };
+      return { what: (await record({ ...command, problem })) === null ? "failed" : "over", files };
     }
   }
 
@@ -211,15 +211,15 @@ export class ResourceFiles {
 
   /** To be called now and then while there is a view: fetches what this node lacks, and forgets unused versions. */
   tick(nowMs: number): void {
-    if (this.#isLooking || nowMs - this.#lookedAtMs < LOOK_EVERY_MS) return;
-    this.#lookedAtMs = nowMs;
-    this.#isLooking = true;
-    this.#look()
+    if (this.#isChecking || nowMs - this.#checkedAtMs < POLL_EVERY_MS) return;
+    this.#checkedAtMs = nowMs;
+    this.#isChecking = true;
+    this.#check()
       .catch(() => undefined)
-      .finally(() => (this.#isLooking = false));
+      .finally(() => (this.#isChecking = false));
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     for (const [resource, digest] of await this.#options.store.tidy(this.#needed()))
       await this.#fetchFromAny({ resource, digest });
     if (!this.#isVerified) await this.verify();

@@ -48,7 +48,7 @@ export function createResourceFiles(
     sealing: new Sealing(keys, clusterId),
     directory,
     isShared: host === undefined,
-    state: () => incarnation.node.machine.state,
+    state: () => incarnation.node.stateMachine.state,
     others: () => others().map(({ node }) => node),
     record: (command) => commit(incarnation, command),
     askFor: (node, contents) => ask(node, "files", contents),
@@ -64,7 +64,7 @@ export function incarnationFiles(files: ResourceFiles, nodeName: string, incarna
     // gives now.
     mayStartUntilMs: ({ resource, generation, effect }) => {
       const { node, member, over } = incarnation;
-      const { groupRuntime, resourceRuntime } = node.machine.state.tables;
+      const { groupRuntime, resourceRuntime } = node.stateMachine.state.tables;
       const group = groupRuntime.get(resource.group);
       const isWanted =
         !over &&

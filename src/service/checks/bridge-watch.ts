@@ -1,5 +1,5 @@
 import { isIPv4 } from "node:net";
-import { bridgesOf, hasUplinkElsewhere, levelOf, machinesOf, uplinkOn } from "../../core/index.ts";
+import { bridgesOf, hasUplinkElsewhere, levelOf, hostsOf, uplinkOn } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { BRIDGE_CHECK_MS, BRIDGE_SETTLE_MS, BRIDGE_SILENT_PROBES, UPLINK_PROBLEMS } from "../../model/bridges.ts";
 import type { Uplinks, UplinkState } from "../../model/bridges.ts";
@@ -91,7 +91,7 @@ export class BridgeWatch {
 
   /** An address of other nodes whose bridge has a carrier. Those that are known to work come first. */
   #peersOn(state: ClusterState, bridge: string): string[] {
-    const others = machinesOf(state).filter(({ id }) => id !== this.#self);
+    const others = hostsOf(state).filter(({ id }) => id !== this.#self);
     return ["up", "silent"]
       .flatMap((wanted) => others.filter(({ id }) => uplinkOn(state, bridge, id) === wanted))
       .flatMap(({ addresses = [] }) => addresses.find((one) => isIPv4(one)) ?? [])

@@ -129,8 +129,8 @@ export class DiskWatch {
     try {
       const others = await this.#options.others();
       // Disks that stall together are not asked in the same moment.
-      const wellMs = this.#options.limitMs() / 2;
-      if (this.#sinceMs !== sinceMs || !others.some((waitsMs) => waitsMs !== null && waitsMs < wellMs)) return;
+      const healthyMs = this.#options.limitMs() / 2;
+      if (this.#sinceMs !== sinceMs || !others.some((waitsMs) => waitsMs !== null && waitsMs < healthyMs)) return;
       // Nor do they recover in the same moment.
       await sleepMs(TOGETHER_MS);
       if (this.#sinceMs !== sinceMs || this.#isClosed) return;

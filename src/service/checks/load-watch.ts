@@ -1,9 +1,9 @@
 import type { ClusterState } from "../../core/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
-import { LOAD_MACHINES_MAX } from "../../model/load.ts";
+import { LOAD_VMS_MAX } from "../../model/load.ts";
 import type { LoadReport } from "../../model/load.ts";
-import { isMachine } from "../../model/machines.ts";
+import { isVm } from "../../model/vms.ts";
 import * as platform from "../../platform/usage.ts";
 import type { Usage } from "../../platform/usage.ts";
 
@@ -14,7 +14,7 @@ export interface LoadWatchOptions {
   readonly inventory: () => readonly InventoryItem[];
   readonly report: (report: LoadReport) => void;
   /** Default: this machine. */
-  readonly system?: Pick<typeof platform, "machineSize" | "machineUsage" | "processUsage">;
+  readonly system?: Pick<typeof platform, "hostSize" | "hostUsage" | "processUsage">;
 }
 
 /** The usage between two measurements. */
@@ -24,7 +24,7 @@ interface Sample {
   readonly machines: ReadonlyMap<string, number>;
 }
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 const SAMPLE_MS = 15_000;
 /** Five minutes, as Windows' balancer averages. */
 const SAMPLES_KEPT = 20;
@@ -37,8 +37,8 @@ export class LoadWatch {
   readonly #system: NonNullable<LoadWatchOptions["system"]>;
   #samples: Sample[] = [];
   #last: { readonly atMs: number; readonly all: Usage; readonly byProcess: ReadonlyMap<number, Usage> } | null = null;
-  #lookAtMs = 0;
-  #known: { readonly revision: number; readonly hasMachines: boolean } | null = null;
+  #checkAtMs = 0;
+  #known: { readonly revision: number; readonly hasVms: boolean } | null = null;
 
   constructor(options: LoadWatchOptions) {
     this.#options = options;
@@ -46,40 +46,40 @@ export class LoadWatch {
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#lookAtMs) return;
-    this.#lookAtMs = nowMs + LOOK_MS;
+    if (nowMs < this.#checkAtMs) return;
+    this.#checkAtMs = nowMs + POLL_MS;
     const state = this.#options.state();
-    if (state === null || !this.#hasMachines(state)) return;
+    if (state === null || !this.#hasVms(state)) return;
     if (this.#last === null || nowMs - this.#last.atMs >= SAMPLE_MS) this.#sample(state, nowMs);
     const [shown, now] = [state.tables.loads.get(String(this.#options.self)), this.#average()];
     if (shown === undefined || differs(shown, now)) this.#options.report(now);
   }
 
-  #hasMachines({ revision, tables: { resources } }: ClusterState): boolean {
+  #hasVms({ revision, tables: { resources } }: ClusterState): boolean {
     if (this.#known?.revision !== revision)
-      this.#known = { revision, hasMachines: resources.keys().some((id) => isMachine(resources.get(id)!)) };
-    return this.#known.hasMachines;
+      this.#known = { revision, hasVms: resources.keys().some((id) => isVm(resources.get(id)!)) };
+    return this.#known.hasVms;
   }
 
   #sample({ tables: { resources } }: ClusterState, atMs: number): void {
-    const [all, before] = [this.#system.machineUsage(), this.#last];
-    const [byProcess, machines] = [new Map<number, Usage>(), new Map<string, number>()];
+    const [all, before] = [this.#system.hostUsage(), this.#last];
+    const [byProcess, vms] = [new Map<number, Usage>(), new Map<string, number>()];
     const millicores = (now: Usage, then: Usage): number =>
       (1_000 * (now.busyMs - then.busyMs)) / (atMs - before!.atMs);
     let [otherMillicores, otherMemoryMib] = [before === null ? 0 : millicores(all, before.all), all.memoryMib];
     for (const { resource, processId } of this.#options.inventory()) {
-      const isGuest = processId !== null && resources.has(resource) && isMachine(resources.get(resource)!);
-      const usage = isGuest && byProcess.size < LOAD_MACHINES_MAX ? this.#system.processUsage(processId) : null;
+      const isGuest = processId !== null && resources.has(resource) && isVm(resources.get(resource)!);
+      const usage = isGuest && byProcess.size < LOAD_VMS_MAX ? this.#system.processUsage(processId) : null;
       if (usage === null) continue;
       byProcess.set(processId!, usage);
       otherMemoryMib -= usage.memoryMib;
       if (before === null) continue;
-      machines.set(resource, millicores(usage, before.byProcess.get(processId!) ?? { busyMs: 0, memoryMib: 0 }));
-      otherMillicores -= machines.get(resource)!;
+      vms.set(resource, millicores(usage, before.byProcess.get(processId!) ?? { busyMs: 0, memoryMib: 0 }));
+      otherMillicores -= vms.get(resource)!;
     }
     this.#last = { atMs, all, byProcess };
     if (before !== null)
-      this.#samples = [...this.#samples.slice(1 - SAMPLES_KEPT), { otherMillicores, otherMemoryMib, machines }];
+      this.#samples = [...this.#samples.slice(1 - SAMPLES_KEPT), { otherMillicores, otherMemoryMib, machines: vms }];
   }
 
   #average(): LoadReport {
@@ -89,7 +89,7 @@ export class LoadWatch {
     };
     const running = [...(this.#samples.at(-1)?.machines.keys() ?? [])];
     return {
-      ...this.#system.machineSize(),
+      ...this.#system.hostSize(),
       otherMemoryMib: mean((sample) => sample.otherMemoryMib),
       otherMillicores: mean((sample) => sample.otherMillicores),
       machines: Object.fromEntries(running.map((id) => [id, mean((sample) => sample.machines.get(id))])),

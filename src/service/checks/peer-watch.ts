@@ -36,7 +36,7 @@ export function watchPeers(
       const { status } = incarnation.node.replica;
       return status.phase === "active" ? status.members : [];
     },
-    nameOf: (id) => incarnation.node.machine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
+    nameOf: (id) => incarnation.node.stateMachine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
     hears: (id) => engines.hears?.(id) ?? true,
     send: (datagram) => incarnation.engine.datagram?.(datagram),
     ports,

@@ -22,21 +22,21 @@ export interface UnitWatchOptions {
   readonly self: { readonly id: NodeId; readonly name: string };
   readonly state: () => ClusterState;
   /** All nodes have the same systemd, so a unit that runs is on the owner, which restarts it. */
-  readonly sharesMachine: boolean;
+  readonly sharesHost: boolean;
   /** Sends a report to the cluster. It may get lost. */
   readonly report: (copies: Omit<CopiesInput, "kind" | "from">) => void;
   /** For tests; default: this machine's systemd. */
   readonly inspect?: (unit: string, stops: boolean) => Promise<UnitSighting>;
   /** For tests; default: runs the program. @throws Error when it fails */
-  readonly run?: (words: readonly string[]) => Promise<void>;
+  readonly run?: (args: readonly string[]) => Promise<void>;
 }
 
 /** Upgrades of packages enable services at any time, and systemd has no job for that. */
-const LOOK_MS = 30_000;
+const POLL_MS = 30_000;
 /** While a copy is known, or the state does not show the last report. */
 const RECHECK_MS = 1_000;
 /** Starts on other nodes wait for a check. After this time they go by what was known before. */
-const LOOK_LIMIT_MS = 10_000;
+const POLL_LIMIT_MS = 10_000;
 /** Services may take their time to stop. */
 const RUN_LIMIT_MS = 60_000;
 
@@ -55,12 +55,12 @@ export class UnitWatch {
   #mounts: readonly UnmanagedCopy[] = [];
   /** The time of the last tick; null = there was none, or the watch is closed. */
   #nowMs: number | null = null;
-  #lookAtMs = Number.NEGATIVE_INFINITY;
+  #checkAtMs = Number.NEGATIVE_INFINITY;
   #recheckAtMs = Number.NEGATIVE_INFINITY;
   #epoch = 0;
   #checked = 0;
   #isReported = true;
-  #isLooking = false;
+  #isChecking = false;
 
   constructor(options: UnitWatchOptions) {
     this.#options = options;
@@ -93,21 +93,21 @@ export class UnitWatch {
   /** Begins a check if one is due. Cheap if none is. */
   wake(): void {
     const nowMs = this.#nowMs;
-    if (nowMs === null || this.#isLooking) return;
+    if (nowMs === null || this.#isChecking) return;
     const state = this.#options.state();
     const epoch = steppedEpoch(state);
     const asked = newestCopyCheck(state);
-    const isWhole = nowMs >= this.#lookAtMs || epoch !== this.#epoch;
+    const isWhole = nowMs >= this.#checkAtMs || epoch !== this.#epoch;
     const isOpen = !this.#isReported || copiesOnNode(state, this.#options.self.id).length > 0;
     if (!isWhole && asked <= this.#checked && this.#changed.size === 0 && !(isOpen && nowMs >= this.#recheckAtMs))
       return;
-    if (isWhole) this.#lookAtMs = nowMs + LOOK_MS;
+    if (isWhole) this.#checkAtMs = nowMs + POLL_MS;
     this.#recheckAtMs = nowMs + RECHECK_MS;
     this.#epoch = epoch;
-    this.#isLooking = true;
-    void withinMs(this.#look(isWhole), LOOK_LIMIT_MS, undefined).then(() => {
+    this.#isChecking = true;
+    void withinMs(this.#check(isWhole), POLL_LIMIT_MS, undefined).then(() => {
       this.#checked = Math.max(this.#checked, asked);
-      this.#isLooking = false;
+      this.#isChecking = false;
       this.#report();
       this.wake();
     });
@@ -127,9 +127,9 @@ export class UnitWatch {
       work().catch((error: unknown) => problems.push(messageOf(error)));
     for (const unit of new Set([...this.#resourcesByUnit().keys(), ...units.map(unitNameOf)]))
       await attempt(async () => {
-        for (const words of (await this.#inspect(unit, false)).beside?.commands ?? []) {
-          if (!dryRun) await run(words);
-          commands.push(words.join(" "));
+        for (const args of (await this.#inspect(unit, false)).beside?.commands ?? []) {
+          if (!dryRun) await run(args);
+          commands.push(args.join(" "));
         }
       });
     for (const { resource, process: copy } of copiesOnNode(state(), self.id)) {
@@ -140,7 +140,7 @@ export class UnitWatch {
         commands.push(`kill -s ${signal.replace(/^SIG/, "")} ${copy.processId}`);
       });
     }
-    this.#lookAtMs = Number.NEGATIVE_INFINITY;
+    this.#checkAtMs = Number.NEGATIVE_INFINITY;
     return { node: self.name, commands, problems };
   }
 
@@ -149,7 +149,7 @@ export class UnitWatch {
     this.wake();
   }
 
-  async #look(isWhole: boolean): Promise<void> {
+  async #check(isWhole: boolean): Promise<void> {
     const { self } = this.#options;
     const state = this.#options.state();
     const byUnit = this.#resourcesByUnit();
@@ -179,11 +179,11 @@ export class UnitWatch {
   }
 
   #report(): void {
-    const { self, sharesMachine, report } = this.#options;
+    const { self, sharesHost, report } = this.#options;
     const state = this.#options.state();
     const known = copiesOnNode(state, self.id);
     const shown = known.filter(({ process }) => process === undefined);
-    const units = [...(sharesMachine ? [] : this.#resourcesByUnit())].flatMap(([unit, resources]) =>
+    const units = [...(sharesHost ? [] : this.#resourcesByUnit())].flatMap(([unit, resources]) =>
       resources
         .filter((resource) => isCheckedForCopies(state, resource))
         .flatMap(({ id }): UnmanagedCopy[] => {
@@ -193,7 +193,7 @@ export class UnitWatch {
           return running.slice(0, 1).map((name) => ({ resource: id, name }));
         }),
     );
-    this.#mounts = sharesMachine ? [] : unmanagedMounts(state, self.id);
+    this.#mounts = sharesHost ? [] : unmanagedMounts(state, self.id);
     units.push(...this.#mounts);
     const exited = known.flatMap(({ process }) =>
       process === undefined || isCopyRunning(process) ? [] : process.processId,
@@ -233,10 +233,10 @@ function messageOf(error: unknown): string {
 }
 
 /** @throws Error with what it wrote */
-async function runProgram([program = "", ...words]: readonly string[]): Promise<void> {
-  if (program !== "kill") return void (await promisify(execFile)(program, words, { timeout: RUN_LIMIT_MS }));
+async function runProgram([program = "", ...args]: readonly string[]): Promise<void> {
+  if (program !== "kill") return void (await promisify(execFile)(program, args, { timeout: RUN_LIMIT_MS }));
   // Like `systemctl stop`, this returns only when the service has stopped.
-  const copy = readProcess(Number(words[0]));
+  const copy = readProcess(Number(args[0]));
   if (copy === null) return;
   await stopCopy(copy, hangSignal(RUN_LIMIT_MS));
   if (isCopyRunning(copy)) throw new Error(`process ${copy.processId} has not exited after SIGTERM`);

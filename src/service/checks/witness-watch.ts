@@ -23,7 +23,7 @@ export interface WitnessWatchOptions {
   readonly tokenMs: () => number;
 }
 
-const LOOK_MS = 60_000;
+const POLL_MS = 60_000;
 /** A claim reads the records, creates one and reads them again. */
 const READS_PER_CLAIM = 3;
 /** On a disk, it also takes the lock and writes two slots. Each of these steps runs a program, as a read does. */
@@ -45,9 +45,11 @@ export function watchWitness(
   return new WitnessWatch({
     node: node.name,
     watched: () => {
-      const { replica, machine } = incarnation.node;
-      return replica.status.phase === "active" && !replica.isOrderer && witnessState(machine.state)?.state === "online"
-        ? configuredWitness(machine.state)
+      const { replica, stateMachine } = incarnation.node;
+      return replica.status.phase === "active" &&
+        !replica.isOrderer &&
+        witnessState(stateMachine.state)?.state === "online"
+        ? configuredWitness(stateMachine.state)
         : null;
     },
     connect: (record) => engines.connectWitness?.(record) ?? null,
@@ -63,7 +65,7 @@ export function watchWitness(
  */
 export class WitnessWatch {
   readonly #options: WitnessWatchOptions;
-  #look: { readonly witness: string; readonly atMs: number; isAnswered: boolean } | null = null;
+  #lastCheck: { readonly witness: string; readonly atMs: number; isAnswered: boolean } | null = null;
   #problem: string | null = null;
   /** How long the last read took. */
   #readMs = 0;
@@ -99,18 +101,18 @@ export class WitnessWatch {
   tick(nowMs: number): void {
     const record = this.#options.watched();
     if (record === null) return this.#forget();
-    if (this.#look !== null && this.#look.witness !== record.id) this.#forget();
-    if (this.#look !== null && nowMs - this.#look.atMs < LOOK_MS) return;
+    if (this.#lastCheck !== null && this.#lastCheck.witness !== record.id) this.#forget();
+    if (this.#lastCheck !== null && nowMs - this.#lastCheck.atMs < POLL_MS) return;
     // A witness that never answers is not asked again: the keeper of the orderer has a limit, and takes its vote away.
-    if (this.#look?.isAnswered === false) return;
-    const look = { witness: record.id, atMs: nowMs, isAnswered: false };
-    this.#look = look;
+    if (this.#lastCheck?.isAnswered === false) return;
+    const lastCheck = { witness: record.id, atMs: nowMs, isAnswered: false };
+    this.#lastCheck = lastCheck;
     const witness = this.#options.connect(record);
     if (witness === null) return;
     const askedAtMs = this.#options.nowMs();
     witness.read((answer) => {
-      look.isAnswered = true;
-      if (this.#look !== look) return;
+      lastCheck.isAnswered = true;
+      if (this.#lastCheck !== lastCheck) return;
       const readMs = this.#options.nowMs() - askedAtMs;
       const reads = record.kind === "disk" ? READS_PER_DISK_CLAIM : READS_PER_CLAIM;
       this.#claimMs = reads * Math.min(readMs, this.#readMs);
@@ -120,7 +122,7 @@ export class WitnessWatch {
   }
 
   #forget(): void {
-    this.#look = null;
+    this.#lastCheck = null;
     this.#readMs = this.#claimMs = 0;
     this.#learn(null);
   }

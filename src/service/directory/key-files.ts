@@ -22,9 +22,9 @@ export const COPY_KEYS =
 
 const KEY_RECORD = jsonCheck<KeyRecord>(
   "the record of the cluster's keys",
-  ({ generation, formerKeys, machines, sums }) =>
+  ({ generation, formerKeys, machines: fingerprints, sums }) =>
     Number.isSafeInteger(generation) &&
-    [...formerKeys, ...machines, sums.key, sums.token, sums.engineKey].every((one) => /^[0-9a-f]{64}$/.test(one)),
+    [...formerKeys, ...fingerprints, sums.key, sums.token, sums.engineKey].every((one) => /^[0-9a-f]{64}$/.test(one)),
 );
 
 /** The key of a single-machine cluster. */
@@ -66,9 +66,9 @@ export function readKeySet(directory: string): KeySet {
 
 /** Each file is replaced atomically, but not all of them together. @throws the error of the system */
 export function writeKeySet(directory: string, keys: KeySet): void {
-  const { generation, formerKeys, machines, key, token, engineKey } = keys;
+  const { generation, formerKeys, machines: fingerprints, key, token, engineKey } = keys;
   const sums = { key: sumOf(key), token: sumOf(token), engineKey: sumOf(engineKey) };
-  const record: KeyRecord = { generation, formerKeys, machines, sums };
+  const record: KeyRecord = { generation, formerKeys, machines: fingerprints, sums };
   writeWhole(clusterPaths.key(directory), key);
   writeWhole(clusterPaths.token(directory), token);
   writeWhole(clusterPaths.engineKey(directory), Buffer.from(engineKey, "base64"));

@@ -5,7 +5,7 @@ import { createSqliteDatabase } from "../../database/sqlite.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Member } from "../../model/identifiers.ts";
 import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
-import { genesisRows, unsupportedLevel } from "../../node/leveled-machine.ts";
+import { genesisRows, unsupportedLevel } from "../../node/leveled-state-machine.ts";
 import { ACCEPTED_MEMBERS_KEY } from "../../node/recovery.ts";
 import { carriedCore } from "./carried-core.ts";
 import { clusterPaths, forgetInitialStore, readInitialStore, readMembers } from "./cluster-files.ts";

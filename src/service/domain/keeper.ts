@@ -7,7 +7,7 @@ import type { NodeFinding } from "../../model/findings.ts";
 import { asCluster, changePassword, readAccount } from "./cluster-account.ts";
 import type { DomainService } from "./cluster-account.ts";
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 const ROUND_MS = 600_000;
 const RETRY_MS = 20_000;
 /** Name servers delete dynamic records that are not refreshed. */
@@ -22,7 +22,7 @@ const PASSWORD_AGE_MS = 30 * 86_400_000;
 export class DomainKeeper {
   readonly #service: DomainService;
   readonly #isOrderer: () => boolean;
-  #lookAtMs = 0;
+  #checkAtMs = 0;
   #roundAtMs = 0;
   #refreshAtMs = 0;
   /** The input of the last round. */
@@ -36,8 +36,8 @@ export class DomainKeeper {
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#lookAtMs || this.#isRunning) return;
-    this.#lookAtMs = nowMs + LOOK_MS;
+    if (nowMs < this.#checkAtMs || this.#isRunning) return;
+    this.#checkAtMs = nowMs + POLL_MS;
     if (!this.#isOrderer() || domainOf(this.#service.state()) === null) {
       [this.#problem, this.#known] = [null, ""];
       return;

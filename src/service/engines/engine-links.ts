@@ -15,7 +15,7 @@ export class EngineLinks {
   /** Since when every member is reached without the links that are to go; null = it is not. */
   #reachedSinceMs: number | null = null;
   /** Asked for with every datagram: kept with what it follows from. */
-  #ways: {
+  #routes: {
     readonly nodes: readonly KnownMember[];
     readonly states: readonly LinkState[];
     readonly byNode: ReadonlyMap<NodeId, readonly string[]>;
@@ -43,12 +43,12 @@ export class EngineLinks {
   /** A node's addresses, those with a corosync link first. */
   addressesOf(id: NodeId): readonly string[] {
     const [nodes, states] = [this.#nodes(), this.#states()];
-    if (this.#ways?.nodes !== nodes || this.#ways.states !== states)
-      this.#ways = { nodes, states, byNode: new Map(nodes.map((node) => [node.id, this.#waysTo(node)])) };
-    return this.#ways.byNode.get(id) ?? [];
+    if (this.#routes?.nodes !== nodes || this.#routes.states !== states)
+      this.#routes = { nodes, states, byNode: new Map(nodes.map((node) => [node.id, this.#routesTo(node)])) };
+    return this.#routes.byNode.get(id) ?? [];
   }
 
-  #waysTo(node: KnownMember): readonly string[] {
+  #routesTo(node: KnownMember): readonly string[] {
     if (node.addresses.length === 1) return node.addresses;
     const isConnected = node.addresses.map((_, place) => this.#isConnected(node.id, [linksOf(node)[place]!]));
     return [

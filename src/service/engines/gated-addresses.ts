@@ -3,15 +3,15 @@ import type { LeaseHost } from "../../lease/thread/host.ts";
 import { parseAddress } from "../../model/addresses.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import type { AddressOwner } from "../../monitor/contract.ts";
-import { machineAdapters } from "../../network/adapters.ts";
+import { hostAdapters } from "../../network/adapters.ts";
 import type { AdapterReader } from "../../network/adapters.ts";
 import type { AddressTable } from "../../network/addresses.ts";
 import type { ConnectionWatch } from "../../network/connections/watch.ts";
 import type { KeptAdapters } from "../../network/kept-adapters.ts";
-import { askNeighbours, machineNeighbours } from "../../network/neighbour-table.ts";
+import { askNeighbours, hostNeighbours } from "../../network/neighbour-table.ts";
 import { OutsideWatch } from "../../network/outside-watch.ts";
 import { describedAdapters, inwardAdapters } from "../../network/outward-adapters.ts";
-import { isOfRole, machineAddresses } from "../../network/own-addresses.ts";
+import { isOfRole, hostAddresses } from "../../network/own-addresses.ts";
 
 /**
  * Which addresses the gate of this machine is for: those of all roles, but none that is the machine's own. Shutting
@@ -26,20 +26,20 @@ export class GatedAddresses {
   #lease: Pick<LeaseHost, "setClustered"> | null = null;
   #ofRoles: readonly string[] = [];
   /** The addresses last sent to the current gate; null = nothing yet, and it waits for the state of its incarnation. */
-  #told: string | null = null;
+  #reported: string | null = null;
 
   constructor(links: () => readonly string[], log: (line: string) => void) {
     this.#links = links;
     this.#log = log;
   }
 
-  readonly #outside = new OutsideWatch({ neighboursOf: machineNeighbours, ask: askNeighbours });
+  readonly #outside = new OutsideWatch({ neighboursOf: hostNeighbours, ask: askNeighbours });
 
   /** Without the addresses of roles: they come and go with them and do not describe the machine. */
   readonly adapters: AdapterReader = {
-    ...machineAdapters,
+    ...hostAdapters,
     withoutCarrier: () => this.#table?.withoutCarrier ?? new Map(),
-    glance: () => this.#kept?.read() ?? machineAdapters.adapters(),
+    glance: () => this.#kept?.read() ?? hostAdapters.adapters(),
     isAnswered: (adapter, by, known) => this.#outside.isAnswered(adapter, by, known),
     adapters: () => {
       const gated = this.#gated();
@@ -50,7 +50,7 @@ export class GatedAddresses {
       const inward = inwardAdapters(describedAdapters());
       // An administrator who named one for the cluster knows better.
       const isLink = (text: string): boolean => this.#links().includes(text.split("/")[0]!);
-      return machineAdapters.adapters().map((one) => ({
+      return hostAdapters.adapters().map((one) => ({
         ...one,
         addresses: one.addresses.filter((text) => !isRoles(text.split("/")[0]!)),
         isLocal: !one.loopback && inward.includes(one.adapter) && !one.addresses.some(isLink),
@@ -64,7 +64,7 @@ export class GatedAddresses {
       const { AddressTable } = await import("../../network/addresses.ts");
       this.#table = await AddressTable.open();
       this.#table.subscribe(() => {
-        if (this.#told !== null) this.#report();
+        if (this.#reported !== null) this.#report();
       });
       const { KeptAdapters } = await import("../../network/kept-adapters.ts");
       this.#kept = new KeptAdapters();
@@ -88,7 +88,7 @@ export class GatedAddresses {
   /** The gate of this lease is followed from now on. */
   attach(lease: Pick<LeaseHost, "setClustered">): void {
     this.#lease = lease;
-    this.#told = null;
+    this.#reported = null;
   }
 
   follow({ tables: { resources } }: ClusterState): void {
@@ -107,7 +107,7 @@ export class GatedAddresses {
   }
 
   #own(): readonly string[] {
-    return [...this.#links(), ...machineAddresses(this.#table?.addresses() ?? [])];
+    return [...this.#links(), ...hostAddresses(this.#table?.addresses() ?? [])];
   }
 
   #gated(): readonly string[] {
@@ -118,11 +118,11 @@ export class GatedAddresses {
   #report(): void {
     const gated = this.#gated();
     const text = gated.join();
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#reported) return;
+    this.#reported = text;
     this.#lease?.setClustered(gated).catch((error: unknown) => {
       // The next change of a resource tries again.
-      this.#told = null;
+      this.#reported = null;
       this.#log(`the gate did not take the addresses: ${String(error)}`);
     });
   }

@@ -42,7 +42,7 @@ import { EngineLinks, withSameLinks } from "./engine-links.ts";
 import { COMMON_TIMES } from "./engines.ts";
 import type { EngineSource, LogTimes } from "./engines.ts";
 import { GatedAddresses } from "./gated-addresses.ts";
-import { leasePortOf, LeaseWays } from "./lease-channels.ts";
+import { leasePortOf, LeaseRoutes } from "./lease-channels.ts";
 import { witnessConnections } from "./witnesses.ts";
 
 const LOOP_MS = 50;
@@ -76,7 +76,7 @@ export class HostEngines implements EngineSource {
   readonly #lease: LeaseParameters;
   readonly #addresses: GatedAddresses;
   readonly #links: EngineLinks;
-  readonly #leaseWays: LeaseWays;
+  readonly #leaseRoutes: LeaseRoutes;
   readonly #directory: string;
   readonly #configuration: ClusterConfiguration;
   readonly #host: HostSettings;
@@ -127,8 +127,8 @@ export class HostEngines implements EngineSource {
       () => this.#members.nodes,
       () => this.links(),
     );
-    this.#leaseWays = new LeaseWays(configuration.clusterId, keys.wire, leasePortOf(host), this.#links);
-    keys.onChange(() => this.#leaseWays.followKeys());
+    this.#leaseRoutes = new LeaseRoutes(configuration.clusterId, keys.wire, leasePortOf(host), this.#links);
+    keys.onChange(() => this.#leaseRoutes.followKeys());
     this.#addresses = new GatedAddresses(() => this.#links.own(), log);
     this.#lease = leaseParameters({ tokenMs: host.tokenMs });
     const lengths = new LeaseLengths(this.#lease);
@@ -294,7 +294,7 @@ export class HostEngines implements EngineSource {
       },
       linkNames: () => this.#links.names(),
       onNotice: this.#log,
-      onLinks: () => this.#leaseWays.follow(),
+      onLinks: () => this.#leaseRoutes.follow(),
     });
     return this.#engine;
   }
@@ -350,7 +350,7 @@ export class HostEngines implements EngineSource {
       clusterId,
       self,
       table: gateTable(clusterId),
-      channel: this.#leaseWays.group,
+      channel: this.#leaseRoutes.group,
     };
   }
 
@@ -360,21 +360,21 @@ export class HostEngines implements EngineSource {
       limits: this.limits,
       ...this.#addresses.initial(),
       ...this.releaseOf(self),
-      channel: this.#leaseWays.channelOf(self),
+      channel: this.#leaseRoutes.channelOf(self),
       realTimePriority: REAL_TIME_PRIORITY,
       onRepaired: (problem) =>
         this.#log(`another program changed the gate's tables, and Muster restored them: ${problem}`),
       ...listener,
     });
     this.#addresses.attach(lease);
-    this.#leaseWays.attach(lease);
+    this.#leaseRoutes.attach(lease);
     return lease;
   }
 
   onStatus(status: LogStatus): void {
     this.#hasView = status.phase === "active";
     // The lease misses a change of the keys while its thread starts.
-    if (this.#hasView) this.#leaseWays.followKeys();
+    if (this.#hasView) this.#leaseRoutes.followKeys();
     // After a cut the links take a moment to work again.
     if (status.phase === "waiting") this.#memberSince.clear();
   }
@@ -418,7 +418,7 @@ export class HostEngines implements EngineSource {
   #useMembers(members: KnownMembers): void {
     this.#members = members;
     this.#engine?.listenOn(this.#links.own());
-    this.#leaseWays.follow();
+    this.#leaseRoutes.follow();
     try {
       writeMembers(this.#directory, this.#members);
     } catch (error) {

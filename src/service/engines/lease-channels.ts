@@ -11,13 +11,13 @@ export function leasePortOf({ apiPort, transferPort }: Pick<HostSettings, "apiPo
 }
 
 /** How the lease of each incarnation reaches the other nodes, followed while links come and go. */
-export class LeaseWays {
+export class LeaseRoutes {
   readonly #clusterId: string;
   readonly #keys: () => readonly Uint8Array[];
   readonly #port: number;
   readonly #links: EngineLinks;
   #lease: Pick<LeaseHost, "reach" | "useKeys"> | null = null;
-  #told = "";
+  #reported = "";
 
   /** @param keys of the cluster */
   constructor(clusterId: string, keys: () => readonly Uint8Array[], port: number, links: EngineLinks) {
@@ -46,7 +46,7 @@ export class LeaseWays {
 
   attach(lease: Pick<LeaseHost, "reach" | "useKeys">): void {
     this.#lease = lease;
-    this.#told = "";
+    this.#reported = "";
   }
 
   followKeys(): void {
@@ -57,8 +57,8 @@ export class LeaseWays {
   follow(): void {
     const addresses: NodeAddresses = this.#links.working();
     const text = JSON.stringify(addresses);
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#reported) return;
+    this.#reported = text;
     this.#lease?.reach(addresses);
   }
 }

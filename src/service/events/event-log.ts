@@ -55,7 +55,7 @@ export class EventLog {
   #lastOwnMs = 0;
   /** When the first listener subscribed, and the local events of other nodes that were sent since. */
   #listenedSinceMs = 0;
-  readonly #toldOfOthers = new Set<string>();
+  readonly #reportedOfOthers = new Set<string>();
 
   constructor(options: EventLogOptions) {
     this.#options = options;
@@ -87,8 +87,8 @@ export class EventLog {
       const query: EventQuery = { isOwn: true, sinceMs: this.#listenedSinceMs, limit: OWN_EVENTS_MAX };
       void this.#askOthers(query).then((others) => {
         for (const event of others.flatMap(({ answer }) => answer ?? [])) {
-          if (this.#toldOfOthers.has(event.id)) continue;
-          this.#toldOfOthers.add(event.id);
+          if (this.#reportedOfOthers.has(event.id)) continue;
+          this.#reportedOfOthers.add(event.id);
           this.#report(event);
         }
         if (triesLeft > 1 && others.some(({ answer }) => answer === null)) this.#askSoon(triesLeft - 1);
@@ -141,7 +141,7 @@ export class EventLog {
   listen(listener: (event: ClusterEvent) => void): () => void {
     if (this.#listeners.size === 0) {
       this.#listenedSinceMs = Date.now();
-      this.#toldOfOthers.clear();
+      this.#reportedOfOthers.clear();
     }
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

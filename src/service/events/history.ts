@@ -30,8 +30,8 @@ import type { CoreInput } from "../../model/inputs.ts";
 import { HIDDEN, hideSealed, mapSecretsOf } from "../../model/secrets.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { PROTOCOL_VERSION } from "../../model/version.ts";
-import type { Handled } from "../../node/core-machine.ts";
-import { LeveledMachine } from "../../node/leveled-machine.ts";
+import type { Handled } from "../../node/core-state-machine.ts";
+import { LeveledStateMachine } from "../../node/leveled-state-machine.ts";
 import { runInSlices } from "../../platform/slices.ts";
 import { carriedCore } from "../directory/carried-core.ts";
 import type { PastRequest } from "../peers/payloads.ts";
@@ -96,11 +96,11 @@ export class ServiceHistory {
   }
 
   /** @param replayed it was handled before, by this node or by others */
-  onEntry(entry: LogEntry, { input, result }: Handled, machine: LeveledMachine, replayed: boolean): void {
-    const { state } = machine;
+  onEntry(entry: LogEntry, { input, result }: Handled, stateMachine: LeveledStateMachine, replayed: boolean): void {
+    const { state } = stateMachine;
     const { epoch, index, clusterTimeMs, wallTimeMs, body } = entry;
     const stamp = { epoch, index, clusterTimeMs, wallTimeMs };
-    this.#recorder.onEntry(stamp, { input, payload: payloadOf(body) }, result, state, () => machine.snapshot());
+    this.#recorder.onEntry(stamp, { input, payload: payloadOf(body) }, result, state, () => stateMachine.snapshot());
     this.events.onEntry(result, state, replayed);
   }
 
@@ -244,12 +244,12 @@ export function inputWithoutSecrets(text: string): string {
 /** By the core that decided then. null = this release does not have it. */
 function* replayAtItsLevel(from: Replayable): Sliced<ClusterState | null> {
   if (levelOfSnapshot(from.snapshot) === PROTOCOL_VERSION) return yield* replay(from);
-  const machine = new LeveledMachine([], null, carriedCore);
-  machine.restore(from.snapshot);
-  if (machine.unsupported !== null) return null;
+  const stateMachine = new LeveledStateMachine([], null, carriedCore);
+  stateMachine.restore(from.snapshot);
+  if (stateMachine.unsupported !== null) return null;
   for (const { stamp, input } of from.entries) {
     yield;
-    machine.step(stamp, input);
+    stateMachine.step(stamp, input);
   }
-  return machine.state;
+  return stateMachine.state;
 }

@@ -29,7 +29,7 @@ export interface OutputFollower {
   onPage(page: OutputPage): void;
 }
 
-const LOOK_EVERY_MS = 500;
+const POLL_EVERY_MS = 500;
 
 export class OutputOfNodes {
   readonly #options: OutputOptions;
@@ -98,7 +98,7 @@ export class OutputOfNodes {
           isOver,
         ).finally(() => followed.delete(node));
       }
-      await sleepMs(LOOK_EVERY_MS);
+      await sleepMs(POLL_EVERY_MS);
     }
   }
 
@@ -122,7 +122,7 @@ export class OutputOfNodes {
         }
       }
       if (!this.#options.isShared && !follower.hosts().includes(node)) return;
-      if (answer === null) await sleepMs(LOOK_EVERY_MS);
+      if (answer === null) await sleepMs(POLL_EVERY_MS);
     }
   }
 }

@@ -13,7 +13,7 @@ const MISSED_AFTER_MS = 30_000;
 /** The part of an incarnation that hears the others. */
 interface Listening {
   readonly silence: SilenceWatch;
-  readonly node: { readonly machine: { readonly state: ClusterState } };
+  readonly node: { readonly stateMachine: { readonly state: ClusterState } };
 }
 
 interface Status {
@@ -31,7 +31,7 @@ export class OwnEvents {
   readonly #nameOf: () => string;
   #wasActive = false;
   #waiting: NodeJS.Timeout | null = null;
-  #hasTold = false;
+  #hasReported = false;
   #lastLeft = "";
   #isStopping = false;
 
@@ -60,7 +60,7 @@ export class OwnEvents {
 
   /** For how long the nodes that are missing in a new view had been silent. */
   missed({ silence, node }: Listening, status: LogStatus, nameOf: (id: NodeId) => string): void {
-    const { nodeRuntime } = node.machine.state.tables;
+    const { nodeRuntime } = node.stateMachine.state.tables;
     for (const { node: id, atMs, silentMs } of silence.onStatus(status, (one) => isLeaving(nodeRuntime, one))) {
       const text = `${nameOf(id)} had been silent for ${silentMs} ms when ${this.#name} detected its loss.`;
       const lasted = { fromMs: atMs - silentMs, untilMs: atMs };
@@ -84,12 +84,12 @@ export class OwnEvents {
   }
 
   #waits(reason: string, running: readonly string[]): void {
-    if (this.#waiting !== null || this.#hasTold) return;
+    if (this.#waiting !== null || this.#hasReported) return;
     const atMs = Date.now();
     const ends = running.length === 0 ? "" : ` It stops: ${running.join(", ")}.`;
     this.#waiting = setTimeout(
       () => {
-        this.#hasTold = true;
+        this.#hasReported = true;
         this.#events.own("QuorumLost", `${this.#name} can run no roles: ${reason}.${ends}`, {
           next: "muster why quorum",
           atMs,
@@ -103,7 +103,7 @@ export class OwnEvents {
   #forget(): void {
     if (this.#waiting !== null) clearTimeout(this.#waiting);
     this.#waiting = null;
-    this.#hasTold = false;
+    this.#hasReported = false;
   }
 }
 

@@ -13,7 +13,7 @@ import type { OutputRequest, OutputPlace, OutputAnswer } from "../peers/payloads
 export const OUTPUT_LINES_MAX = 10_000;
 /** Per file, with its rotated part. */
 const TAIL_BYTES_MAX = 1_024 * 1_024;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 /** How long a node waits for new output before it answers that there is none. */
 const WAIT_MS = 4_000;
 
@@ -23,7 +23,7 @@ export async function readOutput(directory: string, node: string, request: Outpu
   for (;;) {
     const answer = await following(directory, node, request, request.after);
     if (answer.lines.length > 0 || monotonicMs() >= deadlineMs) return answer;
-    await sleepMs(LOOK_EVERY_MS);
+    await sleepMs(POLL_EVERY_MS);
   }
 }
 

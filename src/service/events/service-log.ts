@@ -23,9 +23,9 @@ export async function readServiceLog(directory: string, node: string): Promise<O
 }
 
 async function journal(): Promise<string> {
-  const words = ["--no-pager", "--unit=muster.service", "--output=cat", `--lines=${LINES_MAX}`];
+  const args = ["--no-pager", "--unit=muster.service", "--output=cat", `--lines=${LINES_MAX}`];
   const options = { env: { PATH: SYSTEM_PATH }, timeout: JOURNAL_LIMIT_MS, maxBuffer: 32 * BYTES_MAX };
-  return (await promisify(execFile)("journalctl", words, options)).stdout;
+  return (await promisify(execFile)("journalctl", args, options)).stdout;
 }
 
 /** A line without a time, such as one of a stack trace, has that of the line before. At the start, it is left out. */

@@ -32,7 +32,7 @@ export function checkFenceAgent({ name, parameters }: FenceAgent): void {
 }
 
 /** Whether the machine is on, by the agent's own words. @throws Error when it gave no answer in time, with why */
-export async function isMachineOn(agent: FenceAgent): Promise<boolean> {
+export async function isHostOn(agent: FenceAgent): Promise<boolean> {
   const { code, problem } = await run(agent, "status");
   if (code === ON) return true;
   if (code === OFF) return false;
@@ -40,7 +40,7 @@ export async function isMachineOn(agent: FenceAgent): Promise<boolean> {
 }
 
 /** @throws Error when the agent did not confirm it in time, with why */
-export async function switchMachine(agent: FenceAgent, action: "off" | "on"): Promise<void> {
+export async function switchHost(agent: FenceAgent, action: "off" | "on"): Promise<void> {
   const { code, problem } = await run(agent, action);
   if (code !== 0) throw new Error(problem);
 }

@@ -8,7 +8,7 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 import { UNSET } from "../../model/states.ts";
 import { fenceStep } from "../../node/fencing.ts";
 import type { FenceStep } from "../../node/fencing.ts";
-import { checkMetadata, isMachineOn, switchMachine } from "./fence-agent.ts";
+import { checkMetadata, isHostOn, switchHost } from "./fence-agent.ts";
 import type { FenceAgent } from "./fence-agent.ts";
 
 export interface FencingOptions {
@@ -185,7 +185,7 @@ export class Fencing {
 
   async #check(known: Watched): Promise<void> {
     if (!known.isTrusted) await checkMetadata(known.agent);
-    const isOn = await isMachineOn(known.agent);
+    const isOn = await isHostOn(known.agent);
     // It may have lost its power while it was asked for.
     if (!this.#isMember(known.id)) return;
     if (isOn && !known.isTrusted)
@@ -198,7 +198,7 @@ export class Fencing {
     const { agent, lost, name, id } = known;
     if (lost === null) return;
     const { log, onOff, hears } = this.#options;
-    if (!(await isMachineOn(agent))) {
+    if (!(await isHostOn(agent))) {
       // It stays off: an administrator may have wanted it.
       known.lost = null;
       log(`${name} is off, as ${agent.name} reports: nothing waits for it`);
@@ -206,10 +206,10 @@ export class Fencing {
     }
     if (!mayReset || this.#isMember(id) || hears(id)) return;
     log(`${name} is unreachable: ${agent.name} switches it off and on`);
-    await switchMachine(agent, "off");
+    await switchHost(agent, "off");
     known.lost = null;
     onOff(lost.member);
-    await switchMachine(agent, "on");
+    await switchHost(agent, "on");
   }
 
   #isMember(id: NodeId): boolean {

@@ -9,7 +9,7 @@ import type { MonitorHost } from "../../monitor/contract.ts";
 import type { ClusterNode } from "../../node/node.ts";
 
 interface Guarded {
-  readonly node: { readonly machine: { readonly state: ClusterState } } & Pick<
+  readonly node: { readonly stateMachine: { readonly state: ClusterState } } & Pick<
     ClusterNode,
     "command" | "commandsWaiting" | "permitUntilMs"
   >;
@@ -57,17 +57,17 @@ export class WatchdogFollower {
 
   /** To be called often. */
   tick(guarded: Guarded, nowMs: number): void {
-    const device = nodeText(guarded.node.machine.state, this.#options.self, "Watchdog");
+    const device = nodeText(guarded.node.stateMachine.state, this.#options.self, "Watchdog");
     if (device !== "" && nowMs >= this.#promiseAtMs) {
       this.#promiseAtMs = nowMs + PROMISE_EVERY_MS;
       this.#promise(guarded, device);
     }
     const { isPromised } = this;
     this.#name(isPromised ? "" : device);
-    const { machine, permitUntilMs } = guarded.node;
+    const { stateMachine, permitUntilMs } = guarded.node;
     // Machines with a resiliency period are meant to run after the permit, when the watchdog is no longer fed.
     const periods =
-      nowMs < permitUntilMs ? {} : machine.state.tables.resiliency.get(String(this.#options.self))?.periods;
+      nowMs < permitUntilMs ? {} : stateMachine.state.tables.resiliency.get(String(this.#options.self))?.periods;
     const isNeeded = isPromised || !isEmpty(guarded.monitor, periods);
     guarded.lease?.watch({ device: device === "" ? null : device, isNeeded });
   }
@@ -76,7 +76,7 @@ export class WatchdogFollower {
     const { self, mayBeOpen } = this.#options;
     const view = lease?.watchdog ?? null;
     if (view?.device !== device || !view.isCounting || view.problem !== null || view.timeoutMs === null) return;
-    for (const { id, start, resource } of unguardedDisks(node.machine.state, self)) {
+    for (const { id, start, resource } of unguardedDisks(node.stateMachine.state, self)) {
       if (!mayBeOpen(resource)) continue;
       this.#promised.add(resource);
       if (this.#isFileGone && node.commandsWaiting < COMMANDS_WAITING_MAX)

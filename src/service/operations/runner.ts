@@ -21,7 +21,7 @@ interface Sample {
   readonly fraction: number;
 }
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** The time left follows the speed of this many looks. */
 const SAMPLES_KEPT = 30;
 /** More wait for the next look. */
@@ -32,7 +32,7 @@ export class OperationRunner {
   readonly #options: OperationRunnerOptions;
   readonly #samples = new Map<number, readonly Sample[]>();
   readonly #verifications = new Map<number, AbortController>();
-  #lookAtMs = 0;
+  #checkAtMs = 0;
   #commandsWaiting = 0;
 
   constructor(options: OperationRunnerOptions) {
@@ -41,9 +41,9 @@ export class OperationRunner {
 
   tick(nowMs: number): void {
     const { node, nodeName } = this.#options;
-    if (nowMs < this.#lookAtMs || node.replica.status.phase !== "active") return;
-    this.#lookAtMs = nowMs + LOOK_MS;
-    const { state } = node.machine;
+    if (nowMs < this.#checkAtMs || node.replica.status.phase !== "active") return;
+    this.#checkAtMs = nowMs + POLL_MS;
+    const { state } = node.stateMachine;
     const own = runningDiskOperations(state).filter((operation) => operation.node === nodeName);
     const running = runningOperations(state);
     for (const id of this.#samples.keys()) if (!running.some((one) => one.id === id)) this.#samples.delete(id);

@@ -27,12 +27,12 @@ export type KeyAnswer = KeyOffer | "refused" | null;
 
 /** Asks at all addresses of the node at once. Never throws. */
 export function askForKeys(peer: KnownMember, port: number, identity: KeyPair, limitMs: number): Promise<KeyAnswer> {
-  const { machine, addresses } = peer;
-  if (machine === undefined) return Promise.resolve(null);
+  const { machine: fingerprint, addresses } = peer;
+  if (fingerprint === undefined) return Promise.resolve(null);
   const ask = async (address: string): Promise<KeyAnswer> => {
     const signal = hangSignal(limitMs);
     const host = hostPort(address, port);
-    const socket = await connectPinned(new URL(`https://${host}`), { key: machine }, limitMs, identity);
+    const socket = await connectPinned(new URL(`https://${host}`), { key: fingerprint }, limitMs, identity);
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         get({ path: SHARED_KEYS_PATH, headers: { host }, createConnection: () => socket, signal }, resolve).on(

@@ -125,20 +125,20 @@ export class KeyKeeper {
   /**
    * The keys for another node.
    *
-   * @param machine fingerprint of the key that the caller has proved to have
+   * @param fingerprint fingerprint of the key that the caller has proved to have
    * @throws MusterError MUSTER_UNAUTHORIZED if that is no node; MUSTER_NO_QUORUM if this node cannot know
    */
-  async offerTo(machine: string): Promise<KeyOffer> {
+  async offerTo(fingerprint: string): Promise<KeyOffer> {
     const { keys, state, isActive, read } = this.#options;
     const offer = { current: keys.current.generation === 0 ? null : keys.current, next: keys.next?.keys ?? null };
     const offered = [offer.current, offer.next].filter((one) => one !== null);
     if (offered.length === 0) return offer;
     const isNode = (): boolean => {
       const known = state();
-      return known !== null && membersOf(known).some((node) => node.machine === machine);
+      return known !== null && membersOf(known).some((node) => node.machine === fingerprint);
     };
     // This node's own configuration may be older than its keys, and still list a removed node.
-    const isCovered = offered.every(({ machines }) => machines.includes(machine));
+    const isCovered = offered.every(({ machines: fingerprints }) => fingerprints.includes(fingerprint));
     if (isNode() && !isCovered && isActive()) await read();
     if (isNode() && (isCovered || isActive())) return offer;
     throw isActive()
@@ -205,8 +205,8 @@ export class KeyKeeper {
   async #propose(state: ClusterState, rotation: KeyRotation): Promise<void> {
     const { clusterId, keys, record } = this.#options;
     const generation = Math.max(keys.current.generation, rotation.generation) + 1;
-    const machines = membersOf(state).flatMap(({ machine }) => machine ?? []);
-    const made = await createKeySet(clusterId, { generation, machines, before: keys.current });
+    const fingerprints = membersOf(state).flatMap(({ machine: fingerprint }) => fingerprint ?? []);
+    const made = await createKeySet(clusterId, { generation, machines: fingerprints, before: keys.current });
     this.#proposed = { id: idOfKeys(made), keys: made };
     await record({ kind: "propose", number: rotation.number, id: this.#proposed.id, generation });
   }

@@ -8,12 +8,12 @@ export function membersOf(state: ClusterState): KnownMember[] {
     .nodeIds()
     .map((id) => state.tables.nodes.get(String(id)) as NodeRecord)
     .filter((node) => node.addresses !== undefined)
-    .map(({ id, name, addresses, links, machine }) => ({
+    .map(({ id, name, addresses, links, machine: fingerprint }) => ({
       id,
       name,
       addresses: addresses!,
       ...(links === undefined ? {} : { links }),
-      ...(machine === undefined ? {} : { machine }),
+      ...(fingerprint === undefined ? {} : { machine: fingerprint }),
     }))
     .sort((left, right) => left.id - right.id);
 }

@@ -1,9 +1,9 @@
 import type { OutputLine } from "../../model/history.ts";
 import type { GroupId, ResourceId } from "../../model/identifiers.ts";
-import type { MachineOrder, MachineOrderName } from "../../model/machine-requests.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { UsageView } from "../../model/usage.ts";
+import type { VmOrder, VmOrderName } from "../../model/vm-requests.ts";
 
 /** Arguments and results of RPCs that belong to no lower layer. Nodes of the previous release send and read them. */
 
@@ -65,7 +65,7 @@ export type UsageRequest = { readonly of: "node" | "latest" } | { readonly of: "
 
 export type UsageAnswer = Omit<UsageView, "missing">;
 
-export interface NamedOrder<Name extends MachineOrderName = MachineOrderName> {
+export interface NamedOrder<Name extends VmOrderName = VmOrderName> {
   readonly name: Name;
-  readonly order: MachineOrder<Name>;
+  readonly order: VmOrder<Name>;
 }

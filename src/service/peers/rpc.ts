@@ -13,10 +13,10 @@ import type { Failover } from "../../model/failovers.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import type { OutputLine, PastView } from "../../model/history.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
-import type { MachineAnswer, MachineOrderName } from "../../model/machine-requests.ts";
 import type { JobAnswer, JobRequest, OperationProgress } from "../../model/operations.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
 import type { NodeInformation, NodeTypes } from "../../model/views.ts";
+import type { VmAnswer, VmOrderName } from "../../model/vm-requests.ts";
 import type { FenceStep, FenceStepResult } from "../../storage/fence-steps.ts";
 import type { GrowOrder } from "../../storage/grow.ts";
 import type { Step } from "../../validation/examiner.ts";
@@ -58,10 +58,10 @@ export interface Rpcs {
   /** Creates, enlarges or inspects a Ceph image. */
   rbdImage(order: ImageOrder): ImageAnswer;
   /** The node's part of a `muster vm` command. The two differ only in their timeout. */
-  machineQuery(order: NamedOrder): MachineAnswer<MachineOrderName>;
-  machineChange(order: NamedOrder): MachineAnswer<MachineOrderName>;
+  machineQuery(order: NamedOrder): VmAnswer<VmOrderName>;
+  machineChange(order: NamedOrder): VmAnswer<VmOrderName>;
   /** The same as a job, from functional level 6 on. */
-  vmJob(request: JobRequest<NamedOrder>): JobAnswer<MachineAnswer<MachineOrderName>>;
+  vmJob(request: JobRequest<NamedOrder>): JobAnswer<VmAnswer<VmOrderName>>;
   shareSessions(order: SessionOrder): { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
   fenceStep(step: FenceStep): FenceStepResult;
   /** Leaves the systemd services of roles to the cluster. */

@@ -9,7 +9,7 @@ import { attach, configured, demote, disconnect, drbdsetup } from "../../storage
 import { failHeldWrites, initialize, whyNoDrbd } from "../../storage/drivers/drbd/device.ts";
 import type { Endpoints } from "../../storage/drivers/drbd/device.ts";
 import { answer, clearSplitBrain, hasSplitBrain, installHandler } from "../../storage/drivers/drbd/handler.ts";
-import { isHandlerInstalled, questionsOf, startOf } from "../../storage/drivers/drbd/handler.ts";
+import { isHandlerInstalled, requestPathsOf, startOf } from "../../storage/drivers/drbd/handler.ts";
 import { statusOf } from "../../storage/drivers/drbd/status.ts";
 import type { DeviceStatus, DrbdNames } from "../../storage/drivers/drbd/status.ts";
 
@@ -76,16 +76,16 @@ export class CopyKeeper {
   /** Begins the next step, unless one is under way. @param plan must have been read just now */
   tick(plan: CopyPlan, nowMs: number): void {
     const { names } = this.#options;
-    const [question] = questionsOf(names);
-    if (this.#work.has("verdict") || (this.#work.size > 0 && question === undefined)) return;
+    const [request] = requestPathsOf(names);
+    if (this.#work.has("verdict") || (this.#work.size > 0 && request === undefined)) return;
     const status = statusOf(names);
     this.#follow(status, nowMs);
     this.#awaitsConfirmation = plan.ledger.fresh.some(({ copy, isUnconfirmed }) => copy === plan.own && isUnconfirmed);
     const wanted = JSON.stringify([plan.own, plan.endpoints, attributeOf(`drbd${names.minor}`, "size")]);
     this.#wasDisconnected ||= isDisconnected(status);
     const known = { hasFailed: this.#hasFailed, holdsCopy: this.#holdsCopy, wasDisconnected: this.#wasDisconnected };
-    const step = nextCopyStep({ ...plan, ...known, status, isAsked: question !== undefined });
-    if (step?.kind === "answer") this.#begin(step.kind, nowMs, () => this.#answer(question!, step.change));
+    const step = nextCopyStep({ ...plan, ...known, status, isAsked: request !== undefined });
+    if (step?.kind === "answer") this.#begin(step.kind, nowMs, () => this.#answer(request!, step.change));
     else if (wanted !== this.#comparedWith) this.#begin("compare", nowMs, () => this.#compare(plan, wanted));
     else if (nowMs > this.#startSeenAtMs + RETRY_MS) this.#begin("demote", nowMs, () => this.#demote());
     else if (step !== null) this.#begin(step.kind, nowMs, () => this.#carryOut(step, plan));
@@ -144,10 +144,10 @@ export class CopyKeeper {
     );
   }
 
-  async #answer(question: string, change: CopyChange | null): Promise<void> {
+  async #answer(request: string, change: CopyChange | null): Promise<void> {
     const { names, commit, log } = this.#options;
     const isGranted = change !== null && (await commit(change));
-    answer(question, isGranted ? "granted" : "refused");
+    answer(request, isGranted ? "granted" : "refused");
     log(isGranted ? "it continues without the other copy" : "it may not continue without the other copy");
     const status = statusOf(names);
     if (!isGranted && status?.role === "Primary" && status.isSuspended) await failHeldWrites(names);

@@ -1,4 +1,4 @@
-import { isConnected, machinesOf, pairIn } from "../../core/index.ts";
+import { isConnected, hostsOf, pairIn } from "../../core/index.ts";
 import type { ClusterState, DataPath } from "../../core/index.ts";
 import { LINK_PROBE } from "../../model/fault-times.ts";
 import type { NodeId } from "../../model/identifiers.ts";
@@ -74,7 +74,7 @@ export class LinkWatch {
     const { self, paths, mtuOf, probe } = this.#options;
     const networks = paths().flatMap(({ first, fallbacks }) => [first, ...fallbacks.map(({ nodes }) => nodes)]);
     // Elsewhere the port of the heartbeats need not be open.
-    const isLink = new Set(networks.length === 0 ? [] : machinesOf(state).flatMap(({ addresses = [] }) => addresses));
+    const isLink = new Set(networks.length === 0 ? [] : hostsOf(state).flatMap(({ addresses = [] }) => addresses));
     const pairs = new Map(
       networks.flatMap((nodes) =>
         nodes.flatMap(({ id, address }) => {

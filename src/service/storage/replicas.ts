@@ -23,7 +23,7 @@ export interface ReplicasOptions {
 }
 
 /** A failover waits for a verdict, so the look for questions is frequent. It reads one directory and one file. */
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** Without replicated disks, the resources are searched for one this often. */
 const IDLE_MS = 1_000;
 const CLEAN_AGAIN_MS = 10_000;
@@ -34,7 +34,7 @@ const SECRET_LENGTH = 48;
 export class Replicas {
   readonly #options: ReplicasOptions;
   readonly #keepers = new Map<string, { readonly keeper: CopyKeeper; disk: ReplicatedDisk }>();
-  #lookAtMs = 0;
+  #checkAtMs = 0;
   #cleanAtMs = 0;
   #isCleaning = false;
 
@@ -45,10 +45,10 @@ export class Replicas {
   tick(nowMs: number): void {
     const { node, nodeName } = this.#options;
     // Outside a view the state may be out of date, and nothing can be committed.
-    if (nowMs < this.#lookAtMs || node.replica.status.phase !== "active") return;
-    const { state } = node.machine;
+    if (nowMs < this.#checkAtMs || node.replica.status.phase !== "active") return;
+    const { state } = node.stateMachine;
     const own = replicatedDisks(state).filter(({ copies }) => copyOn(copies, nodeName) !== undefined);
-    this.#lookAtMs = nowMs + (own.length === 0 ? IDLE_MS : LOOK_MS);
+    this.#checkAtMs = nowMs + (own.length === 0 ? IDLE_MS : POLL_MS);
     for (const key of this.#keepers.keys())
       if (!own.some((disk) => keyOf(disk) === key) && this.#keepers.delete(key)) this.#cleanAtMs = 0;
     if (nowMs >= this.#cleanAtMs) this.#clean(own, nowMs);

@@ -5,7 +5,7 @@ import type { FreezerGroup } from "../../monitor/processes/freezer.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { readKernelFileOrNull } from "../../platform/kernel-file.ts";
 import { parseDiskTraffic } from "../../platform/usage-files.ts";
-import { machineMemoryBytes, machineProcessors } from "../../platform/usage.ts";
+import { hostMemoryBytes, hostProcessors } from "../../platform/usage.ts";
 import { growthOf, sumOf } from "./counters.ts";
 import { ProcessFinder } from "./processes.ts";
 import type { RunningResource } from "./processes.ts";
@@ -33,7 +33,7 @@ type Timed = Reading & { readonly atMs: number };
 export class Meter {
   readonly #clusterId: string;
   readonly #finder: ProcessFinder;
-  #machine: Timed | undefined;
+  #host: Timed | undefined;
   #resources = new Map<ResourceId, Timed>();
   /** The previous look, in milliseconds after boot. */
   #sinceMs = Number.POSITIVE_INFINITY;
@@ -46,9 +46,9 @@ export class Meter {
 
   /** To be run in slices. The first measurement has no rates. */
   *measure(resources: readonly MeteredResource[]): Generator<void, Measurement, void> {
-    const [machineBefore, bootedForMs] = [this.#machine, uptime() * 1_000];
+    const [hostBefore, bootedForMs] = [this.#host, uptime() * 1_000];
     const disks = parseDiskTraffic(readKernelFileOrNull("/proc/diskstats") ?? "");
-    const machine = readMachine(disks);
+    const host = readHost(disks);
     const groups = this.#groupsOf(resources);
     const processes = yield* this.#finder.find(resources);
     const readings = new Map<ResourceId, Timed>();
@@ -58,11 +58,11 @@ export class Meter {
       const now = { ...(yield* readResource({ ...own, disks, sinceMs: this.#sinceMs })), atMs: monotonicMs() };
       if (own.groups.length + own.processes.length > 0) readings.set(id, now);
       const before = this.#resources.get(id);
-      roles.set(role, add(between(before, now, (before ?? machineBefore)?.atMs), roles.get(role)));
+      roles.set(role, add(between(before, now, (before ?? hostBefore)?.atMs), roles.get(role)));
       yield;
     }
-    [this.#machine, this.#resources, this.#sinceMs] = [machine, readings, bootedForMs];
-    return { node: between(machineBefore, machine, machineBefore?.atMs), roles };
+    [this.#host, this.#resources, this.#sinceMs] = [host, readings, bootedForMs];
+    return { node: between(hostBefore, host, hostBefore?.atMs), roles };
   }
 
   /** The search is not sliced, so it is repeated only when a resource has started or stopped. */
@@ -74,13 +74,13 @@ export class Meter {
   }
 }
 
-function readMachine(disks: ReadonlyMap<string, number>): Timed {
-  const processors = machineProcessors();
+function readHost(disks: ReadonlyMap<string, number>): Timed {
+  const processors = hostProcessors();
   return {
     atMs: monotonicMs(),
     busyMs: new Map(processors === null ? [] : [["all", { value: processors.busyMs }]]),
     diskBytes: new Map([...disks].map(([number, value]) => [number, { value }])),
-    memoryBytes: machineMemoryBytes(),
+    memoryBytes: hostMemoryBytes(),
   };
 }
 

@@ -4,7 +4,7 @@ import type { ClusterState } from "../../core/index.ts";
 import { mountPointOf } from "../../model/disks.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
 import { runInSlices } from "../../platform/slices.ts";
-import { machineProcessors } from "../../platform/usage.ts";
+import { hostProcessors } from "../../platform/usage.ts";
 import type { UsageRequest, UsageAnswer } from "../peers/payloads.ts";
 import { Meter } from "./meter.ts";
 import type { MeteredResource } from "./meter.ts";
@@ -70,7 +70,7 @@ export class Sampler {
     return {
       stepMs: STEP_MS,
       samples: (kept ?? []).map(({ step, ...figures }) => ({ atMs: step * STEP_MS, node, ...figures })),
-      processors: request.of === "role" ? null : (machineProcessors()?.count ?? null),
+      processors: request.of === "role" ? null : (hostProcessors()?.count ?? null),
       memoryBytes: request.of === "role" ? null : totalmem(),
       diskBytes: ring?.diskBytes ?? null,
     };

@@ -24,8 +24,8 @@ function identityOf({ user, configuration }: CephClient): string[] {
 }
 
 /** A command for a message. */
-export function commandFor(target: CephClient, program: Program, ...words: readonly string[]): string {
-  return [program, ...identityOf(target), ...words].map(quoteWord).join(" ");
+export function commandFor(target: CephClient, program: Program, ...args: readonly string[]): string {
+  return [program, ...identityOf(target), ...args].map(quoteWord).join(" ");
 }
 
 /** @throws Error if one of Ceph's programs is missing */
@@ -38,22 +38,22 @@ export function requirePrograms(): void {
 export function attempt(
   target: CephClient,
   program: Program,
-  words: readonly string[],
+  args: readonly string[],
   limitMs = LIMIT_MS,
   options: RunOptions = {},
 ): Promise<ToolResult> {
-  return runTool(program, [...identityOf(target), ...words], limitMs, options);
+  return runTool(program, [...identityOf(target), ...args], limitMs, options);
 }
 
 /** @returns the output @throws Error with the next step */
 export async function run(
   target: CephTarget,
   program: Program,
-  words: readonly string[],
+  args: readonly string[],
   limitMs = LIMIT_MS,
   options: RunOptions = {},
 ): Promise<string> {
-  const result = await attempt(target, program, words, limitMs, options);
+  const result = await attempt(target, program, args, limitMs, options);
   if (result.code !== 0) throw failure(target, program, result);
   return result.output;
 }
@@ -99,41 +99,41 @@ export function rightsOf(target: CephTarget): string {
 export function failure(target: CephTarget, program: Program, { code, errors }: ToolResult): Error {
   const { user, configuration } = target;
   const keyring = `/etc/ceph/ceph.client.${user}.keyring`;
-  const says = (pattern: RegExp): boolean => pattern.test(errors);
-  if (says(/unable to open config file|did not load config file|conf_read_file|no monitors specified/))
+  const mentions = (pattern: RegExp): boolean => pattern.test(errors);
+  if (mentions(/unable to open config file|did not load config file|conf_read_file|no monitors specified/))
     return new Error(
       `${configuration ?? "/etc/ceph/ceph.conf"} is missing or names no monitor. ` +
         "Fill it with the output of: ceph config generate-minimal-conf",
     );
-  if (says(/no keyring found|unable to find a keyring|only support \[1\]/))
+  if (mentions(/no keyring found|unable to find a keyring|only support \[1\]/))
     return new Error(
       `this node has no key of client.${user}. Put the output of this into ${keyring}: ` +
         `ceph auth get-or-create ${rightsOf(target)}`,
     );
-  if (says(/handle_auth_bad_method/))
+  if (mentions(/handle_auth_bad_method/))
     return new Error(
       `Ceph refuses the key of client.${user}. Put the output of this into ${keyring}: ceph auth get client.${user}`,
     );
-  if (code === null || says(/timed out|ETIMEDOUT/i))
+  if (code === null || mentions(/timed out|ETIMEDOUT/i))
     return new Error(`${NO_STORAGE.ceph}. Check the network and: ${commandFor(target, "ceph", "status")}`);
-  if (says(/not permitted|permission denied|access denied|EACCES/i))
+  if (mentions(/not permitted|permission denied|access denied|EACCES/i))
     return new Error(
       `client.${user} lacks rights in Ceph. To replace them with the right ones: ceph auth caps ${rightsOf(target)}`,
     );
-  if (says(/transport endpoint shutdown/))
+  if (mentions(/transport endpoint shutdown/))
     return new Error(`this node's address is on Ceph's blocklist. See: ceph osd blocklist ls`);
-  return missingPart(target, says) ?? new Error(`${program} failed: ${errors}`);
+  return missingPart(target, mentions) ?? new Error(`${program} failed: ${errors}`);
 }
 
-function missingPart(target: CephTarget, says: (pattern: RegExp) => boolean): Error | null {
+function missingPart(target: CephTarget, mentions: (pattern: RegExp) => boolean): Error | null {
   if ("fileSystem" in target)
-    return says(/filesystem '.*' not found|mount failed with \(2\)/)
+    return mentions(/filesystem '.*' not found|mount failed with \(2\)/)
       ? new Error(`Ceph has no file system '${target.fileSystem}'. See: ${commandFor(target, "ceph", "fs", "ls")}`)
       : null;
   const { pool, name } = target;
-  if (says(/error opening pool/))
+  if (mentions(/error opening pool/))
     return new Error(`Ceph has no pool '${pool}'. To create it: ceph osd pool create ${pool} && rbd pool init ${pool}`);
-  if (says(/error opening image .*No such file/))
+  if (mentions(/error opening image .*No such file/))
     return new Error(`Ceph has no image ${pool}/${name}. See: ${commandFor(target, "rbd", "list", pool)}`);
   return null;
 }

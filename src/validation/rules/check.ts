@@ -1,5 +1,5 @@
 import type { ValidationFinding } from "../../model/validation.ts";
-import type { Fact, MachineValues, Observed } from "./facts.ts";
+import type { Fact, HostValues, Observed } from "./facts.ts";
 import type { RepairName } from "./repairs.ts";
 
 /** How a check is written. */
@@ -42,13 +42,10 @@ export interface Known<Value> {
 }
 
 /** One fact of all machines that have it. The others are reported as not checked. */
-export function* known<Key extends keyof MachineValues>(
-  { machines }: Observed,
-  key: Key,
-): Remarks<Known<MachineValues[Key]>[]> {
-  const found: Known<MachineValues[Key]>[] = [];
-  for (const { name, facts } of machines) {
-    const fact: Fact<MachineValues[Key]> = "value" in facts ? facts.value[key] : facts;
+export function* known<Key extends keyof HostValues>({ hosts }: Observed, key: Key): Remarks<Known<HostValues[Key]>[]> {
+  const found: Known<HostValues[Key]>[] = [];
+  for (const { name, facts } of hosts) {
+    const fact: Fact<HostValues[Key]> = "value" in facts ? facts.value[key] : facts;
     if ("value" in fact) found.push({ name, value: fact.value });
     else yield notChecked(`${name}: ${fact.problem}.`);
   }

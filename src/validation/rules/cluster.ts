@@ -66,8 +66,8 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
     why: "Without the filter, a guest can pose as a node, a role or another guest.",
     needs: "cluster",
     *judge({ cluster }) {
-      const { unfilteredMachines, acceptedRoles, canFilter } = cluster!;
-      for (const { role, resource, adapters } of unfilteredMachines) {
+      const { unfilteredMachines: unfilteredVms, acceptedRoles, canFilter } = cluster!;
+      for (const { role, resource, adapters } of unfilteredVms) {
         const text =
           `The guest of '${role}' can use any MAC address and the cluster's IP addresses on ${adapters.join(", ")}. ` +
           "Only a guest that bridges or routes needs that.";

@@ -1,7 +1,7 @@
 import type { FenceTest } from "../../model/fence-test.ts";
 import type { HealthLine } from "../../model/health.ts";
-import type { UnfilteredMachine } from "../../model/machine-requests.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
+import type { UnfilteredVm } from "../../model/vm-requests.ts";
 import type { VolumeNetwork } from "../../model/volumes.ts";
 
 /** The facts that validation observes. Gathering them makes no decisions, and judging them has no side effects. */
@@ -18,7 +18,7 @@ export interface AdapterFacts {
   readonly addresses: readonly { readonly address: string; readonly length: number; readonly isDynamic: boolean }[];
 }
 
-export interface MachineValues {
+export interface HostValues {
   readonly system: {
     readonly hostName: string;
     readonly architecture: string;
@@ -63,11 +63,11 @@ export interface MachineValues {
   readonly clock: { readonly aheadMs: number; readonly errorMs: number };
 }
 
-export type MachineFacts = { readonly [Key in keyof MachineValues]: Fact<MachineValues[Key]> };
+export type HostFacts = { readonly [Key in keyof HostValues]: Fact<HostValues[Key]> };
 
-export interface Machine {
+export interface ExaminedHost {
   readonly name: string;
-  readonly facts: Fact<MachineFacts>;
+  readonly facts: Fact<HostFacts>;
 }
 
 /** A network that connects the machines. */
@@ -121,7 +121,7 @@ export interface ClusterFacts {
   readonly readiness: readonly Omit<ReadinessView, "ageMs">[];
   /** Roles with AcceptedRisk=1. */
   readonly acceptedRoles: readonly string[];
-  readonly unfilteredMachines: readonly UnfilteredMachine[];
+  readonly unfilteredMachines: readonly UnfilteredVm[];
   /** False = the functional level is too low for filters. */
   readonly canFilter: boolean;
   /** Cluster disks that are fenced by reservations. Only spare ones have a `test`. */
@@ -134,7 +134,7 @@ export interface ClusterFacts {
 }
 
 export interface Observed {
-  readonly machines: readonly Machine[];
+  readonly hosts: readonly ExaminedHost[];
   readonly links: readonly Link[];
   readonly paths: readonly Path[];
   /** null = the machines are validated without a cluster. */
@@ -144,8 +144,8 @@ export interface Observed {
 }
 
 /** One fact of a machine; null = not known. */
-export function valueOf<Key extends keyof MachineValues>({ facts }: Machine, key: Key): MachineValues[Key] | null {
-  const fact: Fact<MachineValues[Key]> = "value" in facts ? facts.value[key] : facts;
+export function valueOf<Key extends keyof HostValues>({ facts }: ExaminedHost, key: Key): HostValues[Key] | null {
+  const fact: Fact<HostValues[Key]> = "value" in facts ? facts.value[key] : facts;
   return "value" in fact ? fact.value : null;
 }
 

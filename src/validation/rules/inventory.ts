@@ -9,8 +9,8 @@ export const inventoryChecks: Readonly<Record<string, Check>> = {
   machines: {
     title: "Every machine answers",
     why: "A machine that does not answer cannot be validated, and cannot take over a role.",
-    *judge({ machines, cluster }) {
-      for (const { name, facts } of machines)
+    *judge({ hosts, cluster }) {
+      for (const { name, facts } of hosts)
         if ("problem" in facts)
           yield failed({
             subject: name,

@@ -2,7 +2,7 @@ import { CHECK_OUTCOMES, VALIDATION_CATEGORIES } from "../../model/validation.ts
 import type {
   CheckOutcome,
   CheckResult,
-  MachineSummary,
+  HostSummary,
   ValidationCategory,
   ValidationFinding,
   ValidationReport,
@@ -11,7 +11,7 @@ import { MIB, notApplicable, notChecked } from "./check.ts";
 import type { Check, Remark } from "./check.ts";
 import { clusterChecks } from "./cluster.ts";
 import { valueOf } from "./facts.ts";
-import type { Machine, Observed } from "./facts.ts";
+import type { ExaminedHost, Observed } from "./facts.ts";
 import { inventoryChecks } from "./inventory.ts";
 import { networkChecks } from "./network.ts";
 import { storageChecks } from "./storage.ts";
@@ -48,7 +48,7 @@ function remarksOf(check: Check, seen: Observed): Remark[] {
   if (needs === "cluster" && seen.cluster === null) return [notApplicable("No cluster is being validated.")];
   if (needs !== undefined && needs !== "cluster" && seen.cluster?.isEmbedded === true)
     return [notApplicable("All nodes are on one machine.")];
-  if (needs === "severalMachines" && seen.machines.length < 2)
+  if (needs === "severalMachines" && seen.hosts.length < 2)
     return [notChecked("It needs a second machine. Name the others: muster validate --with HOSTS")];
   try {
     return [...check.judge(seen)];
@@ -100,12 +100,12 @@ export function countOutcomes(checks: readonly CheckResult[]): Record<CheckOutco
 }
 
 /** The machine's line in the inventory. */
-export function summarize(machine: Machine): MachineSummary {
-  const system = valueOf(machine, "system");
-  if (system === null) return { name: machine.name, description: null };
+export function summarize(host: ExaminedHost): HostSummary {
+  const system = valueOf(host, "system");
+  if (system === null) return { name: host.name, description: null };
   const { release, kernel, architecture, processors, memoryBytes, build } = system;
   const hardware = `${architecture}, ${processors} CPU, ${Math.round(memoryBytes / MIB)} MiB`;
-  return { name: machine.name, description: printable(`${release}, Linux ${kernel}, ${hardware}, Muster ${build}`) };
+  return { name: host.name, description: printable(`${release}, Linux ${kernel}, ${hardware}, Muster ${build}`) };
 }
 
 /** Marks new findings and lists resolved ones. A finding is resolved only if its check was complete this time. */

@@ -14,11 +14,11 @@ type End = AdapterFacts & { readonly own: AdapterFacts["addresses"][number]; rea
 
 /** For each link, the adapters that carry it. */
 function* endsOfLinks(seen: Observed): Remarks<{ readonly link: Link; readonly ends: Known<End>[] }[]> {
-  const machines = yield* known(seen, "adapters");
+  const hosts = yield* known(seen, "adapters");
   const links = seen.links.map((link) => ({
     link,
-    ends: machines.flatMap(({ name, value: all }) => {
-      const address = link.addresses[seen.machines.findIndex((one) => one.name === name)] ?? "";
+    ends: hosts.flatMap(({ name, value: all }) => {
+      const address = link.addresses[seen.hosts.findIndex((one) => one.name === name)] ?? "";
       const adapter = adapterWith(all, address);
       const own = adapter?.addresses.find((one) => one.address === address);
       return adapter === undefined || own === undefined ? [] : [{ name, value: { ...adapter, own, all } }];
@@ -26,7 +26,7 @@ function* endsOfLinks(seen: Observed): Remarks<{ readonly link: Link; readonly e
   }));
   if (links.length === 0) yield notChecked("There is no link.");
   for (const { link, ends } of links)
-    if (ends.length < machines.length) yield notChecked(`Not every machine has its address on ${link.name}.`);
+    if (ends.length < hosts.length) yield notChecked(`Not every machine has its address on ${link.name}.`);
   return links;
 }
 
@@ -119,7 +119,7 @@ export const networkChecks: Readonly<Record<string, Check>> = {
           failed({ subject: `${name}/${subject}`, text, command, on: name });
         if (seen.links.length === 0) yield about("none", `${name} has no network that leads to other machines.`);
         for (const link of seen.links) {
-          const address = link.addresses[seen.machines.findIndex((one) => one.name === name)] ?? null;
+          const address = link.addresses[seen.hosts.findIndex((one) => one.name === name)] ?? null;
           const adapter = address === null ? undefined : adapterWith(adapters, address);
           if (address === null) yield about(link.name, `${name} has no address in ${link.name}. ${NO_ADDRESS_ADVICE}`);
           else if (adapter === undefined) yield about(link.name, `No adapter of ${name} has its address ${address}.`);
@@ -264,7 +264,7 @@ export const networkChecks: Readonly<Record<string, Check>> = {
       for (const { subject, senders, from, to, link, fromAddress, toAddress } of byReceiver(lost)) {
         const adapter = adapterWith(
           valueOf(
-            seen.machines.find(({ name }) => name === from)!,
+            seen.hosts.find(({ name }) => name === from)!,
             "adapters",
           ),
           fromAddress,

@@ -4,7 +4,7 @@ import type { ValidationReport, ValidationSummary } from "../../model/validation
 
 /** A report for people: as text, and as one HTML file that loads nothing. */
 
-const OUTCOME_WORDS: Readonly<Record<CheckOutcome, string>> = {
+const OUTCOME_LABELS: Readonly<Record<CheckOutcome, string>> = {
   failed: "failed",
   warning: "warning",
   notChecked: "not checked",
@@ -15,13 +15,13 @@ const OUTCOME_WORDS: Readonly<Record<CheckOutcome, string>> = {
 /** "1 failed, 30 passed". */
 export function countsText({ counts }: ValidationSummary): string {
   return CHECK_OUTCOMES.filter((outcome) => counts[outcome] > 0)
-    .map((outcome) => `${counts[outcome]} ${outcome === "warning" ? "with warnings" : OUTCOME_WORDS[outcome]}`)
+    .map((outcome) => `${counts[outcome]} ${outcome === "warning" ? "with warnings" : OUTCOME_LABELS[outcome]}`)
     .join(", ");
 }
 
 /** "cluster shop", or the machines. */
-export function subjectText({ cluster, machines }: ValidationSummary): string {
-  return cluster === null ? machines.map(({ name }) => name).join(", ") : `cluster ${cluster}`;
+export function subjectText({ cluster, machines: hosts }: ValidationSummary): string {
+  return cluster === null ? hosts.map(({ name }) => name).join(", ") : `cluster ${cluster}`;
 }
 
 function conclusion(report: ValidationReport): string {
@@ -32,13 +32,13 @@ function conclusion(report: ValidationReport): string {
 }
 
 const capital = (word: string): string => `${word.charAt(0).toUpperCase()}${word.slice(1)}`;
-const machineText = ({ name, description }: ValidationSummary["machines"][number]): string =>
+const hostText = ({ name, description }: ValidationSummary["machines"][number]): string =>
   `${name}: ${description ?? "no answer"}`;
 const findingText = ({ isNew, text }: ValidationFinding): string => `${isNew ? "New: " : ""}${text}`;
-const whereText = ({ machine, repair }: ValidationFinding): string =>
-  `Next${machine === null ? "" : `, on ${machine}`}${repair === null ? "" : " (or use --fix)"}:`;
-const repairText = ({ machine, command, problem }: ValidationReport["repairs"][number]): string =>
-  `${machine}: ${command}${problem === null ? "" : ` (FAILED: ${problem})`}`;
+const whereText = ({ machine: host, repair }: ValidationFinding): string =>
+  `Next${host === null ? "" : `, on ${host}`}${repair === null ? "" : " (or use --fix)"}:`;
+const repairText = ({ machine: host, command, problem }: ValidationReport["repairs"][number]): string =>
+  `${host}: ${command}${problem === null ? "" : ` (FAILED: ${problem})`}`;
 
 /** The lists after the checks that are not empty. */
 function appendices({ repairs, resolved }: ValidationReport): [title: string, lines: string[]][] {
@@ -58,7 +58,7 @@ function checkLines({ outcome, title, why, findings, unchecked, notes }: CheckRe
     ...unchecked.map((text) => (outcome === "notChecked" ? text : `Not checked: ${text}`)),
     ...notes,
   ];
-  const word = findings.length > 0 ? OUTCOME_WORDS[outcome].toUpperCase() : OUTCOME_WORDS[outcome];
+  const word = findings.length > 0 ? OUTCOME_LABELS[outcome].toUpperCase() : OUTCOME_LABELS[outcome];
   return [`${word.padEnd(OUTCOME_WIDTH)}${title}`, ...details.map((line) => `${" ".repeat(OUTCOME_WIDTH + 2)}${line}`)];
 }
 
@@ -66,7 +66,7 @@ function checkLines({ outcome, title, why, findings, unchecked, notes }: CheckRe
 export function reportText(report: ValidationReport): string {
   const section = (title: string, lines: readonly string[]): string => [title, ...lines].join("\n  ");
   return [
-    section(`Validation of ${subjectText(report)}, report ${report.id}`, report.machines.map(machineText)),
+    section(`Validation of ${subjectText(report)}, report ${report.id}`, report.machines.map(hostText)),
     ...VALIDATION_CATEGORIES.map((category) =>
       section(capital(category), report.checks.filter((one) => one.category === category).flatMap(checkLines)),
     ),
@@ -104,7 +104,7 @@ function checkRow({ outcome, title, why, findings, unchecked, notes }: CheckResu
     ...notes.map((text) => html`<p class="note">${text}</p>`),
   ];
   return html`<tr>
-    <th scope="row" class="${outcome}">${OUTCOME_WORDS[outcome]}</th>
+    <th scope="row" class="${outcome}">${OUTCOME_LABELS[outcome]}</th>
     <td><b>${title}</b>${details}</td>
   </tr>`;
 }
@@ -118,7 +118,7 @@ export function reportHtml(report: ValidationReport): string {
         ${lines.map((line) => html`<li>${line}</li>`)}
       </ul>`;
   const sections = [
-    list("Machines", report.machines.map(machineText)),
+    list("Machines", report.machines.map(hostText)),
     ...appendices(report).map(([heading, lines]) => list(heading, lines)),
     ...VALIDATION_CATEGORIES.map((category) => {
       const rows = report.checks.filter((one) => one.category === category).map(checkRow);

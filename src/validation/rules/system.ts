@@ -1,7 +1,7 @@
 import { CLOCK_DIFFERS_MS } from "../../model/findings.ts";
 import { difference, failed, known, listed, notApplicable, notChecked, warning } from "./check.ts";
 import type { Check, Problem, Remark, Remarks } from "./check.ts";
-import type { MachineValues, Observed } from "./facts.ts";
+import type { HostValues, Observed } from "./facts.ts";
 import { REPAIRS } from "./repairs.ts";
 import type { RepairName } from "./repairs.ts";
 
@@ -10,7 +10,7 @@ const UPGRADE = "apt-get update && apt-get dist-upgrade";
 
 function* equal(
   seen: Observed,
-  key: keyof MachineValues["system"],
+  key: keyof HostValues["system"],
   what: string,
   level: (problem: Problem) => Remark,
   command: string,

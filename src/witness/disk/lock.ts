@@ -75,7 +75,7 @@ export function whyForeign(holder: Reservation | null, clusterId: string, path: 
 }
 
 export function clearCommand(path: string): string {
-  const persist = (words: string): string => `sg_persist --out ${words} /dev/${path}`;
+  const persist = (text: string): string => `sg_persist --out ${text} /dev/${path}`;
   return `${persist("--register-ignore --param-sark=1")} && ${persist("--clear --param-rk=1")}`;
 }
 

@@ -8,12 +8,12 @@ async function pathsOf({ page }: Visitor, selector: string): Promise<string[]> {
 /**
  * Opens every page that the sidebar and the tabs lead to, and every tab of these objects.
  *
- * @param look is called when a page has loaded
+ * @param check is called when a page has loaded
  */
 export async function onAllPages(
   visitor: Visitor,
   objects: readonly string[],
-  look: (path: string) => Promise<void>,
+  check: (path: string) => Promise<void>,
 ): Promise<void> {
   await visitor.goto("/");
   const waiting = [...(await pathsOf(visitor, "#sidebar a:not([target])")), ...objects];
@@ -21,6 +21,6 @@ export async function onAllPages(
     await visitor.goto(path);
     const tabs = await pathsOf(visitor, ".tabs a");
     waiting.splice(position + 1, 0, ...tabs.filter((tab) => !waiting.includes(tab)));
-    await look(path);
+    await check(path);
   }
 }

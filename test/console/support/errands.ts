@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { MachineView } from "../../../src/model/machine-requests.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
+import type { VmView } from "../../../src/model/vm-requests.ts";
 import { connectAs, PASSWORD } from "../../files/smb.ts";
 import { Site } from "../../lab/support/site.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
@@ -131,7 +131,7 @@ async function seesScreen({ site, root: { page } }: Desk): Promise<void> {
   await site.cluster.until("the screen has text", async () => (await page.evaluate<number>(lit)) > 500);
 }
 
-async function createMachine(desk: Desk): Promise<void> {
+async function createVm(desk: Desk): Promise<void> {
   const { root } = desk;
   await root.navigate("Storage", "Shared volumes");
   await root.click("button", "Add shared volume");
@@ -150,7 +150,7 @@ async function createMachine(desk: Desk): Promise<void> {
 
 async function migrate(desk: Desk): Promise<void> {
   const { site, root } = desk;
-  const show = (): Promise<MachineView> => site.cluster.api("n1").get("/v1/machines/desktop");
+  const show = (): Promise<VmView> => site.cluster.api("n1").get("/v1/machines/desktop");
   const target = (await show()).ownerNode === "n3" ? "n2" : "n3";
   await root.page.locator(".screen canvas").evaluate((canvas) => canvas.classList.add("before"));
   await root.choose("Migrate");
@@ -195,7 +195,7 @@ export const ERRANDS: readonly (readonly [name: string, run: (desk: Desk) => Pro
   ["create PostgreSQL on a cluster disk", createDatabase],
   ["correct a mistyped setting", correctSetting],
   ["add a share, and see who has a file open", addShare],
-  ["create a virtual machine on a shared volume, and see its screen", createMachine],
+  ["create a virtual machine on a shared volume, and see its screen", createVm],
   ["migrate it while its screen is open", migrate],
   ["validate", validate],
   ["add a user, who logs in", addUser],

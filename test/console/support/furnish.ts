@@ -23,7 +23,7 @@ export const OBJECTS = [
 export async function furnish({ site: { cluster } }: Desk): Promise<void> {
   const type = (line: string, host = "n1"): Promise<string> => cluster.muster(host, ...line.split(" "));
   for (const site of ["Berlin", "Hamburg"]) await type(`site create ${site} --type site`);
-  for (const words of ["n1 --site Berlin", "n2 --site Berlin", "n3 --site Hamburg"]) await type(`node set ${words}`);
+  for (const text of ["n1 --site Berlin", "n2 --site Berlin", "n3 --site Hamburg"]) await type(`node set ${text}`);
   for (const role of ["db", "files"]) await type(`role move ${role} --to n1`);
   await type("role move desktop --to n3");
   await type("role create web --address 10.77.0.100 --preferred-owners n2 -- /bin/sleep 9999");

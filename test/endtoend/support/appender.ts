@@ -5,7 +5,7 @@ import { commandLine, listProcesses, readProcess } from "./processes.ts";
 import type { Sandbox } from "./sandbox.ts";
 import { until } from "./until.ts";
 
-const LOOK_MS = 25;
+const POLL_MS = 25;
 
 /**
  * A role that binds no port, so that nothing keeps a second copy from running: it appends its process id and
@@ -16,7 +16,7 @@ export class Appender {
   readonly file: string;
   readonly #script: string;
   readonly #doubles: string[] = [];
-  #looks = 0;
+  #checks = 0;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(sandbox: Sandbox, name: string) {
@@ -44,20 +44,20 @@ export class Appender {
   }
 
   #isCopy(processId: number): boolean {
-    const words = commandLine(processId);
-    return words.length === 2 && words[0] === "sh" && words[1] === this.#script;
+    const args = commandLine(processId);
+    return args.length === 2 && args[0] === "sh" && args[1] === this.#script;
   }
 
   /** Looks for a double run all the time from now on. */
   watch(): void {
     this.#timer = setInterval(() => {
-      this.#looks++;
+      this.#checks++;
       const copies = this.copies();
       if (copies.length <= 1) return;
       const double = `processes ${copies.join(" and ")} at the same time`;
       // At once: the test may fail for another reason before it calls assertSingle().
       if (this.#doubles.push(double) === 1) reportViolation("two owners", double);
-    }, LOOK_MS);
+    }, POLL_MS);
     this.#timer.unref();
   }
 
@@ -101,6 +101,6 @@ export class Appender {
       finished.add(current);
       current = processId;
     }
-    if (this.#timer !== null) assert.ok(this.#looks > 0, "nobody looked");
+    if (this.#timer !== null) assert.ok(this.#checks > 0, "nobody looked");
   }
 }

@@ -44,7 +44,7 @@ export class Launcher {
     this.sandbox = sandbox;
     this.name = options.name ?? "demo";
     this.directory = options.directory ?? sandbox.path("run", "muster", this.name);
-    const words = [
+    const args = [
       "try",
       "--name",
       this.name,
@@ -52,7 +52,7 @@ export class Launcher {
       ...(options.options ?? []),
       ...(options.program === undefined ? [] : ["--", ...options.program]),
     ];
-    const [program, ...more] = options.command ?? [process.execPath, MUSTER, ...words];
+    const [program, ...more] = options.command ?? [process.execPath, MUSTER, ...args];
     this.#child = spawn(program!, more, {
       env: sandbox.environment(options.environment),
       cwd: options.currentDirectory ?? sandbox.directory,
@@ -187,14 +187,14 @@ export class Launcher {
     return this.client(this.nodeNames[0]!).get("/v1/events");
   }
 
-  muster(...words: readonly string[]): Promise<CommandResult> {
-    return this.sandbox.muster([...words, "--directory", this.directory]);
+  muster(...args: readonly string[]): Promise<CommandResult> {
+    return this.sandbox.muster([...args, "--directory", this.directory]);
   }
 
   /** The command, its answer as JSON; fails when the command does. */
-  async json<Value>(...words: readonly string[]): Promise<Value> {
-    const result = await this.muster(...words, "--json");
-    assert.equal(result.exitCode, 0, `muster ${words.join(" ")}: ${result.stderr}`);
+  async json<Value>(...args: readonly string[]): Promise<Value> {
+    const result = await this.muster(...args, "--json");
+    assert.equal(result.exitCode, 0, `muster ${args.join(" ")}: ${result.stderr}`);
     return result.json<Value>();
   }
 

@@ -80,12 +80,12 @@ export class Sandbox {
   }
 
   /** Runs the muster command to its end. */
-  muster(words: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
-    return this.run(process.execPath, [MUSTER, ...words], options).then(noteAdvice);
+  muster(args: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
+    return this.run(process.execPath, [MUSTER, ...args], options).then(noteAdvice);
   }
 
-  run(program: string, words: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
-    const child = spawn(program, words, {
+  run(program: string, args: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
+    const child = spawn(program, args, {
       env: this.environment(options.environment),
       cwd: options.currentDirectory ?? this.directory,
       stdio: ["ignore", "pipe", "pipe"],
@@ -103,10 +103,10 @@ export class Sandbox {
           exitCode,
           stdout,
           stderr,
-          json: <Value>() => parse<Value>(stdout, words),
+          json: <Value>() => parse<Value>(stdout, args),
           // Talk may come before it.
           error: () =>
-            parse<{ error: ReturnType<CommandResult["error"]> }>(stderr.trimEnd().split("\n").at(-1)!, words).error,
+            parse<{ error: ReturnType<CommandResult["error"]> }>(stderr.trimEnd().split("\n").at(-1)!, args).error,
         });
       });
     });
@@ -181,10 +181,10 @@ export class Sandbox {
   }
 }
 
-function parse<Value>(text: string, words: readonly string[]): Value {
+function parse<Value>(text: string, args: readonly string[]): Value {
   try {
     return JSON.parse(text) as Value;
   } catch {
-    throw new Error(`${words.slice(1).join(" ")} did not print JSON: ${text.slice(0, 500)}`);
+    throw new Error(`${args.slice(1).join(" ")} did not print JSON: ${text.slice(0, 500)}`);
   }
 }

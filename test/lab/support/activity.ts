@@ -36,12 +36,12 @@ export async function activityOf(
   seconds: number,
   nameOf: (line: string) => string | null,
 ): Promise<readonly HostActivity[]> {
-  const look = (): readonly { threads: ReadonlyMap<string, Reading>; packets: readonly number[] }[] =>
+  const check = (): readonly { threads: ReadonlyMap<string, Reading>; packets: readonly number[] }[] =>
     hosts.map((host) => ({ threads: threadsOf(host, nameOf), packets: sentPackets(host) }));
-  const before = look();
+  const before = check();
   const begunMs = performance.now();
   await pause(seconds * 1_000);
-  const after = look();
+  const after = check();
   const passedS = (performance.now() - begunMs) / 1_000;
   return after.map((now, place) => {
     const threads = new Map<string, Activity>();

@@ -13,8 +13,8 @@ import { until } from "../../support/until.ts";
 
 const NOT_REACHABLE = ErrorCatalogue.MUSTER_NOT_REACHABLE.exitCode;
 const STILL_STARTING = ErrorCatalogue.MUSTER_TIMEOUT.exitCode;
-const LOOK_MS = 150;
-const LOOK_LIMIT_MS = 1_500;
+const POLL_MS = 150;
+const POLL_LIMIT_MS = 1_500;
 
 export interface LabClusterOptions {
   readonly profile?: Profile;
@@ -56,17 +56,17 @@ export class LabCluster {
     cpSync(module, join(directory, basename(module)));
   }
 
-  async join(through: string, name: string, ...words: string[]): Promise<void> {
+  async join(through: string, name: string, ...args: string[]): Promise<void> {
     const { token } = await this.json<{ readonly token: string }>(through, "node", "token");
     // A connection that a busy machine let break is made again; the token stays this node's.
-    const join = (): ReturnType<LabHost["run"]> => this.try(name, "node", "join", token, ...words);
+    const join = (): ReturnType<LabHost["run"]> => this.try(name, "node", "join", token, ...args);
     let done = await join();
     for (let attempt = 1; attempt < 3 && done.code === NOT_REACHABLE; attempt++) done = await join();
     // On a busy machine the service may still be starting when the command exits. Callers that need the node wait for
     // it.
     assert.ok(
       [0, STILL_STARTING].includes(done.code ?? -1),
-      `${name}$ muster node join ${words.join(" ")}\n${done.stderr}`,
+      `${name}$ muster node join ${args.join(" ")}\n${done.stderr}`,
     );
   }
 
@@ -75,33 +75,33 @@ export class LabCluster {
   }
 
   /** What the command printed, also the last that a node without a view knew. Fails the test when it failed. */
-  async muster(host: string, ...words: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.try(host, ...words);
-    assert.ok(code === 0 || code === LAST_KNOWN_EXIT_CODE, `${host}$ muster ${words.join(" ")}\n${stderr}`);
+  async muster(host: string, ...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.try(host, ...args);
+    assert.ok(code === 0 || code === LAST_KNOWN_EXIT_CODE, `${host}$ muster ${args.join(" ")}\n${stderr}`);
     return stdout;
   }
 
-  try(host: string, ...words: readonly string[]): ReturnType<LabHost["run"]> {
+  try(host: string, ...args: readonly string[]): ReturnType<LabHost["run"]> {
     const release = this.#releaseOf?.(host);
     const node = ["env", "MUSTER_BUILT=1", process.execPath, "--disable-warning=ExperimentalWarning"];
     const command =
       release === undefined ? this.host(host).musterCommand : [...node, join(release, "bin", "muster.js")];
     return this.host(host)
-      .run([...command, ...words], { timeoutMs: PATIENCE_MS })
+      .run([...command, ...args], { timeoutMs: PATIENCE_MS })
       .then(noteAdvice);
   }
 
-  async json<Value>(host: string, ...words: readonly string[]): Promise<Value> {
-    return JSON.parse(await this.muster(host, ...words, "--json")) as Value;
+  async json<Value>(host: string, ...args: readonly string[]): Promise<Value> {
+    return JSON.parse(await this.muster(host, ...args, "--json")) as Value;
   }
 
   /** The error with which a command fails, as code and text. */
   async refused(
     host: string,
-    ...words: readonly string[]
+    ...args: readonly string[]
   ): Promise<{ readonly code: string; readonly message: string }> {
-    const { code, stderr, stdout } = await this.try(host, ...words, "--json");
-    assert.notEqual(code, 0, `${host}$ muster ${words.join(" ")} was not refused: ${stdout}`);
+    const { code, stderr, stdout } = await this.try(host, ...args, "--json");
+    assert.notEqual(code, 0, `${host}$ muster ${args.join(" ")} was not refused: ${stdout}`);
     return (
       JSON.parse(stderr.trim().split("\n").at(-1)!) as {
         readonly error: { readonly code: string; readonly message: string };
@@ -120,7 +120,7 @@ export class LabCluster {
 
   /** @returns null when it does not answer */
   async view(host: string): Promise<ClusterView | null> {
-    return this.#look<ClusterView>(host, "/v1/cluster");
+    return this.#check<ClusterView>(host, "/v1/cluster");
   }
 
   nodes(host: string): Promise<NodeView[]> {
@@ -131,10 +131,10 @@ export class LabCluster {
     return this.api(host).get(`/v1/groups/${name}`);
   }
 
-  async #look<Answer>(host: string, path: string): Promise<Answer | null> {
+  async #check<Answer>(host: string, path: string): Promise<Answer | null> {
     if (!this.host(host).isOn) return null;
     return this.api(host)
-      .get<Answer>(path, { timeoutMs: LOOK_LIMIT_MS })
+      .get<Answer>(path, { timeoutMs: POLL_LIMIT_MS })
       .catch(() => null);
   }
 
@@ -155,7 +155,7 @@ export class LabCluster {
     await this.until(
       `${group} is online${options.on === undefined ? "" : ` on ${options.on}`}`,
       async () => {
-        last = await this.#look<GroupView>(host, `/v1/groups/${group}`);
+        last = await this.#check<GroupView>(host, `/v1/groups/${group}`);
         return (
           last?.state === "Online" &&
           (options.on === undefined || last.ownerNode === options.on) &&
@@ -167,7 +167,7 @@ export class LabCluster {
     return last!;
   }
 
-  async until(what: string, holds: () => Promise<boolean>, tell: () => string = () => ""): Promise<void> {
-    await until(() => `${what} ${tell()}`, holds, { everyMs: LOOK_MS });
+  async until(what: string, holds: () => Promise<boolean>, describe: () => string = () => ""): Promise<void> {
+    await until(() => `${what} ${describe()}`, holds, { everyMs: POLL_MS });
   }
 }

@@ -20,8 +20,8 @@ export class LabDomain {
     this.#client = lab.client;
   }
 
-  tool(words: string): Promise<string> {
-    return sh(this.#controller, `samba-tool ${words}`);
+  tool(text: string): Promise<string> {
+    return sh(this.#controller, `samba-tool ${text}`);
   }
 
   /** "" = there is no such account or attribute. */
@@ -67,12 +67,12 @@ export class LabDomain {
 
   /** Runs smbclient. Kerberos needs {@link logOn} first. @returns "ok", or Samba's status */
   async smb(how: "kerberos" | "ntlm", user: string, share: string, commands = "ls"): Promise<string> {
-    const words =
+    const args =
       how === "kerberos"
         ? ["--use-kerberos=required", "-N", `--use-krb5-ccache=/tmp/ticket-${user}`]
         : ["--use-kerberos=off", "-U", `${user}%${password}`];
     const { code, stdout, stderr } = await this.#client.run(
-      ["smbclient", ...share.split(" "), ...words, "-c", commands],
+      ["smbclient", ...share.split(" "), ...args, "-c", commands],
       {
         environment: { KRB5CCNAME: `/tmp/ticket-${user}` },
         timeoutMs: 90_000,

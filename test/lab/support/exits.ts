@@ -20,7 +20,7 @@ const POLL_MS = 250;
 const START_TICKS_INDEX = 19;
 const NOT_FATAL: readonly NodeJS.Signals[] = ["SIGSTOP", "SIGCONT"];
 /** What a service logs when it gives up. This also finds exits during the start, and in hosts with own kernels. */
-const LAST_WORDS = /^(muster: node .* the service stops|\S+Z \S+ fatal: .*)$/gm;
+const FINAL_MESSAGE = /^(muster: node .* the service stops|\S+Z \S+ fatal: .*)$/gm;
 
 interface Service {
   /** The host's /proc. It is gone with the host's power. */
@@ -63,7 +63,7 @@ class HostWatch {
   exits(): readonly string[] {
     this.poll();
     for (const directory of this.#nodeDirectories())
-      for (const [line] of read(join(directory, "service.log")).matchAll(LAST_WORDS)) this.#exits.add(line);
+      for (const [line] of read(join(directory, "service.log")).matchAll(FINAL_MESSAGE)) this.#exits.add(line);
     return [...this.#exits].map((exit) => `the service of ${this.#host.name}: ${exit}`);
   }
 

@@ -100,7 +100,7 @@ export const inTurn =
   };
 
 /** One node hears all but one other, and that one hears it. */
-export const oneWayFromOne: Fault = async (scene, name) => {
+export const oneDirectionFromOne: Fault = async (scene, name) => {
   await scene.lab.cut(name, { from: scene.others(name)[0]!, direction: "in" });
   return () => scene.lab.heal(name);
 };
@@ -144,20 +144,20 @@ export const leasePortBlocked = portBlocked(3345);
 const local =
   (
     breaks: (own: string, subnet: string) => readonly (readonly string[])[],
-    mends: (own: string, subnet: string) => readonly (readonly string[])[],
+    repairs: (own: string, subnet: string) => readonly (readonly string[])[],
   ): Fault =>
   async (scene, name) => {
     const host = scene.lab.host(name);
     scene.bystanders.touch(name);
     const { ipv4: address } = host.addresses[0]!;
     const subnet = `${address.replace(/\d+$/, "0")}/24`;
-    for (const words of breaks(address, subnet)) {
-      const { code, stderr } = await host.run(words);
-      if (code !== 0) throw new Error(`${words.join(" ")}: ${stderr}`);
+    for (const args of breaks(address, subnet)) {
+      const { code, stderr } = await host.run(args);
+      if (code !== 0) throw new Error(`${args.join(" ")}: ${stderr}`);
     }
     return async () => {
       // A host that was switched off meanwhile has come back whole.
-      for (const words of mends(address, subnet)) await host.run(words).catch(() => undefined);
+      for (const args of repairs(address, subnet)) await host.run(args).catch(() => undefined);
     };
   };
 

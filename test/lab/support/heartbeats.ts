@@ -2,15 +2,15 @@
 
 export interface Heartbeat {
   /** Names one process. */
-  readonly life: string;
+  readonly copyId: string;
   readonly node: string;
   readonly generation: number;
   /** Milliseconds of CLOCK_MONOTONIC. */
   readonly atMs: number;
 }
 
-interface Life {
-  readonly life: string;
+interface Copy {
+  readonly copyId: string;
   readonly generation: number;
   readonly fromMs: number;
   readonly toMs: number;
@@ -31,30 +31,30 @@ export function parseHeartbeats(text: string): Heartbeat[] {
  */
 export function checkHeartbeats(heartbeats: readonly Heartbeat[]): string[] {
   const problems: string[] = [];
-  let latest: Life | null = null;
-  for (const life of livesOf(heartbeats)) {
-    if (latest !== null && life.fromMs <= latest.toMs)
+  let latest: Copy | null = null;
+  for (const copy of livesOf(heartbeats)) {
+    if (latest !== null && copy.fromMs <= latest.toMs)
       problems.push(
-        `${latest.life} (generation ${latest.generation}) still ran ${(latest.toMs - life.fromMs).toFixed(1)} ` +
-          `ms after ${life.life} (generation ${life.generation}) had begun`,
+        `${latest.copyId} (generation ${latest.generation}) still ran ${(latest.toMs - copy.fromMs).toFixed(1)} ` +
+          `ms after ${copy.copyId} (generation ${copy.generation}) had begun`,
       );
-    if (latest !== null && life.generation < latest.generation)
+    if (latest !== null && copy.generation < latest.generation)
       problems.push(
-        `${life.life} began with generation ${life.generation} after ${latest.life} with generation ` +
+        `${copy.copyId} began with generation ${copy.generation} after ${latest.copyId} with generation ` +
           `${latest.generation}`,
       );
-    if (latest === null || life.toMs > latest.toMs) latest = life;
+    if (latest === null || copy.toMs > latest.toMs) latest = copy;
   }
   return problems;
 }
 
 /** In the order in which they began. */
-function livesOf(heartbeats: readonly Heartbeat[]): Life[] {
-  const lives = new Map<string, Life>();
-  for (const { life, generation, atMs } of heartbeats) {
-    const known = lives.get(life);
-    lives.set(life, {
-      life,
+function livesOf(heartbeats: readonly Heartbeat[]): Copy[] {
+  const lives = new Map<string, Copy>();
+  for (const { copyId, generation, atMs } of heartbeats) {
+    const known = lives.get(copyId);
+    lives.set(copyId, {
+      copyId,
       generation,
       fromMs: Math.min(known?.fromMs ?? atMs, atMs),
       toMs: Math.max(known?.toMs ?? atMs, atMs),

@@ -20,8 +20,8 @@ export const SERVICE_PORTS: Readonly<Record<string, number>> = {
 const source = (name: string): string => fileURLToPath(new URL(`./programs/${name}`, import.meta.url));
 
 /** @returns what the program printed */
-export async function output(program: string, ...words: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(program, words)).stdout;
+export async function output(program: string, ...args: readonly string[]): Promise<string> {
+  return (await promisify(execFile)(program, args)).stdout;
 }
 
 /** Puts the files of a package, with DEBIAN/, into the empty directory `stage`. */
@@ -30,9 +30,9 @@ export async function stagePackage(name: LabPackage, version: number, stage: str
     mkdirSync(dirname(join(stage, path)), { recursive: true });
     writeFileSync(join(stage, path), text, { mode });
   };
-  const compile = async (path: string, ...words: readonly string[]): Promise<void> => {
+  const compile = async (path: string, ...args: readonly string[]): Promise<void> => {
     mkdirSync(dirname(join(stage, path)), { recursive: true });
-    await output("cc", `-DVERSION=${version}`, "-o", join(stage, path), ...words);
+    await output("cc", `-DVERSION=${version}`, "-o", join(stage, path), ...args);
   };
   const library = ["-shared", "-fPIC", "-Wl,-soname,liblab.so.1", source("lab-library.c")];
   write(`usr/share/doc/${name}/lab-version`, `${version}\n`);

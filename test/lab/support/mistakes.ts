@@ -70,7 +70,7 @@ sed -i '/^Package: \\(needrestart\\|unattended-upgrades\\)$/,/^$/d' ${STATUS}
 rm -rf /var/lib/dpkg/updates/*`;
 
 /** Planted before there is a cluster, because a running node would not survive them or has no need of them. */
-export const ON_MACHINES: readonly Mistake[] = [
+export const ON_HOSTS: readonly Mistake[] = [
   {
     name: "ssh does not get through",
     ...firewall("tcp dport 22 reject with tcp reset"),

@@ -32,10 +32,10 @@ const CLOCK_AHEAD = fileURLToPath(new URL("./programs/clock-ahead.mjs", import.m
 const MUSTER = fileURLToPath(new URL("../../../bin/muster.js", import.meta.url));
 
 const command =
-  (does: readonly string[], mends: readonly string[]): Fault =>
+  (does: readonly string[], repairs: readonly string[]): Fault =>
   async ({ cluster }) => {
     await cluster.muster("n1", ...does);
-    return async () => void (await cluster.muster("n1", ...mends));
+    return async () => void (await cluster.muster("n1", ...repairs));
   };
 
 /**
@@ -251,14 +251,16 @@ export async function whatIsSeen(
 ): Promise<string> {
   const textOf = (all: readonly string[]): string => `${is}.\n\n${all.join("\n")}`;
   const since = new Date(sinceWallMs).toISOString();
-  const questions = [["status"], ["why", why], ["role", "list"], ["events", "--level", "warning", "--since", since]];
+  const queries = [["status"], ["why", why], ["role", "list"], ["events", "--level", "warning", "--since", since]];
   const hosts = (asked ?? scene.names).filter((name) => scene.lab.host(name).isOn);
   const parts: string[] = [];
-  for (const words of questions) {
-    const asked = words[0] === "events" ? "muster events --level warning" : `muster ${words.join(" ")}`;
+  for (const args of queries) {
+    const asked = args[0] === "events" ? "muster events --level warning" : `muster ${args.join(" ")}`;
     const byText = new Map<string, string[]>();
-    const said = await Promise.all(hosts.map(async (name) => [name, await scene.cluster.try(name, ...words)] as const));
-    for (const [name, { code, stdout, stderr }] of said) {
+    const output = await Promise.all(
+      hosts.map(async (name) => [name, await scene.cluster.try(name, ...args)] as const),
+    );
+    for (const [name, { code, stdout, stderr }] of output) {
       const text = withPlaces(`${stdout}${stderr}${code === 0 ? "" : `exit code ${code}\n`}`);
       byText.set(text, [...(byText.get(text) ?? []), name]);
     }

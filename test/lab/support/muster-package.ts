@@ -58,9 +58,9 @@ async function cached(name: string, key: string, fill: (directory: string) => re
   // The build replaces dist/, which other tests may be running: so it gets a copy of the tree.
   const copy = mkdtempSync(join(tmpdir(), "muster-package-"));
   try {
-    const words = [join(copy, "scripts", "build-deb.ts"), "--compression", "none", ...fill(copy)];
+    const args = [join(copy, "scripts", "build-deb.ts"), "--compression", "none", ...fill(copy)];
     symlinkSync(join(ROOT, ".git"), join(copy, ".git"));
-    await promisify(execFile)(process.execPath, words, {
+    await promisify(execFile)(process.execPath, args, {
       env: { ...process.env, SOURCE_DATE_EPOCH: String(Math.floor(Date.now() / 1_000)) },
     });
     for (const old of globSync(join(CACHE, `${name}-*.deb`))) if (old !== file) rmSync(old, { force: true });

@@ -33,7 +33,8 @@ const HANDLERS = `
     pauses.keys().map((name) => name + "=" + pauses.get(name).count).join(" "),
 `;
 const COMMAND = `"cluster.pauses": command({
-  names: [{ name: "cluster pauses", said: "" }], api: "POST /cluster/pauses", words: "Count pauses", fields: {} }),`;
+  names: [{ name: "cluster pauses", doneMessage: "" }], api: "POST /cluster/pauses", description: "Count pauses",
+  fields: {} }),`;
 const ROW_UPGRADE = `if (table === "nodes")
   row = { ...row, properties: { ...row.properties, Description: "upgraded" } };`;
 
@@ -81,6 +82,6 @@ function edit(path: string, place: RegExp, replace: (found: string) => string): 
   writeFileSync(path, text.replace(place, replace));
 }
 
-function build(tree: string, ...words: string[]): Promise<unknown> {
-  return promisify(execFile)(process.execPath, [join(tree, "scripts/build.ts"), "--quick", ...words]);
+function build(tree: string, ...args: string[]): Promise<unknown> {
+  return promisify(execFile)(process.execPath, [join(tree, "scripts/build.ts"), "--quick", ...args]);
 }

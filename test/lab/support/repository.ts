@@ -70,8 +70,8 @@ export class Repository {
 
   /** Starts the server, also after `stop`. */
   async start(): Promise<void> {
-    const words = [process.execPath, "--disable-warning=ExperimentalWarning", SERVER, this.directory, String(PORT)];
-    this.#server = this.#lab.client.spawn(words, { stdio: ["ignore", "pipe", "inherit"] });
+    const args = [process.execPath, "--disable-warning=ExperimentalWarning", SERVER, this.directory, String(PORT)];
+    this.#server = this.#lab.client.spawn(args, { stdio: ["ignore", "pipe", "inherit"] });
     await once(this.#server.stdout!, "data", { signal: AbortSignal.timeout(60_000) });
   }
 

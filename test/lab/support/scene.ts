@@ -6,7 +6,7 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { ApiClient } from "../../../src/client/api-client.ts";
-import { MACHINE_CLOCK_VARIABLE } from "../../../src/lab/clock.ts";
+import { HOST_CLOCK_VARIABLE } from "../../../src/lab/clock.ts";
 import type { Lab } from "../../../src/lab/lab.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { PROFILES } from "../../../src/model/heartbeat.ts";
@@ -25,7 +25,7 @@ import { SERVICE_PATTERN, checkExits } from "./exits.ts";
 import { checkHeartbeats, parseHeartbeats } from "./heartbeats.ts";
 import type { Heartbeat } from "./heartbeats.ts";
 import { unexcusedAnswers, unexcusedHeartbeats } from "./pauses.ts";
-import type { MachinePause } from "./pauses.ts";
+import type { HostPause } from "./pauses.ts";
 import { watchStability } from "./stability.ts";
 import { withLab } from "./with-lab.ts";
 import { Workload } from "./workload.ts";
@@ -53,7 +53,7 @@ export const PORT = 8_080;
 const LOGS = ["/var/lib/muster/nodes/*/service.log", "/var/lib/muster/corosync/corosync.log"];
 const ASK_EVERY_MS = 10;
 const ANSWER_LIMIT_MS = 300;
-const LOOK_MS = 150;
+const POLL_MS = 150;
 /** A token is 500 ms, and what this process misses the machine's other programs miss. */
 const STALL_MS = 200;
 /** Tests must not exhaust the failover limits of a role. */
@@ -80,7 +80,7 @@ export class Scene {
   readonly shared: string;
   readonly bystanders: Bystanders;
   /** Pauses of whole machines so far. Within their bounds, two copies are not a violation. */
-  readonly pauses: MachinePause[] = [];
+  readonly pauses: HostPause[] = [];
   /** Of the profile. */
   readonly tokenMs: number;
   readonly #names: string[];
@@ -176,7 +176,7 @@ export class Scene {
     const api = this.cluster.api(this.names[0]!);
     const node = `${process.execPath} --disable-warning=ExperimentalWarning`;
     // Its records are compared between hosts, so no pause may stop its clock.
-    const recorder = hasOwnClocks ? `env ${MACHINE_CLOCK_VARIABLE}=1 ${node}` : node;
+    const recorder = hasOwnClocks ? `env ${HOST_CLOCK_VARIABLE}=1 ${node}` : node;
     for (const name of ["web", "batch"]) {
       await api.send("POST", "/v1/groups", { body: { name } });
       await api.send("PATCH", `/v1/groups/${name}`, { body: { properties: { FailoverThreshold: FAILOVERS } } });
@@ -247,7 +247,7 @@ export class Scene {
         if (MusterError.from(error).code !== "MUSTER_NO_QUORUM" || nowMs() > deadlineMs) throw error;
       }
       assert.ok(nowMs() < deadlineMs, "no node is in an active view");
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   }
 
@@ -318,7 +318,7 @@ export class Scene {
     const stalls = monitorEventLoopDelay({ resolution: ASK_EVERY_MS });
     stalls.enable();
     try {
-      return await this.#play(context, scenario);
+      return await this.#run(context, scenario);
     } catch (error) {
       const stalledMs = stalls.max / 1e6;
       if (!(error instanceof OutOfPatience) || stalledMs < STALL_MS) throw error;
@@ -326,13 +326,13 @@ export class Scene {
       context.diagnostic(
         `${RETRY_MARKER}: ${scenario.name} (this machine stalled for ${stalledMs.toFixed(0)} ms): ${error.message}`,
       );
-      return await this.#play(context, scenario);
+      return await this.#run(context, scenario);
     } finally {
       stalls.disable();
     }
   }
 
-  async #play(context: Pick<TestContext, "diagnostic">, scenario: Scenario): Promise<Outcome> {
+  async #run(context: Pick<TestContext, "diagnostic">, scenario: Scenario): Promise<Outcome> {
     await this.untilWhole();
     const owner = await this.owner();
     const before = this.client.lastReply!.generation!;

@@ -64,9 +64,9 @@ export class Site {
   journal(name: string): string[] {
     const path = join(this.shared, `${name}.journal`);
     const lines = existsSync(path) ? readFileSync(path, "utf8").trim().split("\n") : [];
-    const words = lines.map((line) => line.split(" ")[0]).join(" ");
-    checkSafety("two owners", () => assert.doesNotMatch(words, /started started stopped stopped/, name));
-    assert.doesNotMatch(words, /started started/, `${name} was killed, or runs twice: ${lines.join(", ")}`);
+    const text = lines.map((line) => line.split(" ")[0]).join(" ");
+    checkSafety("two owners", () => assert.doesNotMatch(text, /started started stopped stopped/, name));
+    assert.doesNotMatch(text, /started started/, `${name} was killed, or runs twice: ${lines.join(", ")}`);
     return lines;
   }
 

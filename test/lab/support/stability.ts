@@ -6,7 +6,7 @@ import type { LabCluster } from "./cluster.ts";
 
 /** A view that lasts so long is the last one (docs/safety.md, "The log"). */
 const LASTS_MS = 10_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 /**
  * Watches the views that nodes report as active until one lasts.
@@ -32,7 +32,7 @@ export async function watchStability(
     isActive = newest !== null;
     if (newest !== null && newest.epoch > (views.at(-1)?.epoch ?? -1))
       views.push({ afterMs: nowMs() - faultAtMs, epoch: newest.epoch, members: newest.members });
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
   const last = views.at(-1);
   assert.ok(last !== undefined, "no view was active");

@@ -83,7 +83,7 @@ export const IN_OWN_KERNEL: Readonly<Record<string, string>> = {
   "iSCSI Target Server": "test/storage/iscsi-target.test.ts",
   "Volume Access": "test/storage/volumes.test.ts",
   "Volume Server": "test/storage/volumes.test.ts",
-  "Virtual Machine": "test/machines/machines.test.ts",
+  "Virtual Machine": "test/vms/vms.test.ts",
 };
 
 export const SUBJECTS: readonly Subject[] = [

@@ -5,7 +5,7 @@ import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { reportViolation } from "../../support/safety.ts";
 
 const HERE = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 /** Muster runs as it is installed: by its own unit. @param root the directory of its build */
 export function installUnit(host: LabHost, root = HERE("../../..")): void {
@@ -43,7 +43,7 @@ export class UnitCopies {
       const hosts = this.now();
       if (hosts.length > Math.max(1, this.most)) reportViolation("two owners", `${unit} runs on ${hosts.join(", ")}`);
       this.most = Math.max(this.most, hosts.length);
-    }, LOOK_MS);
+    }, POLL_MS);
   }
 
   now(): readonly string[] {

@@ -26,7 +26,7 @@ const DATA = "/srv/data";
 const RUN_LIMIT_MS = 900_000;
 
 /** Tests assert no tight times. The goal of 0.5 s is printed. */
-export const BUSY_MACHINE = { beyondOwnMs: 10_000 };
+export const BUSY_HOST = { beyondOwnMs: 10_000 };
 
 /** What a full update replaces: a library, a service, corosync, Muster, and a package that asks for a reboot. */
 export const FULL_UPDATE: readonly LabPackage[] = ["liblab1", "lab-service", "corosync", "muster", "lab-kernel"];
@@ -112,8 +112,8 @@ export class UpdateSite {
     const { cluster } = this;
     await cluster.muster("n1", "update", "run", "--no-wait", ...options);
     for (const { name } of [...cluster.lab.hosts, ...cluster.lab.hosts]) {
-      const words = ["muster", "update", "status", "--wait", "--json"];
-      const answer = await cluster.host(name).run(words, { timeoutMs: RUN_LIMIT_MS });
+      const args = ["muster", "update", "status", "--wait", "--json"];
+      const answer = await cluster.host(name).run(args, { timeoutMs: RUN_LIMIT_MS });
       if (answer.stdout !== "") return JSON.parse(answer.stdout) as UpdateRunView;
     }
     throw new Error(`the run has not finished: ${await cluster.muster("n1", "update", "status")}`);
@@ -191,12 +191,12 @@ async function createRole(cluster: LabCluster, one: UpdateRole, disk: SharedDisk
     for (const host of cluster.lab.hosts) await disk.attach(host);
     await cluster.muster(home, "disk", "add", "data", disk.id);
   }
-  const words = {
+  const args = {
     application: ["--port", String(port), "--", APPLICATION, String(port)],
     service: ["--port", String(port), "--unit", `lab-${name}`],
     postgresql: ["--template", "postgresql", "--disk", `data:${DATA}`],
   }[kind];
-  await cluster.muster(home, "role", "create", name, "--address", address, "--preferred-owners", home, ...words);
+  await cluster.muster(home, "role", "create", name, "--address", address, "--preferred-owners", home, ...args);
   await cluster.untilOnline(home, name, { on: home });
   if (kind !== "postgresql") return;
   const trust = `host all postgres ${cluster.lab.client.addresses[0]!.ipv4}/32 trust`;

@@ -10,8 +10,8 @@ import { inHost } from "./units.ts";
 import type { RoleAnswer, UpdateRole } from "./update-evidence.ts";
 
 const CLIENTS = fileURLToPath(new URL("./programs/role-clients.ts", import.meta.url));
-const LOOK_MS = 200;
-const LOOK_LIMIT_MS = 1_000;
+const POLL_MS = 200;
+const POLL_LIMIT_MS = 1_000;
 
 /** A client on each role, and an observer of which nodes are down. */
 export class UpdateWatch {
@@ -27,8 +27,8 @@ export class UpdateWatch {
     this.#cluster = cluster;
     this.answers = new Map(roles.map(({ name }) => [name, []]));
     // Real clients do not share the processors of the nodes, and so do not wait for them.
-    const words = ["nice", "-n", "-15", process.execPath, "--disable-warning=ExperimentalWarning", CLIENTS];
-    const clients = cluster.lab.client.spawn([...words, JSON.stringify(roles)], {
+    const args = ["nice", "-n", "-15", process.execPath, "--disable-warning=ExperimentalWarning", CLIENTS];
+    const clients = cluster.lab.client.spawn([...args, JSON.stringify(roles)], {
       stdio: ["ignore", "pipe", "inherit"],
     });
     createInterface({ input: clients.stdout! }).on("line", (line) => {
@@ -67,14 +67,14 @@ export class UpdateWatch {
       for (const { name } of hosts.filter((host) => !stopped.includes(host.name))) {
         const nodes = await this.#cluster
           .api(name)
-          .get<NodeView[]>("/v1/nodes", { timeoutMs: LOOK_LIMIT_MS })
+          .get<NodeView[]>("/v1/nodes", { timeoutMs: POLL_LIMIT_MS })
           .catch(() => []);
         // A node that is joining only knows the past.
         if (!nodes.some((node) => node.name === name && node.known === null && node.state === "Up")) continue;
         note(nodes.filter(({ state }) => state !== "Up").map((node) => node.name));
         break;
       }
-      await sleepMs(LOOK_MS);
+      await sleepMs(POLL_MS);
     }
   }
 }

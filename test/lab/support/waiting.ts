@@ -28,9 +28,9 @@ export class Waiting {
     const waiting = new Waiting(scene, clients);
     let isThere = false;
     createInterface({ input: waiting.#process.stdout! }).on("line", (line) => {
-      const said = JSON.parse(line) as End | { readonly waiting: number };
-      if ("waiting" in said) isThere = true;
-      else waiting.ends.push(said);
+      const output = JSON.parse(line) as End | { readonly waiting: number };
+      if ("waiting" in output) isThere = true;
+      else waiting.ends.push(output);
     });
     await scene.cluster.until("all clients wait", async () => isThere);
     return waiting;

@@ -1,13 +1,13 @@
-import { FILE_SERVER_PROGRAMS, MACHINES, QEMU_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import { FILE_SERVER_PROGRAMS, HOST_PROGRAMS, QEMU_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
 import { CEPH_HEALTH_MS } from "../../../src/model/fault-times.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
 import { withPassword } from "../../files/smb.ts";
 import { installUnit, writeUnit } from "../../lab/support/units.ts";
-import { CopyWatch } from "../../machines/support/copy-watch.ts";
-import { GUEST_MEMORY, guestArguments, testGuest } from "../../machines/support/guest.ts";
-import { BRIDGE, NETWORKS, prepareHypervisor, startCephWithPool } from "../../machines/support/site.ts";
 import { sh } from "../../storage/rounds/commands.ts";
+import { CopyWatch } from "../../vms/support/copy-watch.ts";
+import { GUEST_MEMORY, guestArguments, testGuest } from "../../vms/support/guest.ts";
+import { BRIDGE, NETWORKS, prepareHypervisor, startCephWithPool } from "../../vms/support/site.ts";
 import { FILE_SYSTEM } from "../../volumes/ceph.ts";
 import { PATH, VOLUME } from "../../volumes/rig.ts";
 import { ledger, ledgerCommand, ledgerOptions, ledgerPattern } from "../ledger.ts";
@@ -58,7 +58,7 @@ export const ceph: Deployment = {
     "The clients and Ceph use the first of two cluster networks.",
   lab: { hosts: ["n1", "n2", "n3", "storage"], networks: NETWORKS, hasSystemd: true, stateBytesMax: 256 * 1024 ** 2 },
   needs: [
-    ...MACHINES,
+    ...HOST_PROGRAMS,
     ...QEMU_PROGRAMS,
     ...FILE_SERVER_PROGRAMS,
     "genisoimage",

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { MACHINES } from "../../../scripts/testing/suites.ts";
+import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { sh, until } from "../../storage/rounds/commands.ts";
 import { ADDRESS, createTable } from "../../storage/rounds/database.ts";
 import type { Deployment } from "../site.ts";
@@ -34,7 +34,7 @@ export const drbd: Deployment = {
   title: "Two nodes and a witness, with PostgreSQL on DRBD",
   description: "`db` is PostgreSQL on a replicated disk. The clients and the witness use the first of two networks.",
   lab: { hosts: ["n1", "n2", "witness"], kernel: { storage: "drbd", disks: [DISK_BYTES], needsGate: true } },
-  needs: [...MACHINES, "curl", "python3", "mkfs.ext4", "pg_createcluster"],
+  needs: [...HOST_PROGRAMS, "curl", "python3", "mkfs.ext4", "pg_createcluster"],
   workloads: [{ role: "db", protocol: "postgresql", address: ADDRESS, startAllowanceMs: 15_000 }],
   victims: [
     ...(["owner", "standby"] as const).flatMap((at) => [

@@ -1,4 +1,4 @@
-import { MACHINES } from "../../../scripts/testing/suites.ts";
+import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { PATH, VOLUME } from "../../volumes/rig.ts";
 import { ledger, ledgerCommand, ledgerOptions, ledgerPattern } from "../ledger.ts";
@@ -47,7 +47,7 @@ export const iscsi: Deployment = {
     "`app` is a program that writes to the volume. Each of two networks has one path to the storage, " +
     "and the clients use the first.",
   lab: { hosts: 3, kernel: { storage: "iscsi", disks: [256 * 1024 ** 2], needsGate: true } },
-  needs: [...MACHINES, "curl", "python3", "mkfs.ext4"],
+  needs: [...HOST_PROGRAMS, "curl", "python3", "mkfs.ext4"],
   workloads: [APP],
   volumeRole: `${VOLUME} volume`,
   victims: [

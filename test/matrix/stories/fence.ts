@@ -103,8 +103,8 @@ async function round({ cluster, rig, disk, committer }: Scene, fault: Fault, own
 }
 
 function checkFileSystem(file: string): void {
-  const run = (program: string, ...words: string[]): { status: number | null; stdout: string } =>
-    spawnSync(program, [...words, file], { encoding: "utf8", env: { PATH: SYSTEM_PATH } });
+  const run = (program: string, ...args: string[]): { status: number | null; stdout: string } =>
+    spawnSync(program, [...args, file], { encoding: "utf8", env: { PATH: SYSTEM_PATH } });
   const { status, stdout } = run("e2fsck", "-fn");
   assert.notEqual(status, null, "e2fsck cannot be run");
   checkSafety("lost write", () => assert.equal(status, 0, `the file system is damaged: ${stdout}`));
@@ -121,7 +121,7 @@ function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(1)} s`;
 }
 
-async function play(lab: Lab, driver: string, faults: readonly string[]): Promise<void> {
+async function run(lab: Lab, driver: string, faults: readonly string[]): Promise<void> {
   const cluster = new LabCluster(lab);
   const rig = RIGS[driver]!;
   const { owner: first, disk } = await setUp(cluster, driver, rig);
@@ -169,7 +169,7 @@ await withLab(
     logs: ["/var/lib/muster/nodes/*/*.log"],
     logsTo,
   },
-  (lab) => play(lab, values.driver, faults),
+  (lab) => run(lab, values.driver, faults),
 ).catch((error: unknown) => {
   print(`The logs of the nodes are in ${logsTo}.`);
   throw error;

@@ -102,7 +102,7 @@ async function restart(cluster: LabCluster, name: string): Promise<void> {
   await until(`${name} is up`, isUp, { everyMs: ASK_MS });
 }
 
-async function play(lab: Lab): Promise<void> {
+async function run(lab: Lab): Promise<void> {
   const [cluster, client] = [new LabCluster(lab), lab.host("n3")];
   await setUp(cluster, client);
   const locker = await openIn(client, "/mnt/nfs/locked");
@@ -142,4 +142,4 @@ async function play(lab: Lab): Promise<void> {
 }
 
 const kernel = { storage: "iscsi", disks: [1024 ** 3], needsGate: true, packages: ["python3"] } as const;
-await withLab({ kernel, hasDomain: true, hosts: [...SERVERS, "n3"], logs: ["/var/lib/muster/output/*.log"] }, play);
+await withLab({ kernel, hasDomain: true, hosts: [...SERVERS, "n3"], logs: ["/var/lib/muster/output/*.log"] }, run);

@@ -105,7 +105,7 @@ async function checkLun(client: LabHost, { disks }: IscsiTargetView): Promise<vo
   assert.match(answer, new RegExp(`0x${disks[0]!.wwid.slice(1)}`));
 }
 
-async function play(cluster: LabCluster): Promise<void> {
+async function run(cluster: LabCluster): Promise<void> {
   const { lab } = cluster;
   const client = lab.host("n3");
   const target = await createTarget(cluster, client);
@@ -155,5 +155,5 @@ const logs = { logs: ["/var/lib/muster/nodes/*/*.log"], logsTo: join(tmpdir(), `
 const kernel = { storage: "drbd", disks: [96 * 1_048_576], needsGate: true } as const;
 await withLab({ hosts: HOSTS, kernel, ...logs }, async (lab) => {
   await formCluster(lab, PROFILE);
-  await play(new LabCluster(lab));
+  await run(new LabCluster(lab));
 });

@@ -1,8 +1,8 @@
 import { parseArgs } from "node:util";
-import { FAULTS, faultInPhase, frozenOwner, migrateUnderLoad, PHASES } from "../../machines/migrations.ts";
-import { MachineSite } from "../../machines/support/site.ts";
-import { Trial } from "../../machines/support/trial.ts";
 import { sh } from "../../storage/rounds/commands.ts";
+import { FAULTS, faultInPhase, frozenOwner, migrateUnderLoad, PHASES } from "../../vms/migrations.ts";
+import { VmSite } from "../../vms/support/site.ts";
+import { Trial } from "../../vms/support/trial.ts";
 
 /**
  * On RBD and on a Shared Volume, a guest that writes is migrated many times, suffers each
@@ -32,12 +32,12 @@ async function round(disk: Disk, name: string, run: () => Promise<string>): Prom
   console.log(`${Math.round(performance.now() / 1_000)} s: ${disk}, ${name}: ${summary}`);
 }
 
-async function playLoad(trial: Trial, disk: Disk): Promise<void> {
+async function runLoad(trial: Trial, disk: Disk): Promise<void> {
   await trial.writer.start();
   await round(disk, "under load", () => migrateUnderLoad(trial, count));
 }
 
-async function playFaults(trial: Trial, disk: Disk): Promise<void> {
+async function runFaults(trial: Trial, disk: Disk): Promise<void> {
   await trial.writer.start();
   for (const fault of FAULTS)
     for (const phase of PHASES.filter((one) => chosen.test(`${disk}, ${one}, ${fault}`)))
@@ -45,13 +45,13 @@ async function playFaults(trial: Trial, disk: Disk): Promise<void> {
   if (!chosen.test(`${disk}, frozen owner`)) return;
   // Without a lock and a watch, only what the target of this migration has recorded names its client.
   await trial.migrate();
-  const unlock = `rbd feature disable ${trial.machine.source.replace("rbd:", "")} fast-diff object-map exclusive-lock`;
+  const unlock = `rbd feature disable ${trial.vm.source.replace("rbd:", "")} fast-diff object-map exclusive-lock`;
   if (disk === "rbd") await sh(trial.site.lab.client, unlock);
   await round(disk, "frozen owner", () => frozenOwner(trial, disk === "rbd"));
 }
 
-await MachineSite.with({}, async (site) => {
-  if (count > 0) await Promise.all(disks.map((disk) => Trial.with(site, { disk }, (trial) => playLoad(trial, disk))));
-  for (const disk of disks) await Trial.with(site, { disk, words: ["lines=1"] }, (trial) => playFaults(trial, disk));
+await VmSite.with({}, async (site) => {
+  if (count > 0) await Promise.all(disks.map((disk) => Trial.with(site, { disk }, (trial) => runLoad(trial, disk))));
+  for (const disk of disks) await Trial.with(site, { disk, words: ["lines=1"] }, (trial) => runFaults(trial, disk));
 });
 console.log("No line was lost, and no two copies ran.");

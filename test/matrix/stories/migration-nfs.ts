@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
-import { machineSpecOf } from "../../../src/model/machines.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
+import { vmSpecOf } from "../../../src/model/vms.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
-import { Copy, Patterns } from "../../machines/support/patterns.ts";
 import { ask, sh } from "../../storage/rounds/commands.ts";
 import { checkSafety } from "../../support/safety.ts";
+import { Copy, Patterns } from "../../vms/support/patterns.ts";
 import { VOLUME } from "../../volumes/rig.ts";
 
 /**
@@ -15,25 +15,25 @@ import { VOLUME } from "../../volumes/rig.ts";
  * that trusts a cached size or cached data would lose those writes.
  */
 
-const MACHINE = "vm1";
-const RESOURCE = `${MACHINE} machine`;
+const VM = "vm1";
+const RESOURCE = `${VM} machine`;
 const COMMAND_LIMIT_MS = 360_000;
 const BLOCKS_PER_STEP = 4;
 /** The service cannot create its socket in a directory that an emulated host gets through 9p. */
 const OWN_STATE_SCRIPT = "mkdir -p /srv/state; mount --bind /srv/state /var/lib/muster";
 
-interface Machine {
+interface Vm {
   readonly uuid: string;
   readonly image: string;
   readonly patterns: Patterns;
 }
 
 /** Runs the command with the time that an emulated host needs. */
-async function muster(host: LabHost, ...words: readonly string[]): Promise<string> {
-  const takesTimeout = words[0] !== "cluster" && words[0] !== "node";
-  const command = [...host.musterCommand, ...words, ...(takesTimeout ? ["--timeout", "5m"] : [])];
+async function muster(host: LabHost, ...args: readonly string[]): Promise<string> {
+  const takesTimeout = args[0] !== "cluster" && args[0] !== "node";
+  const command = [...host.musterCommand, ...args, ...(takesTimeout ? ["--timeout", "5m"] : [])];
   const { code, stdout, stderr } = await host.run(command, { timeoutMs: COMMAND_LIMIT_MS });
-  assert.equal(code, 0, `${host.name}$ muster ${words.join(" ")}\n${stderr}`);
+  assert.equal(code, 0, `${host.name}$ muster ${args.join(" ")}\n${stderr}`);
   return stdout;
 }
 
@@ -51,14 +51,14 @@ async function setUp(lab: Lab): Promise<void> {
   await muster(first, "disk", "add", VOLUME, lab.storage!.disks[0]!.device);
   await muster(first, "volume", "add", VOLUME);
   report("the volume is online");
-  await muster(first, "vm", "create", MACHINE, "--volume", VOLUME, "--size", "64G", "--memory", "64M");
+  await muster(first, "vm", "create", VM, "--volume", VOLUME, "--size", "64G", "--memory", "64M");
   // The switch is held while the source writes, and must not be given up meanwhile.
   await muster(first, "resource", "set", RESOURCE, "MigrationDowntime=1m");
 }
 
 /** @returns by how many bytes the image grew while the target had it open */
-async function migrate(machine: Machine, number: number, source: LabHost, target: LabHost): Promise<number> {
-  const { uuid, image, patterns } = machine;
+async function migrate(vm: Vm, number: number, source: LabHost, target: LabHost): Promise<number> {
+  const { uuid, image, patterns } = vm;
   const fileBytes = async (): Promise<number> => Number(await sh(source, `stat --format=%s ${image}`));
   let grownBytes = 0;
   await Copy.with(source, uuid, async (copy) => {
@@ -79,7 +79,7 @@ async function migrate(machine: Machine, number: number, source: LabHost, target
     };
     const capabilities = [{ capability: "pause-before-switchover", state: true }];
     await copy.execute("migrate-set-capabilities", { capabilities });
-    await Promise.all([write(), muster(source, "role", "move", MACHINE, "--to", target.name, "--migration", "live")]);
+    await Promise.all([write(), muster(source, "role", "move", VM, "--to", target.name, "--migration", "live")]);
   });
   await Copy.with(target, uuid, async (copy) => {
     // With a stale size or stale reference counts, this would allocate a cluster that the source has used.
@@ -89,28 +89,28 @@ async function migrate(machine: Machine, number: number, source: LabHost, target
   return grownBytes;
 }
 
-async function play(lab: Lab, count: number): Promise<void> {
+async function run(lab: Lab, count: number): Promise<void> {
   const resource = (await ask<ResourceView>(lab.host("n1"), `/v1/resources/${encodeURIComponent(RESOURCE)}`))!;
-  const { uuid, disks } = machineSpecOf(resource.privateProperties);
-  const machine = { uuid, image: disks[0]!.source, patterns: new Patterns() };
+  const { uuid, disks } = vmSpecOf(resource.privateProperties);
+  const vm = { uuid, image: disks[0]!.source, patterns: new Patterns() };
   let source = lab.host(resource.ownerNode!);
-  report(`${MACHINE} runs on ${source.name}`);
+  report(`${VM} runs on ${source.name}`);
   for (let number = 1; number <= count; number++) {
     const target = lab.hosts.find(({ name }) => name !== source.name)!;
-    const grownBytes = await migrate(machine, number, source, target);
+    const grownBytes = await migrate(vm, number, source, target);
     assert.ok(grownBytes > 0, "the image did not grow");
     report(`migration ${number}, to ${target.name}: the image grew by ${grownBytes / 1024} KiB meanwhile`);
     source = target;
   }
-  await muster(source, "vm", "stop", MACHINE, "--turn-off");
+  await muster(source, "vm", "stop", VM, "--turn-off");
   for (const host of lab.hosts) {
-    await machine.patterns.check(host, "qcow2", machine.image);
-    const { code, stdout, stderr } = await host.run(["qemu-img", "check", machine.image], {
+    await vm.patterns.check(host, "qcow2", vm.image);
+    const { code, stdout, stderr } = await host.run(["qemu-img", "check", vm.image], {
       timeoutMs: COMMAND_LIMIT_MS,
     });
     checkSafety("lost write", () => assert.equal(code, 0, stdout + stderr));
   }
-  report(`${count} migrations, ${machine.patterns.summary}: nothing was lost, and qemu-img finds no error or leak.`);
+  report(`${count} migrations, ${vm.patterns.summary}: nothing was lost, and qemu-img finds no error or leak.`);
 }
 
 const { values } = parseArgs({ options: { migrations: { type: "string", default: "10" } } });
@@ -121,5 +121,5 @@ if (!/^[1-9]\d?$/.test(values.migrations)) {
 const kernel = { storage: "iscsi", disks: [1024 ** 3], memoryMb: 2_048, needsGate: true } as const;
 await withLab({ hosts: ["n1", "n2"], kernel }, async (lab) => {
   await setUp(lab);
-  await play(lab, Number(values.migrations));
+  await run(lab, Number(values.migrations));
 });

@@ -147,7 +147,7 @@ async function killMonitor(lab: Lab, owner: string): Promise<void> {
   console.log(`killed monitor of ${owner}: the volume is mounted again`);
 }
 
-async function play(lab: Lab, rig: VolumeRig, rounds: number): Promise<void> {
+async function run(lab: Lab, rig: VolumeRig, rounds: number): Promise<void> {
   const cluster = new LabCluster(lab);
   await rig.setUp(cluster);
   await untilActive(lab.host("n1"));
@@ -186,7 +186,7 @@ if (!Object.hasOwn(RIGS, values.engine) || !/^\d{1,4}$/.test(values.rounds)) {
 const rig = RIGS[values.engine]!;
 const logsTo = join(tmpdir(), `muster-rounds-${process.pid}`);
 await withLab({ ...rig.lab, hosts: HOSTS, logs: ["/var/lib/muster/nodes/*/*.log"], logsTo }, (lab) =>
-  play(lab, rig, Number(values.rounds)),
+  run(lab, rig, Number(values.rounds)),
 ).catch((error: unknown) => {
   console.log(`The logs of the nodes are in ${logsTo}.`);
   throw error;

@@ -26,7 +26,7 @@ export interface FormOptions {
   /** Servers listen on these. */
   readonly ports?: readonly number[];
   /** On these ports, servers send their name on connect and in reply to any data. */
-  readonly talks?: readonly number[];
+  readonly sessions?: readonly number[];
   /** How long hosts may take to agree: more with slow heartbeats. */
   readonly patienceMs?: number;
   /** The words that run `muster`, if not from the sources of this clone. */
@@ -86,10 +86,10 @@ export class Balanced {
     addresses = ADDRESSES,
     rules = true,
     ports = [80],
-    talks = [],
+    sessions = [],
   }: FormOptions): Promise<void> {
     this.#connectClient(this.size + spare);
-    for (let number = 1; number <= this.size + spare; number++) await this.serve(number, ports, talks);
+    for (let number = 1; number <= this.size + spare; number++) await this.serve(number, ports, sessions);
     this.muster(
       1,
       "create",
@@ -110,16 +110,16 @@ export class Balanced {
   }
 
   /** A web server on a machine. */
-  async serve(number: number, ports: readonly number[], talks: readonly number[] = []): Promise<void> {
+  async serve(number: number, ports: readonly number[], sessions: readonly number[] = []): Promise<void> {
     const server = this.lab.remote(number, new URL("./server.ts", import.meta.url));
     this.servers[number] = server;
     for (const port of ports) await server.ask("listen", port, `h${number}`);
-    for (const port of talks) await server.ask("talk", port, `h${number}`);
+    for (const port of sessions) await server.ask("serveSessions", port, `h${number}`);
   }
 
-  #connectClient(machines: number): void {
-    const { namespace, address, address6 } = this.lab.machine(this.#clientNumber);
-    for (let number = 1; number <= machines; number++) {
+  #connectClient(hosts: number): void {
+    const { namespace, address, address6 } = this.lab.host(this.#clientNumber);
+    for (let number = 1; number <= hosts; number++) {
       this.lab.on(number, ["ip", "route", "add", "10.78.0.0/16", "via", address]);
       this.lab.on(number, ["ip", "-6", "route", "add", "fd78::/16", "via", address6]);
     }
@@ -128,7 +128,7 @@ export class Balanced {
     run(["ip", "-n", namespace, "-6", "route", "add", "local", "fd78::/16", "dev", "lo"]);
     this.lab.on(this.#clientNumber, ["sysctl", "-qw", "net.ipv4.ip_nonlocal_bind=1", "net.ipv6.ip_nonlocal_bind=1"]);
     // Servers of datagrams are there before the virtual address is.
-    for (let number = 1; number <= machines; number++)
+    for (let number = 1; number <= hosts; number++)
       this.lab.on(number, ["sysctl", "-qw", "net.ipv4.ip_nonlocal_bind=1", "net.ipv6.ip_nonlocal_bind=1"]);
     const set = (family: "ip" | "ip6"): string =>
       `set ${SYNACKS}_${family} { typeof ${family} daddr . tcp dport . tcp ackseq . ether saddr; size 65535; ` +
@@ -149,7 +149,7 @@ export class Balanced {
 
   /** Requests for a connection that more than one host answered, by the hardware addresses of the answers. */
   doubleAnswers(): readonly string[] {
-    const { namespace } = this.lab.machine(this.#clientNumber);
+    const { namespace } = this.lab.host(this.#clientNumber);
     const found = new Map<string, Set<string>>();
     for (const family of ["ip", "ip6"]) {
       const text = run([
@@ -189,7 +189,7 @@ export class Balanced {
         "ip",
         "netns",
         "exec",
-        this.lab.machine(this.#clientNumber).namespace,
+        this.lab.host(this.#clientNumber).namespace,
         "nft",
         "flush",
         "set",
@@ -204,20 +204,20 @@ export class Balanced {
   }
 
   /** `muster nlb` on a machine. @throws Error with its error output */
-  muster(number: number, ...words: readonly string[]): string {
-    const { code, out, error } = this.tries(number, ...words);
-    if (code !== 0) throw new Error(`host ${number}: muster nlb ${words.join(" ")}: code ${code}: ${error}${out}`);
+  muster(number: number, ...args: readonly string[]): string {
+    const { code, out, error } = this.tries(number, ...args);
+    if (code !== 0) throw new Error(`host ${number}: muster nlb ${args.join(" ")}: code ${code}: ${error}${out}`);
     return out;
   }
 
-  tries(number: number, ...words: readonly string[]): CommandResult {
+  tries(number: number, ...args: readonly string[]): CommandResult {
     const line = [
       "netns",
       "exec",
-      this.lab.machine(number).namespace,
+      this.lab.host(number).namespace,
       ...this.#command,
       "nlb",
-      ...words,
+      ...args,
       "--directory",
       this.directory(number),
     ];
@@ -230,9 +230,9 @@ export class Balanced {
     return { code: status, out: stdout, error: stderr };
   }
 
-  join(number: number, ...words: readonly string[]): void {
+  join(number: number, ...args: readonly string[]): void {
     const token = this.muster(1, "token").trim();
-    this.muster(number, "join", token, "--adapter", "eth0", "--name", `h${number}`, ...words);
+    this.muster(number, "join", token, "--adapter", "eth0", "--name", `h${number}`, ...args);
   }
 
   /** The API of a host, by its socket: quicker than the command. */
@@ -288,7 +288,7 @@ export class Balanced {
 
   /** Processes of the balancing host on a machine. */
   processes(number: number): readonly number[] {
-    return run(["ip", "netns", "pids", this.lab.machine(number).namespace], () => true)
+    return run(["ip", "netns", "pids", this.lab.host(number).namespace], () => true)
       .split(/\s+/)
       .map(Number)
       .filter((id) => id > 0 && id !== this.servers[number]?.child.pid && id !== process.pid);
@@ -319,8 +319,8 @@ export class Balanced {
     this.onSwitch(["nft", "delete table bridge cut"]);
   }
 
-  onSwitch(words: readonly string[]): string {
-    return run(["ip", "netns", "exec", this.lab.machine(1).namespace.replace(/n1$/, "sw"), ...words]);
+  onSwitch(args: readonly string[]): string {
+    return run(["ip", "netns", "exec", this.lab.host(1).namespace.replace(/n1$/, "sw"), ...args]);
   }
 
   get clientNumber(): number {

@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { serve } from "../../unit/network/test-network.ts";
 import { Datagrams, countClients, countDatagrams } from "./many.ts";
-import { Talks } from "./talks.ts";
+import { Sessions } from "./sessions.ts";
 import type { Client, Outcome, Traffic } from "./traffic.ts";
 
 /**
@@ -17,7 +17,7 @@ let workers: Promise<void>[] = [];
 let drawn = 0;
 
 let datagrams: Datagrams | null = null;
-let talks: Talks | null = null;
+let sessions: Sessions | null = null;
 
 const now = (): number => Date.now();
 
@@ -126,11 +126,11 @@ serve({
     return datagrams!.stop();
   },
   /** Keeps connections open with continuous traffic until `stopTalks`. */
-  startTalks(address: string, port: number, sources: readonly string[], lifeMs: number) {
-    talks = new Talks(address, port, lifeMs);
-    talks.start(sources);
+  startSessions(address: string, port: number, sources: readonly string[], durationMs: number) {
+    sessions = new Sessions(address, port, durationMs);
+    sessions.start(sources);
   },
-  stopTalks: () => talks!.stop(),
+  stopSessions: () => sessions!.stop(),
   /** @returns the clients that wait, each with its port */
   wait: (traffic: Traffic, count: number) =>
     Promise.all(Array.from({ length: count }, () => wait(traffic, addressOf(traffic)))),

@@ -25,7 +25,7 @@ export async function countClients(
   const worker = async (): Promise<void> => {
     for (let client = clients[next++]; client !== undefined; client = clients[next++]) {
       const answer = await greeted(address, port, client);
-      if (answer.isWell) note(byHost, answer.text);
+      if (answer.isHealthy) note(byHost, answer.text);
       else failed.push(`${client.address}:${client.port}: ${answer.text}`);
     }
   };
@@ -37,14 +37,14 @@ function greeted(
   address: string,
   port: number,
   client: Client,
-): Promise<{ readonly isWell: boolean; readonly text: string }> {
+): Promise<{ readonly isHealthy: boolean; readonly text: string }> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port, localAddress: client.address, localPort: client.port });
-    const end = (isWell: boolean, text: string): void => {
+    const end = (isHealthy: boolean, text: string): void => {
       clearTimeout(timer);
       // Without the long farewell of TCP, which would fill the kernel's tables.
       socket.resetAndDestroy();
-      resolve({ isWell, text });
+      resolve({ isHealthy, text });
     };
     const timer = setTimeout(() => end(false, "no answer"), LIMIT_MS);
     socket.once("data", (data) => end(true, data.toString("latin1").trim()));

@@ -5,7 +5,7 @@ import { Random } from "../../simulation/random.ts";
 import { until } from "../../support/until.ts";
 import { Balanced } from "./balanced.ts";
 import type { Silence } from "./many.ts";
-import type { TalksOutcome } from "./talks.ts";
+import type { SessionsOutcome } from "./sessions.ts";
 import { FOUR, broken, sources } from "./traffic.ts";
 import type { Outcome, Traffic } from "./traffic.ts";
 
@@ -24,10 +24,10 @@ const PLACE: Traffic = { address: FOUR, port: NEW, sources: sources(4, 20, 10), 
 const WORKERS = 6;
 const TALKERS = 24;
 /** Bounded, so that a drain comes to its end. */
-const TALK_LIFE_MS = 2_500;
+const SESSION_DURATION_MS = 2_500;
 const ASKERS = 12;
 /** What the client's kernel notes of answers is full after some tens of thousands of them. */
-const LOOK_EVERY = 10;
+const CHECK_EVERY = 10;
 /** Two requests for a connection are a second apart. */
 const LATE_MS = 900;
 
@@ -36,7 +36,7 @@ export interface PlannedOptions {
   readonly changes: number;
   /** Also engines, and a host that joins and leaves: what takes longer. */
   readonly isLong: boolean;
-  readonly talk: (text: string) => void;
+  readonly report: (text: string) => void;
 }
 
 /** Wall clock. */
@@ -52,7 +52,7 @@ export interface PlannedOutcome {
   readonly connections: number;
   readonly late: number;
   readonly broken: readonly Outcome[];
-  readonly talks: TalksOutcome;
+  readonly sessions: SessionsOutcome;
   /** Requests for a connection that two hosts answered. */
   readonly doubles: readonly string[];
   /** Unplanned convergences: the machine was too busy for heartbeats. */
@@ -66,24 +66,24 @@ export interface PlannedOutcome {
 }
 
 export function formPlanned(isLong: boolean): Promise<Balanced> {
-  return Balanced.form({ hosts: SETTLED, spare: isLong ? 1 : 0, rules: false, ports: [NEW], talks: [STAYING] });
+  return Balanced.form({ hosts: SETTLED, spare: isLong ? 1 : 0, rules: false, ports: [NEW], sessions: [STAYING] });
 }
 
 export async function plannedChanges(
   cluster: Balanced,
-  { seed, changes, isLong, talk }: PlannedOptions,
+  { seed, changes, isLong, report }: PlannedOptions,
 ): Promise<PlannedOutcome> {
   await prepare(cluster);
   const { client } = cluster;
   const outcomes: Outcome[] = [];
   const doubles: string[] = [];
   const administrator = new Administrator(cluster, new Random(seed), isLong);
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     outcomes.push(...(await client.ask<Outcome[]>("stop")));
     doubles.push(...cluster.doubleAnswers());
     cluster.forgetAnswers();
   };
-  await client.ask("startTalks", FOUR, STAYING, sources(4, TALKERS, 1), TALK_LIFE_MS);
+  await client.ask("startSessions", FOUR, STAYING, sources(4, TALKERS, 1), SESSION_DURATION_MS);
   await client.ask(
     "startDatagrams",
     FOUR,
@@ -95,15 +95,15 @@ export async function plannedChanges(
   await sleep(300);
   for (let number = 1; number <= changes; number++) {
     const what = await administrator.change();
-    talk(`${number} of ${changes}: ${what}`);
-    if (number % LOOK_EVERY !== 0 || number === changes) continue;
-    await look();
+    report(`${number} of ${changes}: ${what}`);
+    if (number % CHECK_EVERY !== 0 || number === changes) continue;
+    await check();
     await client.ask("start", PLACE, WORKERS);
   }
   await sleep(300);
-  await look();
+  await check();
   const datagrams = await client.ask<PlannedOutcome["datagrams"]>("stopDatagrams");
-  const talks = await client.ask<TalksOutcome>("stopTalks");
+  const sessions = await client.ask<SessionsOutcome>("stopSessions");
   const events = await cluster
     .api(2)
     .get<readonly NlbEvent[] | { events: readonly NlbEvent[] }>("/v1/nlb/events", { query: { limit: "10000" } });
@@ -114,19 +114,19 @@ export async function plannedChanges(
     connections: outcomes.length,
     late: outcomes.filter(({ connectMs }) => connectMs !== null && connectMs > LATE_MS).length,
     broken: broken(outcomes),
-    talks,
+    sessions,
     doubles,
     datagrams,
   };
 }
 
 async function prepare(cluster: Balanced): Promise<void> {
-  for (const words of [
+  for (const args of [
     ["80", "tcp"],
     ["90", "tcp"],
     ["5000", "udp"],
   ] as const)
-    cluster.muster(1, "rule", "create", "--ports", words[0], "--protocol", words[1], "--affinity", "none");
+    cluster.muster(1, "rule", "create", "--ports", args[0], "--protocol", args[1], "--affinity", "none");
   await cluster.settled();
   for (let number = 1; number < cluster.clientNumber; number++)
     await cluster.servers[number]!.ask("answer", FOUR, DATAGRAMS, `h${number}`);
@@ -138,7 +138,7 @@ export function describePlanned({
   connections,
   late,
   broken: failed,
-  talks,
+  sessions,
   doubles,
   datagrams,
 }: PlannedOutcome): string {
@@ -150,7 +150,8 @@ export function describePlanned({
   return [
     `${connections} new connections, ${failed.length} broke, ${late} asked again after a second ` +
       `(${((100 * late) / Math.max(1, connections)).toFixed(2)} %), ${doubles.length} answered by two`,
-    `${talks.connections} connections that stayed, ${talks.answers} answers on them, ${talks.problems.length} broke`,
+    `${sessions.connections} connections that stayed, ${sessions.answers} answers on them, ` +
+      `${sessions.problems.length} broke`,
     `${datagrams.sent} datagrams, ${datagrams.lost} without an answer, ${datagrams.twice} with two`,
     `${unplanned} convergences because a host left or was not heard`,
     `a bucket that moved was nobody's for: ${lengths(datagrams.moves)}`,

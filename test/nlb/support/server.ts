@@ -11,7 +11,7 @@ const PAUSE_MS = 50;
 /** By `client address:port`, how often its request came here. */
 const accepted = new Map<string, number>();
 const servers = new Map<number, Server[]>();
-let isWell = true;
+let isHealthy = true;
 
 serve({
   async listen(port: number, name: string) {
@@ -20,7 +20,7 @@ serve({
       const server = createServer((request, response) => {
         const from = `${request.socket.remoteAddress}:${request.socket.remotePort}`;
         accepted.set(from, (accepted.get(from) ?? 0) + 1);
-        if (request.url === "/health") return void response.writeHead(isWell ? 200 : 503).end();
+        if (request.url === "/health") return void response.writeHead(isHealthy ? 200 : 503).end();
         if (request.url === "/never") return;
         const chunks = /^\/download\/(\d+)$/.exec(request.url ?? "");
         if (chunks === null) return void response.end(name);
@@ -45,7 +45,7 @@ serve({
   /**
    * Sends its name at once, and again for whatever comes: what a connection costs least, and what one that stays needs.
    */
-  async talk(port: number, name: string) {
+  async serveSessions(port: number, name: string) {
     for (const host of ["0.0.0.0", "::"]) {
       const server = createPlainServer((socket) => {
         socket.setNoDelay(true);
@@ -66,7 +66,7 @@ serve({
     await new Promise<void>((resolve, reject) => socket.once("error", reject).bind(port, address, resolve));
   },
   well(value: boolean) {
-    isWell = value;
+    isHealthy = value;
   },
   accepted: () => [...accepted],
 });

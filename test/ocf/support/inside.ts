@@ -3,7 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { knownTypes } from "../../../src/cli/declared.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
-import { readCommands } from "../../../src/model/commands/words.ts";
+import { readCommands } from "../../../src/model/commands/syntax.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
 import { findRoleProcesses, killProcess } from "../../../src/monitor/processes/role-processes.ts";
 import { Launcher } from "../../endtoend/support/launcher.ts";
@@ -24,14 +24,14 @@ const AT_ONCE = 3;
 const shell = (script: string, place: string): boolean =>
   spawnSync("bash", ["-c", script], { env: { ...process.env, PLACE: place }, timeout: 60_000 }).status === 0;
 
-async function play(cluster: Launcher, { type, prepare, values = [], serves, breaks }: AgentCase): Promise<string> {
+async function run(cluster: Launcher, { type, prepare, values = [], serves, breaks }: AgentCase): Promise<string> {
   const name = type.replaceAll(":", "-");
   const place = `/run/places/${name}`;
   mkdirSync(place, { recursive: true });
   const client = new ClusterClient({ socket: join(cluster.directory, "nodes", "n1", "api.sock") });
   /** As the command line does it, without its process. */
-  const done = async (...words: string[]): Promise<void> => {
-    for (const command of readCommands(words, await knownTypes(client, type)))
+  const done = async (...args: string[]): Promise<void> => {
+    for (const command of readCommands(args, await knownTypes(client, type)))
       await client.command(command, { timeoutMs: 60_000 });
   };
   const isThere = (): boolean => shell(`{ ${serves}; } > /dev/null 2>&1`, place);
@@ -95,14 +95,14 @@ const cluster = await Launcher.start(sandbox, {
   name: "agents",
 });
 const waiting = [...chosenCases()];
-await Promise.all(Array.from({ length: AT_ONCE }, playNext));
+await Promise.all(Array.from({ length: AT_ONCE }, runNext));
 await cluster.interrupt();
 await sandbox.dispose();
 
-async function playNext(): Promise<void> {
+async function runNext(): Promise<void> {
   const one = waiting.shift();
   if (one === undefined) return;
-  const outcome = await play(cluster, one).then(
+  const outcome = await run(cluster, one).then(
     (times) => ({ type: one.type, times, problem: null }),
     async (error: Error) => ({
       type: one.type,
@@ -111,7 +111,7 @@ async function playNext(): Promise<void> {
     }),
   );
   process.stdout.write(`${JSON.stringify(outcome)}\n`);
-  return playNext();
+  return runNext();
 }
 
 async function logOf(type: string): Promise<string> {

@@ -15,12 +15,12 @@ import { Script } from "./script.ts";
 const LONG_MS = 4_000;
 const SEEDS = [1, 2, 3];
 
-function scenario(name: string, nodes: number, bug: Bug, play: (script: Script) => void): void {
+function scenario(name: string, nodes: number, bug: Bug, simulate: (script: Script) => void): void {
   const shape = { nodes, hasWitness: true, tokenMs: 200 };
   test(name, () => {
     for (const seed of SEEDS) {
-      play(new Script(seed, shape));
-      assert.throws(() => play(new Script(seed, shape, bug)), TwoServe, `seed ${seed} with "${bug}"`);
+      simulate(new Script(seed, shape));
+      assert.throws(() => simulate(new Script(seed, shape, bug)), TwoServe, `seed ${seed} with "${bug}"`);
     }
   });
 }
@@ -106,7 +106,7 @@ describe("node 2 serves on its claim and node 1 joins", () => {
     // Until node 1 has the INSTALL.
     for (let ms = 0; ms < 4_000; ms += 5) {
       script.wait(5);
-      assert.ok(script.roles.every((role) => script.machines[1]!.serves(role)));
+      assert.ok(script.roles.every((role) => script.computers[1]!.serves(role)));
     }
     script.wait(LONG_MS);
     script.lagMs.clear();

@@ -9,7 +9,7 @@ import { Random } from "../random.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";
 import type { Bug } from "./bugs.ts";
-import { FROZEN_ROLE, Life, Machine, SlewedClock } from "./host.ts";
+import { FROZEN_ROLE, Instance, Computer, SlewedClock } from "./host.ts";
 import type { Thread } from "./host.ts";
 import { Witness, activate, decide } from "./views.ts";
 import type { Active, Disk, Formation } from "./views.ts";
@@ -37,7 +37,7 @@ export type Droppable = "INSTALL" | "ACTIVE" | "BEGUN" | "WEIGHTS" | "TICK";
 
 /** What a service knows beside its lease. */
 interface Service {
-  readonly life: Life;
+  readonly instance: Instance;
   readonly disk: Disk;
   /** In its log, the newest first; on the disk a little later. */
   weights: readonly Weights[];
@@ -62,7 +62,7 @@ export class LeaseCluster {
   readonly scheduler = new Scheduler();
   readonly random: Random;
   readonly trace: Trace;
-  readonly machines: Machine[] = [];
+  readonly computers: Computer[] = [];
   readonly roles: readonly string[];
   /** What happened how often: a run in which nothing did proves nothing. */
   readonly counts = new Map<string, number>();
@@ -131,12 +131,12 @@ export class LeaseCluster {
         1 + DRIFT,
         1 - DRIFT + 2 * DRIFT * this.random.next(),
       ]);
-      const machine = new Machine(
+      const computer = new Computer(
         node,
         this.scheduler,
         new SlewedClock(this.scheduler, this.random.integer(1, 1_000_000), rate),
       );
-      this.machines.push(machine);
+      this.computers.push(computer);
       this.#disks.push({
         promised: 0,
         accepted: 0,
@@ -146,7 +146,7 @@ export class LeaseCluster {
         leftOut: new Map(),
         roles: new Map(this.roles.map((role) => [role, null])),
       });
-      this.start(machine);
+      this.start(computer);
     }
   }
 
@@ -160,27 +160,27 @@ export class LeaseCluster {
 
   // ---- incarnations --------------------------------------------------------------
 
-  start(machine: Machine): void {
-    if (machine.life !== null) return;
+  start(computer: Computer): void {
+    if (computer.instance !== null) return;
     // A service closes its gate and kills leftovers before it joins.
-    machine.gate.close();
-    machine.gate.own([]);
-    machine.monitor.stopAll();
-    machine.incarnation++;
-    const { node } = machine;
-    const life = new Life(
-      machine,
-      machine.incarnation,
+    computer.gate.close();
+    computer.gate.own([]);
+    computer.monitor.stopAll();
+    computer.incarnation++;
+    const { node } = computer;
+    const instance = new Instance(
+      computer,
+      computer.incarnation,
       PARAMETERS,
       this.random,
       {
-        sendTick: (tick) => this.#sendTick(machine, tick),
-        sendLeftOut: (leftOut) => this.#sendLeftOut(machine, leftOut),
+        sendTick: (tick) => this.#sendTick(computer, tick),
+        sendLeftOut: (leftOut) => this.#sendLeftOut(computer, leftOut),
         armed: () => ticking.restart(),
         answered: (order) => {
           ticking.follow();
           const service = this.#services.get(node);
-          if (service?.life !== life) return;
+          if (service?.instance !== instance) return;
           const then = service.orders.get(order);
           service.orders.delete(order);
           then?.();
@@ -188,7 +188,7 @@ export class LeaseCluster {
         exited: (reason) => {
           this.count(reason);
           this.note(node, "exit", reason);
-          this.#ended(machine);
+          this.#ended(computer);
         },
         opened: () => this.#check(),
         termsChanged: () => ticking.follow(),
@@ -196,11 +196,11 @@ export class LeaseCluster {
       },
       this.#bug,
     );
-    machine.life = life;
-    const ticking = this.#ticking(machine, life);
+    computer.instance = instance;
+    const ticking = this.#ticking(computer, instance);
     const disk = this.#disks[node - 1]!;
     this.#services.set(node, {
-      life,
+      instance,
       disk,
       weights: disk.weights,
       settling: null,
@@ -212,18 +212,18 @@ export class LeaseCluster {
       nextOrder: 1,
       acceptedAtMs: 0,
     });
-    this.setPauses(life);
-    this.note(node, "start", `incarnation ${machine.incarnation}`);
-    this.#every(machine, life, 50, () => {
-      if (!life.mainThread.idle) return;
-      life.mainThread.run(life.ledger.alive());
-      this.#startRoles(machine);
-      this.#settleToken(machine);
+    this.setPauses(instance);
+    this.note(node, "start", `incarnation ${computer.incarnation}`);
+    this.#every(computer, instance, 50, () => {
+      if (!instance.mainThread.idle) return;
+      instance.mainThread.run(instance.ledger.alive());
+      this.#startRoles(computer);
+      this.#settleToken(computer);
     });
   }
 
-  setPauses(life: Life): void {
-    for (const thread of [life.workerThread, life.mainThread]) {
+  setPauses(instance: Instance): void {
+    for (const thread of [instance.workerThread, instance.mainThread]) {
       thread.pauseChance = this.pauseChance;
       thread.pauseMaxMs = this.pauseMaxMs;
       thread.favourite = this.favourite;
@@ -231,46 +231,46 @@ export class LeaseCluster {
   }
 
   /** The service dies. Its monitor sees that, closes the gate, kills, and reports that; or it died too. */
-  kill(machine: Machine, isMonitorAlive: boolean): void {
-    const { life } = machine;
-    if (life === null) return;
-    this.#ended(machine);
-    this.note(machine.node, "killed", isMonitorAlive ? "the monitor lives" : "the monitor too");
+  kill(computer: Computer, isMonitorAlive: boolean): void {
+    const { instance } = computer;
+    if (instance === null) return;
+    this.#ended(computer);
+    this.note(computer.node, "killed", isMonitorAlive ? "the monitor lives" : "the monitor too");
     if (!isMonitorAlive) {
       // Only the kernel's gate remains; a guard kills the processes.
-      machine.monitor.stopAll();
+      computer.monitor.stopAll();
       return this.count("died silently");
     }
     this.scheduler.after(this.random.next() * this.random.pick([5, 500]), () => {
-      if (machine.life !== null) return;
-      machine.gate.close();
-      machine.monitor.stopAll();
+      if (computer.instance !== null) return;
+      computer.gate.close();
+      computer.monitor.stopAll();
       this.count("RELEASED");
-      const { node } = machine;
-      const { incarnation } = life.self;
-      for (const { life: other } of this.#services.values()) {
+      const { node } = computer;
+      const { incarnation } = instance.self;
+      for (const { instance: other } of this.#services.values()) {
         if (other.self.node !== node) this.#send(node, other, () => released(other, { node, incarnation }));
       }
     });
   }
 
-  #ended(machine: Machine): void {
-    const { life } = machine;
-    if (life === null) return;
-    life.workerThread.die();
-    life.mainThread.die();
-    machine.life = null;
-    this.#services.delete(machine.node);
+  #ended(computer: Computer): void {
+    const { instance } = computer;
+    if (instance === null) return;
+    instance.workerThread.die();
+    instance.mainThread.die();
+    computer.instance = null;
+    this.#services.delete(computer.node);
   }
 
   /**
    * It learns that it was left out: it closes its gate and stops what it runs, and comes back as another incarnation.
    */
-  #leave(machine: Machine, life: Life): void {
-    if (machine.life !== life) return;
+  #leave(computer: Computer, instance: Instance): void {
+    if (computer.instance !== instance) return;
     this.count("left out, returned");
-    this.#ended(machine);
-    this.start(machine);
+    this.#ended(computer);
+    this.start(computer);
   }
 
   // ---- messages -----------------------------------------------------------
@@ -279,27 +279,27 @@ export class LeaseCluster {
     return this.cuts.size > 0 && this.cuts.has(`${from}>${to}`);
   }
 
-  #sendTick(machine: Machine, tick: LeaseTick): void {
-    for (const { life } of this.#services.values()) {
-      if (life.self.node === machine.node || this.drops("TICK", machine.node, life.self.node)) continue;
+  #sendTick(computer: Computer, tick: LeaseTick): void {
+    for (const { instance } of this.#services.values()) {
+      if (instance.self.node === computer.node || this.drops("TICK", computer.node, instance.self.node)) continue;
       for (let copies = this.random.chance(this.twiceChance) ? 2 : 1; copies > 0; copies--) {
         if (this.random.chance(this.lossChance)) continue;
         const late = this.random.chance(this.lateChance) ? 400 : 0;
         this.scheduler.after(this.random.next() * (this.delayMaxMs + late), () => {
-          if (!this.isCut(machine.node, life.self.node)) life.workerThread.run(life.worker.tick(tick));
+          if (!this.isCut(computer.node, instance.self.node)) instance.workerThread.run(instance.worker.tick(tick));
         });
       }
     }
   }
 
   /** It may be replayed seconds later, to whichever incarnation runs then. */
-  #sendLeftOut({ node: from }: Machine, leftOut: LeftOut): void {
+  #sendLeftOut({ node: from }: Computer, leftOut: LeftOut): void {
     if (!this.carriesLeftOut || this.random.chance(this.lossChance)) return;
     this.count("LEFT OUT");
-    const to = this.machines[leftOut.member.node - 1]!;
+    const to = this.computers[leftOut.member.node - 1]!;
     for (const delayMaxMs of [this.delayMaxMs, 10_000])
       this.scheduler.after(this.random.next() * delayMaxMs, () => {
-        if (!this.isCut(from, to.node)) to.life?.workerThread.run(to.life.worker.leftOut(leftOut));
+        if (!this.isCut(from, to.node)) to.instance?.workerThread.run(to.instance.worker.leftOut(leftOut));
       });
   }
 
@@ -307,19 +307,19 @@ export class LeaseCluster {
    * A hypervisor pauses the machine, with or without its clock. Afterwards its roles may run beside their successors
    * until its next tick is answered, and its service must still run.
    */
-  pause(machine: Machine, lengthMs: number, stopsClock: boolean): void {
-    const { life, node, clock } = machine;
-    if (life === null) return;
+  pause(computer: Computer, lengthMs: number, stopsClock: boolean): void {
+    const { instance, node, clock } = computer;
+    if (instance === null) return;
     this.count(stopsClock ? "paused with its clock" : "paused");
     const untilMs = this.scheduler.nowMs + lengthMs;
     // The next tick by the slowest clock, there and back, and the slack of timers.
-    const answerMs = (SILENCE_MAX * life.worker.tickMs) / (1 - DRIFT) + 2 * this.delayMaxMs + 5;
+    const answerMs = (SILENCE_MAX * instance.worker.tickMs) / (1 - DRIFT) + 2 * this.delayMaxMs + 5;
     // The worker has real-time priority, and wakes first.
-    life.workerThread.pausedUntilMs = untilMs;
-    life.mainThread.pausedUntilMs = untilMs + 20;
+    instance.workerThread.pausedUntilMs = untilMs;
+    instance.mainThread.pausedUntilMs = untilMs + 20;
     clock.isStopped = stopsClock;
-    machine.excusedUntilMs = stopsClock ? untilMs + answerMs : 0;
-    const pairs = this.machines.flatMap(({ node: other }) => [`${node}>${other}`, `${other}>${node}`]);
+    computer.excusedUntilMs = stopsClock ? untilMs + answerMs : 0;
+    const pairs = this.computers.flatMap(({ node: other }) => [`${node}>${other}`, `${other}>${node}`]);
     for (const pair of pairs) this.cuts.add(pair);
     this.scheduler.after(lengthMs, () => {
       clock.isStopped = false;
@@ -327,12 +327,12 @@ export class LeaseCluster {
     });
     this.scheduler.after(lengthMs + answerMs + 1, () => {
       this.#check();
-      if (machine.life !== life) throw new TwoServe(`the service of node ${node} exited after a pause`);
+      if (computer.instance !== instance) throw new TwoServe(`the service of node ${node} exited after a pause`);
     });
   }
 
   /** First in first out; lost where there is no way. What arrives is a program of the main thread. */
-  #send(from: number, to: Life, program: () => LeaseProgram): void {
+  #send(from: number, to: Instance, program: () => LeaseProgram): void {
     const pair = `${from}>${to.self.node}`;
     const atMs = Math.max(
       this.#lastSentMs.get(pair) ?? 0,
@@ -345,32 +345,32 @@ export class LeaseCluster {
   }
 
   /** The worker reports when its next beat is. That changes with the terms, with what is owned, and with each tick. */
-  #ticking(machine: Machine, life: Life): { follow(): void; restart(): void } {
+  #ticking(computer: Computer, instance: Instance): { follow(): void; restart(): void } {
     let lastMs = 0;
     let timer = 0;
     const follow = (): void => {
       const own = ++timer;
-      const { nowMs } = machine.clock;
-      const waitMs = Math.max(1, life.worker.nextBeatAtMs(lastMs, nowMs) - nowMs);
-      this.scheduler.after(machine.clock.realMs(waitMs) + this.random.next(), () => {
-        if (machine.life !== life || own !== timer) return;
+      const { nowMs } = computer.clock;
+      const waitMs = Math.max(1, instance.worker.nextBeatAtMs(lastMs, nowMs) - nowMs);
+      this.scheduler.after(computer.clock.realMs(waitMs) + this.random.next(), () => {
+        if (computer.instance !== instance || own !== timer) return;
         restart();
-        if (life.workerThread.idle) life.workerThread.run(life.worker.timer());
+        if (instance.workerThread.idle) instance.workerThread.run(instance.worker.timer());
       });
     };
     const restart = (): void => {
-      lastMs = machine.clock.nowMs;
+      lastMs = computer.clock.nowMs;
       follow();
     };
     restart();
     return { follow, restart };
   }
 
-  #every(machine: Machine, life: Life, localMs: number, action: () => void): void {
-    this.scheduler.after(machine.clock.realMs(localMs) + this.random.next(), () => {
-      if (machine.life !== life) return;
+  #every(computer: Computer, instance: Instance, localMs: number, action: () => void): void {
+    this.scheduler.after(computer.clock.realMs(localMs) + this.random.next(), () => {
+      if (computer.instance !== instance) return;
       action();
-      this.#every(machine, life, localMs, action);
+      this.#every(computer, instance, localMs, action);
     });
   }
 
@@ -383,8 +383,8 @@ export class LeaseCluster {
     for (const member of members) {
       if (what !== undefined && this.drops(what, from, member.node)) continue;
       const service = this.#services.get(member.node);
-      if (service !== undefined && service.life.self.incarnation === member.incarnation)
-        this.#send(from, service.life, () => program(service));
+      if (service !== undefined && service.instance.self.incarnation === member.incarnation)
+        this.#send(from, service.instance, () => program(service));
     }
   }
 
@@ -392,19 +392,22 @@ export class LeaseCluster {
 
   /** PROPOSE to some of those who can be reached, or to all. */
   propose(share: number, withoutSome = false, without: number | null = null): void {
-    const alive = [...this.#services.values()].filter(({ life }) => life.self.node !== without);
+    const alive = [...this.#services.values()].filter(({ instance }) => instance.self.node !== without);
     if (alive.length === 0) return;
-    const proposer = this.random.pick(alive).life.self;
+    const proposer = this.random.pick(alive).instance.self;
     const some =
       without !== null
         ? alive
         : this.random
             .shuffle(alive)
-            .slice(0, Math.max(1, this.random.integer(Math.floor(this.machines.length / 2), this.machines.length - 1)));
+            .slice(
+              0,
+              Math.max(1, this.random.integer(Math.floor(this.computers.length / 2), this.computers.length - 1)),
+            );
     const members = withoutSome
-      ? some.map(({ life }) => life.self).sort((a, b) => a.node - b.node)
+      ? some.map(({ instance }) => instance.self).sort((a, b) => a.node - b.node)
       : alive
-          .map(({ life }) => life.self)
+          .map(({ instance }) => instance.self)
           .filter(
             ({ node }) =>
               node === proposer.node ||
@@ -415,7 +418,7 @@ export class LeaseCluster {
 
   /** PROPOSE to those of these nodes that run, by the first of them. */
   proposeTo(...nodes: readonly number[]): void {
-    const members = nodes.flatMap((node) => this.#services.get(node)?.life.self ?? []);
+    const members = nodes.flatMap((node) => this.#services.get(node)?.instance.self ?? []);
     if (members.length > 0) this.#propose(members, members[0]!);
   }
 
@@ -428,13 +431,13 @@ export class LeaseCluster {
   }
 
   *#promise(service: Service, formation: Formation, proposer: Member): LeaseProgram {
-    const { disk, life } = service;
+    const { disk, instance } = service;
     if (disk.promised >= formation.epoch) return;
     disk.promised = formation.epoch;
     // Writes are in order: what was appended before the promise is on the disk with it.
     disk.weights = service.weights;
     const state = {
-      member: { ...life.self, store: `s${life.self.node}` },
+      member: { ...instance.self, store: `s${instance.self.node}` },
       accepted: disk.accepted,
       lastActive: disk.lastActive,
       confirmed: disk.confirmed,
@@ -443,7 +446,7 @@ export class LeaseCluster {
       roles: disk.roles,
     };
     yield* [];
-    this.#toMembers(life.self.node, [proposer], () => this.#stated(formation, proposer, state));
+    this.#toMembers(instance.self.node, [proposer], () => this.#stated(formation, proposer, state));
   }
 
   *#stated(formation: Formation, proposer: Member, state: Parameters<Formation["states"]["set"]>[1]): LeaseProgram {
@@ -452,7 +455,7 @@ export class LeaseCluster {
     if (formation.states.size < formation.members.length || formation.install !== null) return;
     const decision = decide(
       formation,
-      this.machines.map((machine) => machine.node),
+      this.computers.map((computer) => computer.node),
       this.#witness,
       this.#bug,
     );
@@ -470,13 +473,13 @@ export class LeaseCluster {
     );
   }
 
-  *#leaves({ life }: Service): LeaseProgram {
+  *#leaves({ instance }: Service): LeaseProgram {
     yield* [];
-    this.scheduler.after(0, () => this.#leave(this.machines[life.self.node - 1]!, life));
+    this.scheduler.after(0, () => this.#leave(this.computers[instance.self.node - 1]!, instance));
   }
 
   *#install(service: Service, formation: Formation, proposer: Member): LeaseProgram {
-    const { disk, life } = service;
+    const { disk, instance } = service;
     const install = formation.install!;
     if (disk.promised !== formation.epoch || disk.accepted >= formation.epoch) return;
     disk.accepted = formation.epoch;
@@ -484,11 +487,11 @@ export class LeaseCluster {
     disk.weights = install.weights;
     service.weights = install.weights;
     for (const node of install.excluded)
-      disk.leftOut.set(node, Math.max(disk.leftOut.get(node) ?? 0, this.machines[node - 1]!.incarnation));
-    const accepted = yield* life.ledger.accept({
+      disk.leftOut.set(node, Math.max(disk.leftOut.get(node) ?? 0, this.computers[node - 1]!.incarnation));
+    const accepted = yield* instance.ledger.accept({
       epoch: formation.epoch,
       excluded: install.excluded,
-      weights: install.weights.map((one) => this.#told(one)),
+      weights: install.weights.map((one) => this.#reported(one)),
     });
     const holds = accepted.map((wait) => ({
       ...wait,
@@ -496,13 +499,18 @@ export class LeaseCluster {
       permitMs: Math.max(0, wait.permitMs - forgets.permitMs),
     }));
     service.acceptedAtMs = yield { do: "readClock" };
-    this.#toMembers(life.self.node, [proposer], () => this.#accepted(formation, proposer, life.self.node, holds));
-    this.#mayStandStill(life);
+    this.#toMembers(instance.self.node, [proposer], () =>
+      this.#accepted(formation, proposer, instance.self.node, holds),
+    );
+    this.#mayStandStill(instance);
   }
 
   /** For the bug of that name: by how much the takeover waits are shorter than they should be. */
-  #forgets({ life }: Service, install: readonly Weights[]): { readonly leaseMs: number; readonly permitMs: number } {
-    const right = LENGTHS.waiting([...life.ledger.weights, ...install]);
+  #forgets(
+    { instance }: Service,
+    install: readonly Weights[],
+  ): { readonly leaseMs: number; readonly permitMs: number } {
+    const right = LENGTHS.waiting([...instance.ledger.weights, ...install]);
     if (this.#bug === "the echoer waits only for the short permit")
       return { leaseMs: 0, permitMs: right.permitWaitMs - forToken(right, right.tokenMs, false).permitWaitMs };
     if (this.#bug !== "the echoer uses a shorter H at once") return { leaseMs: 0, permitMs: 0 };
@@ -510,10 +518,10 @@ export class LeaseCluster {
     return { leaseMs: right.takeoverWaitMs - wrong.takeoverWaitMs, permitMs: right.permitWaitMs - wrong.permitWaitMs };
   }
 
-  #told(weights: Weights): Weights {
+  #reported(weights: Weights): Weights {
     if (this.#bug !== "the record tells no former token") return weights;
-    const { formerTokenMs: _former, ...told } = weights;
-    return told;
+    const { formerTokenMs: _former, ...reported } = weights;
+    return reported;
   }
 
   *#accepted(
@@ -544,7 +552,7 @@ export class LeaseCluster {
   }
 
   *#activate(service: Service, formation: Formation): LeaseProgram {
-    const { disk, life } = service;
+    const { disk, instance } = service;
     const active = formation.active!;
     if (disk.promised !== active.epoch || disk.accepted !== active.epoch) return;
     let { holds } = active;
@@ -557,11 +565,11 @@ export class LeaseCluster {
         permitMs: Math.max(0, wait.permitMs - passedMs),
       }));
     }
-    yield* life.ledger.activeDelivered({
+    yield* instance.ledger.activeDelivered({
       epoch: active.epoch,
       members: active.members,
       claim: active.claim,
-      weights: [this.#told(active.weights)],
+      weights: [this.#reported(active.weights)],
       holds,
     });
     disk.lastActive = active.epoch;
@@ -573,44 +581,51 @@ export class LeaseCluster {
       roles: new Map([...active.roles].map(([role, owner]) => [role, { owner, generation: 0 }])),
       acks: new Map(),
     };
-    this.#toMembers(life.self.node, active.members, (other) => this.#begun(other, active, life.self.node), "BEGUN");
-    yield* this.#begun(service, active, life.self.node);
-    // INVENTORY: sent after the roles that it must not run have stopped.
-    for (const role of service.runs) if (!isOwner(life, active.roles.get(role) ?? null)) service.runs.delete(role);
-    this.#own(service, () =>
-      this.#toMembers(life.self.node, active.members, (other) => inventory(other, active.epoch, life.self.node)),
+    this.#toMembers(
+      instance.self.node,
+      active.members,
+      (other) => this.#begun(other, active, instance.self.node),
+      "BEGUN",
     );
-    yield* this.#startLater(this.machines[life.self.node - 1]!, life);
+    yield* this.#begun(service, active, instance.self.node);
+    // INVENTORY: sent after the roles that it must not run have stopped.
+    for (const role of service.runs) if (!isOwner(instance, active.roles.get(role) ?? null)) service.runs.delete(role);
+    this.#own(service, () =>
+      this.#toMembers(instance.self.node, active.members, (other) =>
+        inventory(other, active.epoch, instance.self.node),
+      ),
+    );
+    yield* this.#startLater(this.computers[instance.self.node - 1]!, instance);
   }
 
   /** Rule 7: the view is confirmed when a quorum has begun it. */
   *#begun(service: Service, active: Active, from: number): LeaseProgram {
-    const { disk, life, view } = service;
+    const { disk, instance, view } = service;
     const nodes = service.begun.get(active.epoch) ?? new Set<number>();
     service.begun.set(active.epoch, nodes.add(from));
     if (view?.active !== active || disk.promised !== active.epoch || disk.confirmed === active.epoch) return;
     const begun = active.members.filter((member) => nodes.has(member.node));
     if (!isViewQuorum(service.weights, begun, active.members, active.claim)) return;
-    if (this.#bug !== "a confirmation is no echo") yield* life.ledger.viewConfirmed();
+    if (this.#bug !== "a confirmation is no echo") yield* instance.ledger.viewConfirmed();
     disk.confirmed = active.epoch;
   }
 
-  #mayStandStill(life: Life): void {
+  #mayStandStill(instance: Instance): void {
     if (!this.random.chance(this.standsStillChance)) return;
     this.count("stands still after ACCEPT or ACK");
-    life.mainThread.pausedUntilMs = Math.min(this.faultsEndMs, this.scheduler.nowMs + this.random.next() * 2_000);
+    instance.mainThread.pausedUntilMs = Math.min(this.faultsEndMs, this.scheduler.nowMs + this.random.next() * 2_000);
   }
 
   // ---- roles --------------------------------------------------------------
 
   #own(service: Service, then: () => void): void {
-    const { life, runs } = service;
+    const { instance, runs } = service;
     const order = service.nextOrder++;
     service.orders.set(order, then);
-    const { monitor } = this.machines[life.self.node - 1]!;
+    const { monitor } = this.computers[instance.self.node - 1]!;
     for (const role of monitor.running) if (!runs.has(role)) monitor.stop(role);
-    life.workerThread.run(
-      life.worker.changeOwned(
+    instance.workerThread.run(
+      instance.worker.changeOwned(
         [...runs].filter((role) => !role.startsWith("process")),
         order,
       ),
@@ -618,53 +633,53 @@ export class LeaseCluster {
   }
 
   /** Starts this node's roles that have nothing left to wait for. */
-  #startRoles(machine: Machine): void {
-    const service = this.#services.get(machine.node);
+  #startRoles(computer: Computer): void {
+    const service = this.#services.get(computer.node);
     if (service?.view == null || service.disk.promised !== service.view.active.epoch) return;
-    const { view, life } = service;
+    const { view, instance } = service;
     const inventories = service.inventories.get(view.active.epoch);
     if (this.hasMoves && view.active.members.some((member) => inventories?.has(member.node) !== true)) return;
-    const holds = life.ledger.waits.remaining(machine.clock.nowMs);
+    const holds = instance.ledger.waits.remaining(computer.clock.nowMs);
     for (const [role, { owner }] of view.roles) {
-      if (!isOwner(life, owner) || service.runs.has(role)) continue;
+      if (!isOwner(instance, owner) || service.runs.has(role)) continue;
       const isProcess = role.startsWith("process");
       const waitMs = Math.max(0, ...holds.map((wait) => waitOfRole(role, wait)));
       if (waitMs > 0) {
         this.count("a start waits");
-        this.scheduler.after(machine.clock.realMs(waitMs) + 0.01, () =>
-          life.mainThread.run(this.#startLater(machine, life)),
+        this.scheduler.after(computer.clock.realMs(waitMs) + 0.01, () =>
+          instance.mainThread.run(this.#startLater(computer, instance)),
         );
         continue;
       }
-      if (isProcess && !machine.monitor.start(role)) continue;
+      if (isProcess && !computer.monitor.start(role)) continue;
       this.count("role started");
       if (
-        this.machines.some(
-          ({ monitor }) => monitor !== machine.monitor && monitor.isRunning(role) && monitor.isFrozen(role),
+        this.computers.some(
+          ({ monitor }) => monitor !== computer.monitor && monitor.isRunning(role) && monitor.isFrozen(role),
         )
       )
         this.count("role started beside a frozen copy");
-      this.note(machine.node, "role", role);
+      this.note(computer.node, "role", role);
       service.runs.add(role);
       if (isProcess) this.#check();
       else this.#own(service, () => {});
     }
     // A role whose permit has expired is no longer running.
-    for (const role of machine.monitor.running) {
-      if (machine.monitor.isRunning(role)) continue;
-      machine.monitor.stop(role);
+    for (const role of computer.monitor.running) {
+      if (computer.monitor.isRunning(role)) continue;
+      computer.monitor.stop(role);
       service.runs.delete(role);
     }
   }
 
-  *#startLater(machine: Machine, life: Life): LeaseProgram {
+  *#startLater(computer: Computer, instance: Instance): LeaseProgram {
     yield* [];
-    if (machine.life === life) this.#startRoles(machine);
+    if (computer.instance === instance) this.#startRoles(computer);
   }
 
   /** Planned move: out of the owned set, then announced to all; the taker waits for no takeover wait of this node. */
-  move(machine: Machine): void {
-    const service = this.#services.get(machine.node);
+  move(computer: Computer): void {
+    const service = this.#services.get(computer.node);
     if (
       !this.hasMoves ||
       service?.view == null ||
@@ -680,7 +695,7 @@ export class LeaseCluster {
     view.roles.set(role, { owner, generation });
     this.count("planned move");
     this.#own(service, () =>
-      this.#toMembers(machine.node, view.active.members, (other) =>
+      this.#toMembers(computer.node, view.active.members, (other) =>
         moved(other, view.active.epoch, role, owner, generation),
       ),
     );
@@ -744,11 +759,11 @@ export class LeaseCluster {
   }
 
   /** The former token is forgotten once no node can still use it. */
-  #settleToken(machine: Machine): void {
-    const service = this.#services.get(machine.node);
+  #settleToken(computer: Computer): void {
+    const service = this.#services.get(computer.node);
     const [current] = service?.weights ?? [];
     if (service === undefined || current?.formerTokenMs === undefined || !this.#numbers(service)) return;
-    const { nowMs } = machine.clock;
+    const { nowMs } = computer.clock;
     if (service.settling?.version !== current.version) service.settling = { version: current.version, sinceMs: nowMs };
     const { takeoverWaitMs, permitWaitMs } = LENGTHS.waiting([current]);
     if (
@@ -763,9 +778,11 @@ export class LeaseCluster {
   }
 
   /** One WEIGHTS is pending at a time; the lowest member numbers it. */
-  #numbers({ life, view, disk, weights }: Service): boolean {
+  #numbers({ instance, view, disk, weights }: Service): boolean {
     return (
-      view?.active.members[0]!.node === life.self.node && disk.promised === view.active.epoch && weights.length === 1
+      view?.active.members[0]!.node === instance.self.node &&
+      disk.promised === view.active.epoch &&
+      weights.length === 1
     );
   }
 
@@ -774,12 +791,12 @@ export class LeaseCluster {
     const { active } = service.view!;
     this.count("WEIGHTS");
     this.note(
-      service.life.self.node,
+      service.instance.self.node,
       "WEIGHTS",
       `${weights.version}: token ${weights.tokenMs ?? "-"} former ${weights.formerTokenMs ?? "-"}`,
     );
     this.#toMembers(
-      service.life.self.node,
+      service.instance.self.node,
       active.members,
       (other) => this.#appendWeights(other, active, weights),
       "WEIGHTS",
@@ -787,30 +804,30 @@ export class LeaseCluster {
   }
 
   *#appendWeights(service: Service, active: Active, weights: Weights): LeaseProgram {
-    const { disk, life } = service;
+    const { disk, instance } = service;
     if (service.view?.active !== active || disk.promised !== active.epoch || service.weights.length > 1) return;
     const appended = [weights, ...service.weights];
     service.weights = appended;
-    yield* life.ledger.weightsAppended(this.#told(weights));
+    yield* instance.ledger.weightsAppended(this.#reported(weights));
     // What is not on the disk yet is lost with the service, and its echoes are not.
     this.scheduler.after(this.random.next() * this.diskMaxMs, () =>
-      life.mainThread.run(this.#isDurable(service, active, appended)),
+      instance.mainThread.run(this.#isDurable(service, active, appended)),
     );
-    this.#mayStandStill(life);
+    this.#mayStandStill(instance);
   }
 
   *#isDurable(service: Service, active: Active, appended: readonly Weights[]): LeaseProgram {
-    const { disk, life } = service;
+    const { disk, instance } = service;
     yield* [];
     if (service.view?.active !== active || disk.promised !== active.epoch) return;
     disk.weights = appended;
-    this.#toMembers(life.self.node, active.members, (other) =>
-      this.#acknowledged(other, active, appended[0]!, life.self.node),
+    this.#toMembers(instance.self.node, active.members, (other) =>
+      this.#acknowledged(other, active, appended[0]!, instance.self.node),
     );
   }
 
   *#acknowledged(service: Service, active: Active, weights: Weights, from: number): LeaseProgram {
-    const { disk, life, view } = service;
+    const { disk, instance, view } = service;
     if (view?.active !== active || disk.promised !== active.epoch) return;
     yield* this.#begun(service, active, from);
     const ackers = view.acks.get(weights.version) ?? new Set<number>();
@@ -829,34 +846,34 @@ export class LeaseCluster {
     this.count("WEIGHTS committed");
     service.weights = [weights];
     if (disk.weights[0]!.version === weights.version) disk.weights = service.weights;
-    yield* life.ledger.weightsCommitted();
+    yield* instance.ledger.weightsCommitted();
   }
 
   // ---- what must hold -----------------------------------------------------
 
   #check(): void {
     for (const role of this.roles) {
-      let owner: Machine | null = null;
-      for (const machine of this.machines) {
-        if (!machine.serves(role) || this.scheduler.nowMs < machine.excusedUntilMs) continue;
+      let owner: Computer | null = null;
+      for (const computer of this.computers) {
+        if (!computer.serves(role) || this.scheduler.nowMs < computer.excusedUntilMs) continue;
         if (owner !== null)
           throw new TwoServe(
-            `${role} is served by ${owner.node} and ${machine.node} at ${this.scheduler.nowMs.toFixed(1)} ms`,
+            `${role} is served by ${owner.node} and ${computer.node} at ${this.scheduler.nowMs.toFixed(1)} ms`,
           );
-        owner = machine;
+        owner = computer;
       }
     }
   }
 
   /** Null when every node is in one view and every role is served once, and the gate of every node is open. */
-  whatIsAmiss(): string | null {
+  findProblem(): string | null {
     const epochs = new Set([...this.#services.values()].map((service) => service.view?.active.epoch));
-    if (this.#services.size < this.machines.length || epochs.size > 1 || epochs.has(undefined))
+    if (this.#services.size < this.computers.length || epochs.size > 1 || epochs.has(undefined))
       return "not all are in one view";
-    for (const machine of this.machines)
-      if (!machine.gate.isOpen(machine.clock.exactMs)) return `the gate of node ${machine.node} is closed`;
+    for (const computer of this.computers)
+      if (!computer.gate.isOpen(computer.clock.exactMs)) return `the gate of node ${computer.node} is closed`;
     for (const role of this.roles)
-      if (!this.machines.some((machine) => machine.serves(role))) return `nobody serves ${role}`;
+      if (!this.computers.some((computer) => computer.serves(role))) return `nobody serves ${role}`;
     return null;
   }
 
@@ -878,7 +895,7 @@ export class LeaseCluster {
       return false;
     const version = services[0]?.weights[0]!.version;
     return (
-      services.length === this.machines.length &&
+      services.length === this.computers.length &&
       services.every(
         (service) =>
           service.view?.active.epoch === epoch &&
@@ -891,8 +908,8 @@ export class LeaseCluster {
   }
 }
 
-function isOwner(life: Life, owner: Member | null): boolean {
-  return owner !== null && owner.node === life.self.node && owner.incarnation === life.self.incarnation;
+function isOwner(instance: Instance, owner: Member | null): boolean {
+  return owner !== null && owner.node === instance.self.node && owner.incarnation === instance.self.incarnation;
 }
 
 function* inventory(service: Service, epoch: number, from: number): LeaseProgram {
@@ -907,9 +924,9 @@ function* moved(service: Service, epoch: number, role: string, owner: Member, ge
   service.view.roles.set(role, { owner, generation });
 }
 
-function* released(life: Life, of: Member): LeaseProgram {
+function* released(instance: Instance, of: Member): LeaseProgram {
   yield* [];
-  life.ledger.released(of.node, of.incarnation);
+  instance.ledger.released(of.node, of.incarnation);
 }
 
 function waitOfRole(role: string, { leaseMs, permitMs, freezeMs = permitMs }: TakeoverWait): number {

@@ -9,11 +9,11 @@ const TOKEN_MS = 100;
 
 /** How often a gate closes in that time, sampled every 2 ms. */
 function closings(script: Script, ms: number): number {
-  const wasOpen = script.machines.map(() => true);
+  const wasOpen = script.computers.map(() => true);
   let count = 0;
   for (let passedMs = 0; passedMs < ms; passedMs += 2) {
     script.wait(2);
-    for (const [at, { gate, clock }] of script.machines.entries()) {
+    for (const [at, { gate, clock }] of script.computers.entries()) {
       const isOpen = gate.isOpen(clock.exactMs);
       if (wasOpen[at] && !isOpen) count++;
       wasOpen[at] = isOpen;

@@ -162,13 +162,13 @@ export interface Surroundings {
 }
 
 /** One incarnation of a node's service on a machine: a worker, a main thread, and what they share. */
-export class Life {
+export class Instance {
   readonly self: Member;
   readonly worker: LeaseWorker;
   readonly ledger: LeaseLedger;
   readonly workerThread: Thread;
   readonly mainThread: Thread;
-  readonly #machine: Machine;
+  readonly #computer: Computer;
   readonly #around: Surroundings;
   readonly #cells: Record<Cell, number[]> = {
     lastEcho: [],
@@ -187,27 +187,27 @@ export class Life {
   readonly #stored: LeaseStep[] = [];
 
   constructor(
-    machine: Machine,
+    computer: Computer,
     incarnation: number,
     parameters: LeaseParameters,
     random: Random,
     around: Surroundings,
     bug: Bug | null,
   ) {
-    this.self = { node: machine.node, incarnation };
-    this.#machine = machine;
+    this.self = { node: computer.node, incarnation };
+    this.#computer = computer;
     this.#around = around;
     this.#bug = bug;
     this.worker = new LeaseWorker(this.self, parameters);
-    this.ledger = new LeaseLedger(this.self, parameters, machine.clock.nowMs);
-    this.workerThread = new Thread(machine.scheduler, random, (step) => this.#perform(step));
-    this.mainThread = new Thread(machine.scheduler, random, (step) => this.#perform(step));
-    this.#cells.mainAlive[OWN] = machine.clock.nowMs;
+    this.ledger = new LeaseLedger(this.self, parameters, computer.clock.nowMs);
+    this.workerThread = new Thread(computer.scheduler, random, (step) => this.#perform(step));
+    this.mainThread = new Thread(computer.scheduler, random, (step) => this.#perform(step));
+    this.#cells.mainAlive[OWN] = computer.clock.nowMs;
     this.workerThread.run(this.worker.begin());
   }
 
   #perform(step: LeaseStep): number {
-    const { gate, clock } = this.#machine;
+    const { gate, clock } = this.#computer;
     switch (step.do) {
       case "readClock":
         return clock.nowMs;
@@ -236,7 +236,7 @@ export class Life {
         if (this.#bug !== "a left-out incarnation is not answered") this.#around.sendLeftOut(step.leftOut);
         return 0;
       case "revoke":
-        if (this.#bug !== "a left-out incarnation keeps its permit") this.#machine.monitor.revoke();
+        if (this.#bug !== "a left-out incarnation keeps its permit") this.#computer.monitor.revoke();
         return 0;
       case "point":
         gate.point(step.slot);
@@ -256,7 +256,7 @@ export class Life {
       case "held":
         return 0;
       case "permit":
-        this.#machine.monitor.permit(
+        this.#computer.monitor.permit(
           this.#bug === "a promised program is not frozen" ? { ...step, freezeAtMs: step.untilMs } : step,
         );
         // It may have thawed a program.
@@ -272,13 +272,13 @@ export class Life {
   }
 
   #blame(): void {
-    const silentMs = this.#machine.clock.nowMs - this.#cells.mainAlive[OWN]!;
+    const silentMs = this.#computer.clock.nowMs - this.#cells.mainAlive[OWN]!;
     if (silentMs > timeLimits().hangMs) this.#around.exited("the main loop was blamed");
   }
 
   #post(terms: LeaseTerms): void {
     const seen = this.#seen(terms);
-    const { scheduler } = this.#machine;
+    const { scheduler } = this.#computer;
     // First in first out; ticks come by another way, and may be faster.
     this.#postedAtMs = Math.max(this.#postedAtMs, scheduler.nowMs + this.#around.postDelayMs());
     scheduler.after(this.#postedAtMs - scheduler.nowMs, () => this.workerThread.run(this.#changeTerms(seen)));
@@ -308,13 +308,13 @@ export const FROZEN_ROLE = "process-frozen";
 
 /** The monitor's part: processes that run until their permit expires. It is another process, and is never late here. */
 export class PermitMonitor {
-  readonly #machine: Machine;
+  readonly #computer: Computer;
   untilMs = 0;
   #freezeAtMs = 0;
   running: ReadonlySet<string> = new Set();
 
-  constructor(machine: Machine) {
-    this.#machine = machine;
+  constructor(computer: Computer) {
+    this.#computer = computer;
   }
 
   permit({ untilMs, freezeAtMs }: Permit): void {
@@ -327,16 +327,16 @@ export class PermitMonitor {
   }
 
   isFrozen(role: string): boolean {
-    return role === FROZEN_ROLE && this.#machine.clock.nowMs >= this.#freezeAtMs;
+    return role === FROZEN_ROLE && this.#computer.clock.nowMs >= this.#freezeAtMs;
   }
 
   isRunning(role: string): boolean {
-    return this.running.has(role) && this.#machine.clock.nowMs < this.untilMs;
+    return this.running.has(role) && this.#computer.clock.nowMs < this.untilMs;
   }
 
   /** A start needs a valid permit. */
   start(role: string): boolean {
-    if (this.#machine.clock.nowMs >= this.untilMs) return false;
+    if (this.#computer.clock.nowMs >= this.untilMs) return false;
     this.running = new Set([...this.running, role]);
     return true;
   }
@@ -352,13 +352,13 @@ export class PermitMonitor {
 }
 
 /** What outlives the service: the kernel's gate, the clock, the monitor, the disk. */
-export class Machine {
+export class Computer {
   readonly node: NodeId;
   readonly scheduler: Scheduler;
   readonly clock: SlewedClock;
   readonly gate = new GateModel(4);
   readonly monitor: PermitMonitor;
-  life: Life | null = null;
+  instance: Instance | null = null;
   incarnation = 0;
   /** Until then it is paused, or has only just resumed: its roles may run beside their successors. */
   excusedUntilMs = 0;

@@ -1,9 +1,9 @@
-import { playByCommand } from "../player.ts";
+import { runByCommand } from "../seed-command.ts";
 import { BUGS } from "./bugs.ts";
 import type { Bug } from "./bugs.ts";
 import { runLeaseSeed } from "./run.ts";
 
-playByCommand<Bug>({
+runByCommand<Bug>({
   name: "lease",
   sentence: "Simulates the lease of whole clusters under seeded faults: never may two nodes serve one role.",
   file: "test/simulation/lease/main.ts",

@@ -24,7 +24,7 @@ export function runLeaseSeed(seed: number, bug: Bug | null = null, trace = false
   const cluster = new LeaseCluster(seed, bug, trace, shape);
   let error: string | null = null;
   try {
-    if (seed % PAUSE_EVERY === 0) pauseMachine(cluster);
+    if (seed % PAUSE_EVERY === 0) pauseHost(cluster);
     else disturb(cluster, seed);
     cluster.scheduler.runUntil(FAULTS_MS);
     cluster.scheduler.runUntil(Math.max(FAULTS_MS, cluster.lastFaultMs));
@@ -39,9 +39,9 @@ export function runLeaseSeed(seed: number, bug: Bug | null = null, trace = false
 }
 
 /** The others continue without a paused machine if they can. Its log learns nothing until the faults end. */
-function pauseMachine(cluster: LeaseCluster): void {
-  const { random, scheduler, machines } = cluster;
-  const paused = random.pick(machines);
+function pauseHost(cluster: LeaseCluster): void {
+  const { random, scheduler, computers } = cluster;
+  const paused = random.pick(computers);
   cluster.carriesLeftOut = true;
   cluster.propose(1);
   const atMs = random.integer(2_500, 3_000);
@@ -50,7 +50,7 @@ function pauseMachine(cluster: LeaseCluster): void {
 }
 
 function disturb(cluster: LeaseCluster, seed: number): void {
-  const { random, scheduler, machines } = cluster;
+  const { random, scheduler, computers } = cluster;
   const again = (delayMs: () => number, action: () => void): void => {
     scheduler.after(delayMs(), () => {
       if (scheduler.nowMs >= FAULTS_MS) return;
@@ -58,7 +58,7 @@ function disturb(cluster: LeaseCluster, seed: number): void {
       again(delayMs, action);
     });
   };
-  const machine = () => random.pick(machines);
+  const computer = () => random.pick(computers);
   const pace = random.pick([150, 400, 1_200]);
   cluster.delayMaxMs = random.pick([2, 10, 60]);
   cluster.lossChance = random.pick([0, 0.05, 0.3]);
@@ -76,7 +76,7 @@ function disturb(cluster: LeaseCluster, seed: number): void {
       step: random.pick(["readClock", "load", "store", "arm", "sendTick", "point", "post"]),
       chance: random.pick([0.05, 0.3]),
     };
-  for (const { life } of machines) if (life !== null) cluster.setPauses(life);
+  for (const { instance } of computers) if (instance !== null) cluster.setPauses(instance);
   // Half of the seeds go through exclusions one by one, the others through everything at once.
   if (seed % 2 === 1) return episode(cluster);
   // Whole at first, so that there is something to lose.
@@ -94,12 +94,12 @@ function disturb(cluster: LeaseCluster, seed: number): void {
   );
   again(
     () => random.integer(pace / 4, pace),
-    () => cluster.move(machine()),
+    () => cluster.move(computer()),
   );
   again(
     () => random.integer(pace, 6 * pace),
     () => {
-      const one = machine();
+      const one = computer();
       cluster.kill(one, random.chance(0.6));
       scheduler.after(random.integer(1, 1_500), () => cluster.start(one));
     },
@@ -115,7 +115,7 @@ function disturb(cluster: LeaseCluster, seed: number): void {
   again(
     () => random.integer(pace, 4 * pace),
     () => {
-      machine().clock.rate = random.pick([0.9, 0.95, 1, 1.05, 1.1]);
+      computer().clock.rate = random.pick([0.9, 0.95, 1, 1.05, 1.1]);
     },
   );
 }
@@ -125,7 +125,7 @@ function disturb(cluster: LeaseCluster, seed: number): void {
  * again.
  */
 function episode(cluster: LeaseCluster): void {
-  const { random, scheduler, machines, lagMs } = cluster;
+  const { random, scheduler, computers, lagMs } = cluster;
   lagMs.clear();
   cluster.drops = () => false;
   if (scheduler.nowMs >= FAULTS_MS - 1_000) return;
@@ -142,10 +142,10 @@ function episode(cluster: LeaseCluster): void {
   cluster.pauseChance = random.pick([0, 0, 0.002]);
   cluster.diskMaxMs = random.pick([1, 1, 100]);
   cluster.standsStillChance = 0;
-  for (const { life } of machines) if (life !== null) cluster.setPauses(life);
+  for (const { instance } of computers) if (instance !== null) cluster.setPauses(instance);
   for (let time = 0; time < 4; time++)
     then(100, () => {
-      for (const machine of machines) cluster.start(machine);
+      for (const computer of computers) cluster.start(computer);
       if (!cluster.isWhole) cluster.propose(1);
     });
   then(random.integer(350, 600), () => {
@@ -153,8 +153,8 @@ function episode(cluster: LeaseCluster): void {
     cluster.standsStillChance = random.pick([0, 0.3]);
     cluster.postLagChance = random.pick([0, 0.8]);
     const lagging = random.pick([0.2, 0.2, 0.7]);
-    for (const { node } of machines) if (random.chance(lagging)) lagMs.set(node, random.integer(50, 1_000));
-    if (random.chance(0.3)) random.pick(machines).clock.rate = random.pick([0.9, 1.1]);
+    for (const { node } of computers) if (random.chance(lagging)) lagMs.set(node, random.integer(50, 1_000));
+    if (random.chance(0.3)) random.pick(computers).clock.rate = random.pick([0.9, 1.1]);
   });
   if (random.chance(cluster.hasHalves ? 0.5 : 0.1)) return interruptedJoin(cluster, then);
   if (random.chance(0.25)) return changedToken(cluster, then);
@@ -169,8 +169,8 @@ function episode(cluster: LeaseCluster): void {
  * just before.
  */
 function changedToken(cluster: LeaseCluster, then: (delayMs: number, action: () => void) => void): void {
-  const { random, machines, lagMs } = cluster;
-  const left = random.pick(machines);
+  const { random, computers, lagMs } = cluster;
+  const left = random.pick(computers);
   // The others echo under the new token and lose it with their services. That needs all of these together.
   const isForgotten = random.chance(0.4);
   const isLate = !isForgotten && random.chance(0.5);
@@ -186,12 +186,12 @@ function changedToken(cluster: LeaseCluster, then: (delayMs: number, action: () 
     cluster.count(cluster.changeToken() ? "episode of a token" : "episode of a token that settles");
   });
   then(random.integer(20, 250), () => {
-    if (standsStill && left.life !== null)
-      left.life.workerThread.pausedUntilMs = cluster.scheduler.nowMs + random.integer(200, 1_500);
-    for (const machine of machines) {
-      if (!haveRestarted || machine === left) continue;
-      cluster.kill(machine, false);
-      cluster.start(machine);
+    if (standsStill && left.instance !== null)
+      left.instance.workerThread.pausedUntilMs = cluster.scheduler.nowMs + random.integer(200, 1_500);
+    for (const computer of computers) {
+      if (!haveRestarted || computer === left) continue;
+      cluster.kill(computer, false);
+      cluster.start(computer);
     }
   });
   for (let time = 0; time < 3; time++) then(20, () => cluster.propose(1, true, left.node));
@@ -203,22 +203,22 @@ function changedToken(cluster: LeaseCluster, then: (delayMs: number, action: () 
  * formations that follow. Then the half that returned tries to continue alone.
  */
 function interruptedJoin(cluster: LeaseCluster, then: (delayMs: number, action: () => void) => void): void {
-  const { random, machines } = cluster;
-  const nodes = random.shuffle(machines.map((machine) => machine.node));
+  const { random, computers } = cluster;
+  const nodes = random.shuffle(computers.map((computer) => computer.node));
   const returning = nodes.splice(0, Math.floor(nodes.length / 2));
   const missed = random.pick<Droppable>(["INSTALL", "ACTIVE", "ACTIVE", "BEGUN"]);
-  const missing = random.chance(0.7) ? nodes : [random.pick(machines).node];
+  const missing = random.chance(0.7) ? nodes : [random.pick(computers).node];
   const slow = random.pick(nodes);
   then(0, () => {
     cluster.count("episode of an interrupted join");
     cluster.lagMs.clear();
-    for (const node of returning) cluster.kill(machines[node - 1]!, true);
+    for (const node of returning) cluster.kill(computers[node - 1]!, true);
     cluster.proposeTo(...nodes);
   });
   if (random.chance(0.35)) {
     const lagMs = random.integer(200, 500);
     then(random.integer(100, 600), () => {
-      for (const machine of machines) cluster.start(machine);
+      for (const computer of computers) cluster.start(computer);
       for (const node of nodes) cluster.lagMs.set(node, lagMs);
       cluster.drops = (what, from, to) => what === "TICK" && returning.includes(from) !== returning.includes(to);
       cluster.proposeTo(...returning, ...nodes);
@@ -228,7 +228,7 @@ function interruptedJoin(cluster: LeaseCluster, then: (delayMs: number, action: 
     return then(random.integer(500, 1_200), () => episode(cluster));
   }
   then(random.integer(100, 600), () => {
-    for (const machine of machines) cluster.start(machine);
+    for (const computer of computers) cluster.start(computer);
     if (random.chance(0.7)) cluster.drops = (what, _from, to) => what === missed && missing.includes(to);
     else cluster.lagMs.set(slow, random.integer(100, 500));
   });
@@ -243,14 +243,14 @@ function interruptedJoin(cluster: LeaseCluster, then: (delayMs: number, action: 
 
 /** A node, or a direction, or a half of all, for a while. */
 function cut(cluster: LeaseCluster): void {
-  const { random, machines, cuts } = cluster;
-  const side = new Set(machines.filter(() => random.chance(random.pick([0.2, 0.5]))).map((machine) => machine.node));
-  const isOneWay = random.chance(0.3);
-  cluster.count(isOneWay ? "one-way cut" : "cut");
-  for (const { node: from } of machines) {
-    for (const { node: to } of machines) {
+  const { random, computers, cuts } = cluster;
+  const side = new Set(computers.filter(() => random.chance(random.pick([0.2, 0.5]))).map((computer) => computer.node));
+  const isOneDirectional = random.chance(0.3);
+  cluster.count(isOneDirectional ? "one-way cut" : "cut");
+  for (const { node: from } of computers) {
+    for (const { node: to } of computers) {
       if (side.has(from) && !side.has(to)) cuts.add(`${from}>${to}`);
-      if (!isOneWay && side.has(to) && !side.has(from)) cuts.add(`${from}>${to}`);
+      if (!isOneDirectional && side.has(to) && !side.has(from)) cuts.add(`${from}>${to}`);
     }
   }
   cluster.scheduler.after(random.integer(50, 1_500), () => cuts.clear());
@@ -259,12 +259,12 @@ function cut(cluster: LeaseCluster): void {
 /** SIGSTOP of the service, or its main loop alone stands still. */
 function freeze(cluster: LeaseCluster): void {
   const { random, scheduler } = cluster;
-  const { life } = random.pick(cluster.machines);
-  if (life === null) return;
+  const { instance } = random.pick(cluster.computers);
+  if (instance === null) return;
   const untilMs = Math.min(FAULTS_MS, scheduler.nowMs + random.pick([100, 500, 1_000, 4_500]) * random.next());
-  life.mainThread.pausedUntilMs = untilMs;
-  if (random.chance(0.5)) life.workerThread.pausedUntilMs = untilMs;
-  cluster.count(life.workerThread.pausedUntilMs === untilMs ? "service frozen" : "main loop frozen");
+  instance.mainThread.pausedUntilMs = untilMs;
+  if (random.chance(0.5)) instance.workerThread.pausedUntilMs = untilMs;
+  cluster.count(instance.workerThread.pausedUntilMs === untilMs ? "service frozen" : "main loop frozen");
 }
 
 function calm(cluster: LeaseCluster): void {
@@ -279,9 +279,9 @@ function calm(cluster: LeaseCluster): void {
   cluster.diskMaxMs = 5;
   cluster.cuts.clear();
   cluster.lagMs.clear();
-  for (const machine of cluster.machines) {
-    cluster.start(machine);
-    if (machine.life !== null) cluster.setPauses(machine.life);
+  for (const computer of cluster.computers) {
+    cluster.start(computer);
+    if (computer.instance !== null) cluster.setPauses(computer.instance);
   }
 }
 
@@ -292,7 +292,7 @@ function recover(cluster: LeaseCluster): void {
   let wholeSinceMs: number | null = null;
   while (wholeSinceMs === null || cluster.scheduler.nowMs - wholeSinceMs < settleMs) {
     if (cluster.scheduler.nowMs > untilMs) throw new TwoServe(`not whole ${RECOVERY_MS} ms after the faults ended`);
-    for (const machine of cluster.machines) cluster.start(machine);
+    for (const computer of cluster.computers) cluster.start(computer);
     if (cluster.isWhole) {
       wholeSinceMs ??= cluster.scheduler.nowMs;
     } else {
@@ -306,8 +306,8 @@ function recover(cluster: LeaseCluster): void {
   while (cluster.scheduler.nowMs < watchedMs) {
     // A change of the token must interrupt no role.
     isChanged ||= cluster.scheduler.nowMs > watchedMs - WATCHED_MS + 300 && cluster.changeToken();
-    const amiss = cluster.whatIsAmiss();
-    if (amiss !== null) throw new TwoServe(`in peace: ${amiss} at ${cluster.scheduler.nowMs.toFixed(1)} ms`);
+    const problem = cluster.findProblem();
+    if (problem !== null) throw new TwoServe(`in peace: ${problem} at ${cluster.scheduler.nowMs.toFixed(1)} ms`);
     cluster.scheduler.runUntil(cluster.scheduler.nowMs + 7);
   }
 }

@@ -12,7 +12,7 @@ export class Script extends LeaseCluster {
     super(seed, bug, false, shape);
     this.#hasBug = bug !== null;
     this.delayMaxMs = 4;
-    this.form(...this.machines.map((machine) => machine.node));
+    this.form(...this.computers.map((computer) => computer.node));
     this.wait(1_000);
   }
 
@@ -33,21 +33,23 @@ export class Script extends LeaseCluster {
 
   /** The machines lose power. */
   switchOff(...nodes: readonly number[]): void {
-    for (const node of nodes) this.kill(this.machines[node - 1]!, false);
+    for (const node of nodes) this.kill(this.computers[node - 1]!, false);
   }
 
   switchOn(...nodes: readonly number[]): void {
-    for (const node of nodes) this.start(this.machines[node - 1]!);
+    for (const node of nodes) this.start(this.computers[node - 1]!);
   }
 
   /** Blocks all messages between these nodes and the others. */
   isolate(...nodes: readonly number[]): void {
-    for (const { node: other } of this.machines)
+    for (const { node: other } of this.computers)
       if (!nodes.includes(other)) for (const node of nodes) this.cuts.add(`${node}>${other}`).add(`${other}>${node}`);
   }
 
   /** The nodes that serve a role now, in ascending order. */
   get owners(): number[] {
-    return this.machines.filter((machine) => this.roles.some((role) => machine.serves(role))).map(({ node }) => node);
+    return this.computers
+      .filter((computer) => this.roles.some((role) => computer.serves(role)))
+      .map(({ node }) => node);
   }
 }

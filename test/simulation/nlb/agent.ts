@@ -25,14 +25,14 @@ export interface Surroundings {
   fetch(from: Agent, host: HostId, map: NlbMap["id"]): void;
   exchange(agent: Agent, map: NlbMap["id"]): void;
   /** Something may have begun to pass just now. */
-  opened(machine: Machine): void;
-  took(machine: Machine): void;
+  opened(computer: Computer): void;
+  took(computer: Computer): void;
   stepped(agent: Agent): void;
-  noted(machine: Machine, effect: Effect): void;
+  noted(computer: Computer, effect: Effect): void;
 }
 
 /** A machine: its clock and kernel, its parameters on disk, and the agent that runs on it, if one does. */
-export class Machine {
+export class Computer {
   readonly id: HostId;
   readonly clock: SlewedClock;
   readonly kernel: Kernel;
@@ -53,8 +53,8 @@ export class Machine {
 
 /** One life of a host's agent: one thread, which may stand still between any two things it does. */
 export class Agent {
-  readonly machine: Machine;
-  readonly life: HostLifecycle;
+  readonly computer: Computer;
+  readonly lifecycle: HostLifecycle;
   readonly state: NlbState;
   readonly #around: Surroundings;
   readonly #queue: Input[] = [];
@@ -75,19 +75,19 @@ export class Agent {
     readonly afterwards: () => void;
   } | null = null;
 
-  constructor(machine: Machine, around: Surroundings) {
-    this.machine = machine;
+  constructor(computer: Computer, around: Surroundings) {
+    this.computer = computer;
     this.#around = around;
-    const cleared = machine.kernel.life?.incarnation ?? 0;
-    machine.incarnation += 1;
-    this.life = { host: machine.id, incarnation: machine.incarnation };
+    const cleared = computer.kernel.lifecycle?.incarnation ?? 0;
+    computer.incarnation += 1;
+    this.lifecycle = { host: computer.id, incarnation: computer.incarnation };
     this.state = createState(
-      machine.cluster,
-      machine.host,
-      machine.incarnation,
+      computer.cluster,
+      computer.host,
+      computer.incarnation,
       cleared,
-      machine.persisted ?? "started",
-      machine.clock.nowMs,
+      computer.persisted ?? "started",
+      computer.clock.nowMs,
     );
     if (around.bug === "a starting host does not listen") this.state.listeningSinceMs -= 100_000;
     if (around.bug === "a hold of half its length")
@@ -149,7 +149,7 @@ export class Agent {
       }
       const input = this.#queue.shift();
       if (input === undefined) break;
-      this.#effects = step(this.state, this.#spoilt(input), this.machine.clock.nowMs);
+      this.#effects = step(this.state, this.#spoilt(input), this.computer.clock.nowMs);
       this.#around.stepped(this);
       if (this.#around.bug === "armed after it was asked for")
         this.#effects.sort(
@@ -162,7 +162,7 @@ export class Agent {
 
   #planWake(): void {
     const { scheduler } = this.#around;
-    const { clock } = this.machine;
+    const { clock } = this.computer;
     const wakeAtMs =
       scheduler.nowMs + clock.realMs(Math.max(1, nextWakeMs(this.state, clock.nowMs) - clock.exactMs + 0.01));
     if (wakeAtMs >= this.#wakeAtMs) return;
@@ -185,7 +185,7 @@ export class Agent {
       const [peer, report] = [
         state.peers.get(heartbeat.host),
         heartbeat.peers.find(
-          ({ host, incarnation }) => host === this.life.host && incarnation === this.life.incarnation,
+          ({ host, incarnation }) => host === this.lifecycle.host && incarnation === this.lifecycle.incarnation,
         ),
       ];
       if (peer !== undefined && report !== undefined) peer.echoed = Math.max(peer.echoed, report.sequence);
@@ -212,9 +212,9 @@ export class Agent {
 
   #perform(effect: Effect): void {
     const { bug, scheduler, random } = this.#around;
-    const { kernel } = this.machine;
+    const { kernel } = this.computer;
     const { state } = this;
-    this.#around.noted(this.machine, effect);
+    this.#around.noted(this.computer, effect);
     switch (effect.do) {
       case "send": {
         let { heartbeat } = effect;
@@ -230,16 +230,16 @@ export class Agent {
       case "program": {
         const problem = random.chance(this.#around.filterFailureChance) ? "busy" : null;
         const { plan } = effect;
-        const tell = (delayMs: number): void =>
+        const report = (delayMs: number): void =>
           scheduler.after(delayMs, () => this.give({ kind: "filterDone", done: { number: plan.number, problem } }));
         const isSkipped = bug === "a new life leaves the old rules loaded" && plan.number === 1;
         const carryOut = (): void => {
           if (this.isDead || problem !== null || isSkipped) return;
           // Kept from the former plan what the new one does not have.
           if (bug === "what the map does not give is kept" && plan.phase === "release") return;
-          kernel.load(plan, this.life, state.map?.members ?? []);
-          if (plan.phase === "take") this.#around.took(this.machine);
-          this.#around.opened(this.machine);
+          kernel.load(plan, this.lifecycle, state.map?.members ?? []);
+          if (plan.phase === "take") this.#around.took(this.computer);
+          this.#around.opened(this.computer);
         };
         if (
           (bug === "released before the kernel has let go" && plan.phase === "release") ||
@@ -248,10 +248,10 @@ export class Agent {
           scheduler.after(random.next() * 400, () => {
             if (state.planNumber === plan.number) carryOut();
           });
-          return tell(0);
+          return report(0);
         }
         carryOut();
-        tell(0.2 + random.next() * 2);
+        report(0.2 + random.next() * 2);
         if (problem !== null) this.#leaveOut();
         return;
       }
@@ -260,7 +260,7 @@ export class Agent {
       case "exchangeAffinity":
         return this.#around.exchange(this, effect.map);
       case "persist":
-        this.machine.persisted = effect.mode;
+        this.computer.persisted = effect.mode;
         return;
       case "answer":
       case "event":
@@ -299,7 +299,7 @@ export class Agent {
 
   #lease({ order }: Effect & { do: "lease" }): void {
     const { bug } = this.#around;
-    const { kernel } = this.machine;
+    const { kernel } = this.computer;
     if (bug === "a new life leaves the old rules loaded" && order.do === "close" && this.state.planNumber === 1) return;
     if (
       bug === "empty before the kernel has let go" &&
@@ -311,6 +311,6 @@ export class Agent {
     kernel.lease(order, this.state.gateMembers ?? []);
     if (bug === "slots open when they are armed" && order.do === "arm")
       kernel.lease({ do: "point", slot: order.slot }, this.state.map?.members ?? []);
-    if (order.do !== "close") this.#around.opened(this.machine);
+    if (order.do !== "close") this.#around.opened(this.computer);
   }
 }

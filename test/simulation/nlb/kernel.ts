@@ -13,7 +13,7 @@ export class Kernel {
   taken: ReadonlyMap<string, bigint> = new Map();
   takenMembers: readonly HostLifecycle[] = [];
   /** Whose rules these are. */
-  life: HostLifecycle | null = null;
+  lifecycle: HostLifecycle | null = null;
   /** The members of the map whose evidence opened the lease. */
   gateMembers: readonly HostLifecycle[] = [];
   /** The machine is down. */
@@ -24,9 +24,9 @@ export class Kernel {
   }
 
   /** @param members of the map that the plan is for */
-  load(plan: FilterPlan, life: HostLifecycle, members: readonly HostLifecycle[]): void {
+  load(plan: FilterPlan, lifecycle: HostLifecycle, members: readonly HostLifecycle[]): void {
     const before = this.served;
-    this.life = life;
+    this.lifecycle = lifecycle;
     this.served = new Map(plan.isMember ? partsOf(plan) : []);
     if (plan.phase !== "take") return;
     this.taken = new Map([...this.served].map(([rule, parts]) => [rule, parts & ~(before.get(rule) ?? 0n)]));
@@ -49,7 +49,7 @@ export class Kernel {
     this.#gate.close();
     this.taken = new Map();
     this.served = new Map();
-    this.life = null;
+    this.lifecycle = null;
   }
 
   /** Parts that pass now. */

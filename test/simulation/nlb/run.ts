@@ -1,6 +1,6 @@
 import type { Bug } from "./bugs.ts";
 import { disturb } from "./faults.ts";
-import { settle, whatIsAmiss } from "./settled.ts";
+import { settle, findProblem } from "./settled.ts";
 import { NlbWorld, Violation } from "./world.ts";
 import type { Shape } from "./world.ts";
 
@@ -31,7 +31,7 @@ export interface NlbScenario extends Shape {
 export function runNlbScenario(scenario: NlbScenario, seed: number, bug: Bug | null = null, trace = false): NlbResult {
   const world = new NlbWorld(seed, bug, trace, scenario);
   return run(world, seed, () => {
-    for (const machine of world.machines) world.start(machine);
+    for (const computer of world.computers) world.start(computer);
     scenario.script(world);
   });
 }
@@ -48,8 +48,8 @@ function run(world: NlbWorld, seed: number, scheduleFaults: () => void): NlbResu
       const watchedMs = world.scheduler.nowMs + WATCHED_MS;
       while (world.scheduler.nowMs < watchedMs) {
         world.scheduler.runUntil(world.scheduler.nowMs + 17);
-        const amiss = whatIsAmiss(world);
-        if (amiss !== null) throw new Violation(`in peace: ${amiss} at ${world.scheduler.nowMs.toFixed(1)} ms`);
+        const problem = findProblem(world);
+        if (problem !== null) throw new Violation(`in peace: ${problem} at ${world.scheduler.nowMs.toFixed(1)} ms`);
       }
     }
   } catch (caught) {

@@ -1,6 +1,6 @@
 import { sameMap } from "../../../src/nlb/core/map.ts";
 import { isConverged } from "../../../src/nlb/core/sending.ts";
-import type { Machine } from "./agent.ts";
+import type { Computer } from "./agent.ts";
 import { NlbWorld, Violation } from "./world.ts";
 
 /** In peace all must be in one map, soon, and serve everything. */
@@ -14,14 +14,14 @@ const DARK_MOST = 0.1;
 
 export function settle(world: NlbWorld): void {
   calm(world);
-  for (const copy of world.copies) oneGivesWay(world, copy);
+  for (const copy of world.copies) oneYields(world, copy);
   if (world.unableToFetch !== null) othersServe(world, world.unableToFetch);
   const startedMs = world.scheduler.nowMs;
   // What was just asked for has to have begun.
   world.scheduler.runUntil(startedMs + 300);
-  while (whatIsAmiss(world) !== null) {
+  while (findProblem(world) !== null) {
     if (world.scheduler.nowMs - startedMs > SETTLE_PERIODS * world.timing.periodMs)
-      throw new Violation(`${SETTLE_PERIODS} periods after the faults ended: ${whatIsAmiss(world)}`);
+      throw new Violation(`${SETTLE_PERIODS} periods after the faults ended: ${findProblem(world)}`);
     world.scheduler.runUntil(world.scheduler.nowMs + 50);
   }
   world.count(`settled within ${Math.ceil((world.scheduler.nowMs - startedMs) / 1_000)} s`);
@@ -31,8 +31,8 @@ export function settle(world: NlbWorld): void {
  * Of two with one id one stays, and the other reports why it is out and serves nothing; then an operator turns the copy
  * off.
  */
-function oneGivesWay(world: NlbWorld, copy: Machine): void {
-  const original = world.machines[copy.id - 1]!;
+function oneYields(world: NlbWorld, copy: Computer): void {
+  const original = world.computers[copy.id - 1]!;
   const startedMs = world.scheduler.nowMs;
   let settledMs: number | null = null;
   // Who stays may change as long as maps are made; in the end one has stayed for a while.
@@ -56,19 +56,19 @@ function oneGivesWay(world: NlbWorld, copy: Machine): void {
 }
 
 /** A host that no map reaches costs the others little. An operator then repairs and restarts it. */
-function othersServe(world: NlbWorld, outside: Machine): void {
-  const others = world.machines.filter((machine) => machine !== outside);
-  const looks = { all: 0, dark: 0 };
+function othersServe(world: NlbWorld, outside: Computer): void {
+  const others = world.computers.filter((computer) => computer !== outside);
+  const checks = { all: 0, dark: 0 };
   world.scheduler.runUntil(world.scheduler.nowMs + OUTSIDE_MS);
   const untilMs = world.scheduler.nowMs + OUTSIDE_MS;
   while (world.scheduler.nowMs < untilMs) {
     world.scheduler.runUntil(world.scheduler.nowMs + 17);
-    looks.all += 1;
-    if (!others.every(({ kernel }) => kernel.isOpen)) looks.dark += 1;
+    checks.all += 1;
+    if (!others.every(({ kernel }) => kernel.isOpen)) checks.dark += 1;
   }
-  if (looks.dark > looks.all * DARK_MOST)
+  if (checks.dark > checks.all * DARK_MOST)
     throw new Violation(
-      `while host ${outside.id} could fetch no map, not all others served, ${looks.dark} times of ${looks.all}`,
+      `while host ${outside.id} could fetch no map, not all others served, ${checks.dark} times of ${checks.all}`,
     );
   world.count("a host that gets no map");
   world.unableToFetch = null;
@@ -86,13 +86,13 @@ function calm(world: NlbWorld): void {
   world.filterFailureChance = 0;
   world.leaseFailureChance = 0;
   world.cuts.clear();
-  for (const machine of [...world.machines, ...world.copies]) {
-    machine.cluster = world.cluster;
-    machine.persisted = "started";
-    world.start(machine);
-    const agent = machine.agent!;
+  for (const computer of [...world.computers, ...world.copies]) {
+    computer.cluster = world.cluster;
+    computer.persisted = "started";
+    world.start(computer);
+    const agent = computer.agent!;
     agent.thaw();
-    agent.give({ kind: "configuration", cluster: machine.cluster, host: { ...machine.host, rules: {} } });
+    agent.give({ kind: "configuration", cluster: computer.cluster, host: { ...computer.host, rules: {} } });
     agent.give({ kind: "link", isUp: true });
     for (const verb of ["resume", "start"] as const) agent.give({ kind: "command", request: 0, command: { verb } });
     agent.give({ kind: "command", request: 0, command: { verb: "enable", rule: null } });
@@ -102,20 +102,20 @@ function calm(world: NlbWorld): void {
 }
 
 /** What is not as it should be when nothing is wrong; null = all is healthy. */
-export function whatIsAmiss(world: NlbWorld): string | null {
-  const [first] = world.machines as [Machine];
+export function findProblem(world: NlbWorld): string | null {
+  const [first] = world.computers as [Computer];
   const { map } = first.agent!.state;
   if (map === null) return `host 1 has no map (${first.agent!.state.out.reason})`;
-  if (map.members.length !== world.machines.length)
+  if (map.members.length !== world.computers.length)
     return `the map ${map.id.counter} has ${map.members.length} members`;
   const served = new Map<string, bigint>();
-  for (const machine of world.machines) {
-    const { state } = machine.agent!;
+  for (const computer of world.computers) {
+    const { state } = computer.agent!;
     if (state.map === null || !sameMap(state.map.id, map.id))
-      return `host ${machine.id} is not in the map ${map.id.counter} (${state.out.reason})`;
-    if (!isConverged(state)) return `host ${machine.id} has not converged`;
-    if (!machine.kernel.isOpen) return `the lease of host ${machine.id} is closed`;
-    for (const [rule, parts] of machine.kernel.serving()) {
+      return `host ${computer.id} is not in the map ${map.id.counter} (${state.out.reason})`;
+    if (!isConverged(state)) return `host ${computer.id} has not converged`;
+    if (!computer.kernel.isOpen) return `the lease of host ${computer.id} is closed`;
+    for (const [rule, parts] of computer.kernel.serving()) {
       if (((served.get(rule) ?? 0n) & parts) !== 0n) return `'${rule}' is served twice`;
       served.set(rule, (served.get(rule) ?? 0n) | parts);
     }

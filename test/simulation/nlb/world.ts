@@ -17,7 +17,7 @@ import type { NlbTiming } from "../../../src/nlb/core/timing.ts";
 import { Random } from "../random.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";
-import { Agent, Machine } from "./agent.ts";
+import { Agent, Computer } from "./agent.ts";
 import type { Surroundings } from "./agent.ts";
 import type { Bug } from "./bugs.ts";
 import { checkAdoption } from "./moves.ts";
@@ -47,11 +47,11 @@ export class NlbWorld implements Surroundings {
   /** Of its own, so that all else of a seed stays as it was. */
   readonly #leaseRandom: Random;
   readonly trace: Trace;
-  readonly machines: Machine[] = [];
+  readonly computers: Computer[] = [];
   /** Machines that were given the id of another by mistake, in some seeds. */
-  readonly copies: Machine[] = [];
+  readonly copies: Computer[] = [];
   /** It can fetch nothing, although heartbeats pass. */
-  unableToFetch: Machine | null = null;
+  unableToFetch: Computer | null = null;
   readonly bug: Bug | null;
   readonly timing: NlbTiming;
   /** What happened how often: a run in which nothing did proves nothing. */
@@ -111,21 +111,21 @@ export class NlbWorld implements Surroundings {
     };
     this.timing = timingOf(this.cluster);
     const hosts = shape?.hosts ?? random.pick([2, 2, 3, 3, 3, 4, 4, 5, 6]);
-    for (let id = 1; id <= hosts; id++) this.machines.push(this.#machine(id, `host${id}`));
+    for (let id = 1; id <= hosts; id++) this.computers.push(this.#computer(id, `host${id}`));
     if (shape !== undefined) return;
     // Drawn from the seed alone: all else of it stays as it was.
     if (seed % COPY_EVERY === 0) {
-      const copy = this.#machine(((seed / COPY_EVERY) % hosts) + 1, "copy");
+      const copy = this.#computer(((seed / COPY_EVERY) % hosts) + 1, "copy");
       copy.incarnation = COPY_LIVES_FROM;
       this.copies.push(copy);
     }
     if (seed % CUT_OFF_EVERY === CUT_OFF_EVERY - 2)
-      this.unableToFetch = this.machines[Math.floor(seed / CUT_OFF_EVERY) % hosts]!;
+      this.unableToFetch = this.computers[Math.floor(seed / CUT_OFF_EVERY) % hosts]!;
   }
 
-  #machine(id: HostId, name: string): Machine {
+  #computer(id: HostId, name: string): Computer {
     const rate = this.random.pick([1, 1, 1 - DRIFT, 1 + DRIFT, 1 - DRIFT + 2 * DRIFT * this.random.next()]);
-    return new Machine(
+    return new Computer(
       this.scheduler,
       this.random,
       this.cluster,
@@ -144,65 +144,65 @@ export class NlbWorld implements Surroundings {
 
   // ---- lives ---------------------------------------------------------------
 
-  start(machine: Machine): void {
-    if (machine.agent !== null) return;
-    machine.kernel.isOff = false;
-    machine.cluster = this.cluster;
-    const agent = new Agent(machine, this);
-    machine.agent = agent;
-    this.note(machine.id, "start", `life ${agent.life.incarnation}`);
+  start(computer: Computer): void {
+    if (computer.agent !== null) return;
+    computer.kernel.isOff = false;
+    computer.cluster = this.cluster;
+    const agent = new Agent(computer, this);
+    computer.agent = agent;
+    this.note(computer.id, "start", `life ${agent.lifecycle.incarnation}`);
   }
 
   /** The agent dies; what it loaded stays in the kernel, unless the machine goes down too. */
-  kill(machine: Machine, isMachineLost: boolean): void {
-    if (machine.agent === null) return;
-    machine.agent.isDead = true;
-    machine.agent = null;
-    this.note(machine.id, isMachineLost ? "machine lost" : "killed", "");
-    this.count(isMachineLost ? "machine lost" : "agent killed");
-    if (!isMachineLost) return;
-    machine.kernel.isOff = true;
-    machine.kernel.reboot();
+  kill(computer: Computer, isHostLost: boolean): void {
+    if (computer.agent === null) return;
+    computer.agent.isDead = true;
+    computer.agent = null;
+    this.note(computer.id, isHostLost ? "machine lost" : "killed", "");
+    this.count(isHostLost ? "machine lost" : "agent killed");
+    if (!isHostLost) return;
+    computer.kernel.isOff = true;
+    computer.kernel.reboot();
   }
 
-  command(machine: Machine, command: Command): void {
+  command(computer: Computer, command: Command): void {
     this.count(command.verb);
-    this.note(machine.id, command.verb, "rule" in command ? String(command.rule) : "");
-    machine.agent?.give({ kind: "command", request: 1, command });
+    this.note(computer.id, command.verb, "rule" in command ? String(command.rule) : "");
+    computer.agent?.give({ kind: "command", request: 1, command });
   }
 
   /** New parameters reach the hosts one after the other. */
   configure(rules: readonly PortRule[]): void {
     this.count("parameters changed");
     this.cluster = { ...this.cluster, rules };
-    for (const machine of this.machines) {
+    for (const computer of this.computers) {
       this.scheduler.after(this.random.next() * this.random.pick([20, 800]), () => {
-        machine.cluster = this.cluster;
-        machine.host = { ...machine.host, rules: {} };
-        machine.agent?.give({ kind: "configuration", cluster: machine.cluster, host: machine.host });
+        computer.cluster = this.cluster;
+        computer.host = { ...computer.host, rules: {} };
+        computer.agent?.give({ kind: "configuration", cluster: computer.cluster, host: computer.host });
       });
     }
   }
 
-  setRule(machine: Machine, rule: HostRule): void {
+  setRule(computer: Computer, rule: HostRule): void {
     this.count("weight changed");
     const rules: Record<string, HostRule> = {};
-    for (const each of machine.cluster.rules) rules[ruleKey(each)] = rule;
-    machine.host = { ...machine.host, rules };
-    machine.agent?.give({ kind: "configuration", cluster: machine.cluster, host: machine.host });
+    for (const each of computer.cluster.rules) rules[ruleKey(each)] = rule;
+    computer.host = { ...computer.host, rules };
+    computer.agent?.give({ kind: "configuration", cluster: computer.cluster, host: computer.host });
   }
 
   // ---- the wire ------------------------------------------------------------
 
   sent(from: Agent, heartbeat: Heartbeat): void {
     const carried = this.hasBytes ? throughBytes(heartbeat) : heartbeat;
-    for (const machine of [...this.machines, ...this.copies]) {
-      if (machine === from.machine) continue;
+    for (const computer of [...this.computers, ...this.copies]) {
+      if (computer === from.computer) continue;
       for (let copies = this.random.chance(0.01) ? 2 : 1; copies > 0; copies--) {
         if (this.random.chance(this.lossChance)) continue;
         this.scheduler.after(this.random.next() * (this.delayMaxMs + (this.random.chance(0.01) ? 100 : 0)), () => {
-          if (this.cuts.has(`${from.machine.id}>${machine.id}`)) return;
-          const { agent } = machine;
+          if (this.cuts.has(`${from.computer.id}>${computer.id}`)) return;
+          const { agent } = computer;
           if (agent === null) return;
           this.#counted(from, agent);
           agent.give({ kind: "heartbeat", heartbeat: carried });
@@ -212,12 +212,12 @@ export class NlbWorld implements Surroundings {
   }
 
   fetch(from: Agent, host: HostId, id: MapId): void {
-    const way = `${from.machine.id}>${host}`;
-    const back = `${host}>${from.machine.id}`;
-    if (this.random.chance(this.fetchLossChance) || from.machine === this.unableToFetch) return;
+    const path = `${from.computer.id}>${host}`;
+    const back = `${host}>${from.computer.id}`;
+    if (this.random.chance(this.fetchLossChance) || from.computer === this.unableToFetch) return;
     this.scheduler.after(0.3 + this.random.next() * this.delayMaxMs, () => {
-      const map = this.machines[host - 1]!.agent?.state.map ?? null;
-      if (this.cuts.has(way) || map === null || !sameMap(map.id, id)) return;
+      const map = this.computers[host - 1]!.agent?.state.map ?? null;
+      if (this.cuts.has(path) || map === null || !sameMap(map.id, id)) return;
       this.count("map fetched");
       this.scheduler.after(this.random.next() * this.delayMaxMs, () => {
         if (!this.cuts.has(back)) from.give({ kind: "map", map: this.hasBytes ? decodeMap(encodeMap(map))! : map });
@@ -236,13 +236,13 @@ export class NlbWorld implements Surroundings {
     this.scheduler.after(this.random.next() * 10, () => agent.give({ kind: "affinityReady", map }));
   }
 
-  noted(machine: Machine, effect: Effect): void {
+  noted(computer: Computer, effect: Effect): void {
     if (effect.do === "event") {
       this.count(effect.name);
-      this.note(machine.id, effect.name, effect.text);
+      this.note(computer.id, effect.name, effect.text);
     } else if (effect.do === "program") {
       this.note(
-        machine.id,
+        computer.id,
         effect.plan.phase,
         `plan ${effect.plan.number} for ${effect.plan.map}: ` +
           effect.plan.rules
@@ -253,7 +253,7 @@ export class NlbWorld implements Surroundings {
             .join(", "),
       );
     } else if (effect.do === "lease" && effect.order.do !== "arm") {
-      this.note(machine.id, effect.order.do, effect.order.do === "point" ? String(effect.order.slot) : "");
+      this.note(computer.id, effect.order.do, effect.order.do === "point" ? String(effect.order.slot) : "");
     }
   }
 
@@ -266,14 +266,14 @@ export class NlbWorld implements Surroundings {
       const wrong = checkAdoption(map, this.maps.get(map.predecessor) ?? null, this.cluster.rules.length);
       if (wrong !== null) throw new Violation(`the map ${map.id.counter} of host ${map.id.proposer}: ${wrong}`);
       this.note(
-        agent.machine.id,
+        agent.computer.id,
         "map",
         `${map.id.counter} by ${map.id.proposer}, members ` +
           `${map.members.map(({ host, incarnation }) => `${host}/${incarnation}`).join(" ")}`,
       );
       this.count("map");
     }
-    for (const { agent: other } of this.machines) {
+    for (const { agent: other } of this.computers) {
       if (other === null || other === agent) continue;
       const isMutual = hears(agent, other) && hears(other, agent);
       const pair = pairOf(agent, other);
@@ -285,20 +285,20 @@ export class NlbWorld implements Surroundings {
   #counted(from: Agent, to: Agent): void {
     const known = this.#mutual.get(pairOf(from, to));
     if (known === undefined) return;
-    if (from.machine.id < to.machine.id) known.there += 1;
+    if (from.computer.id < to.computer.id) known.there += 1;
     else known.back += 1;
   }
 
   /** No part may pass on two hosts that should know of each other. */
-  opened(machine: Machine): void {
+  opened(computer: Computer): void {
     // Two hosts with one id, and any host that confuses them, must settle first: see settled.ts.
-    if (!machine.kernel.isOpen || this.copies.includes(machine)) return;
-    for (const other of this.machines) {
-      if (other === machine || !other.kernel.isOpen) continue;
-      const both = sharedPart(machine, other);
+    if (!computer.kernel.isOpen || this.copies.includes(computer)) return;
+    for (const other of this.computers) {
+      if (other === computer || !other.kernel.isOpen) continue;
+      const both = sharedPart(computer, other);
       if (both === null) continue;
       this.count("served twice, apart");
-      const [low, high] = machine.id < other.id ? [machine, other] : [other, machine];
+      const [low, high] = computer.id < other.id ? [computer, other] : [other, computer];
       if (isFromOther(low, high) || isFromOther(high, low)) {
         throw new Violation(
           `${both} passes on the hosts ${low.id} and ${high.id}, and one of them has its lease from the other, ` +
@@ -309,13 +309,13 @@ export class NlbWorld implements Surroundings {
   }
 
   /** Nothing may be taken of a host whose lease a member of the map has kept open, whatever the connectivity is. */
-  took(machine: Machine): void {
+  took(computer: Computer): void {
     // Who stood still between deciding and taking has lost its lease by then, and serves nothing.
-    if (!machine.kernel.isOpen || this.copies.includes(machine)) return;
-    for (const other of this.machines) {
-      if (other === machine || !tookTooEarly(machine, other)) continue;
+    if (!computer.kernel.isOpen || this.copies.includes(computer)) return;
+    for (const other of this.computers) {
+      if (other === computer || !tookTooEarly(computer, other)) continue;
       throw new Violation(
-        `host ${machine.id} took what still passes on host ${other.id}, by an echo of a host that is in both ` +
+        `host ${computer.id} took what still passes on host ${other.id}, by an echo of a host that is in both ` +
           `maps, at ${this.scheduler.nowMs.toFixed(1)} ms`,
       );
     }
@@ -324,9 +324,9 @@ export class NlbWorld implements Surroundings {
   /** Called now and then: what was disabled here waits for no map and no plan that is under way. */
   checkDisabled(): void {
     const { nowMs } = this.scheduler;
-    for (const { id, agent, kernel } of this.machines) {
+    for (const { id, agent, kernel } of this.computers) {
       for (const key of agent?.state.wanted.ruleKeys ?? []) {
-        const name = `${id}/${agent!.life.incarnation} ${key}`;
+        const name = `${id}/${agent!.lifecycle.incarnation} ${key}`;
         if (agent!.state.ruleStates.get(key) !== "disabled") {
           this.#disabled.delete(name);
           continue;
@@ -351,19 +351,19 @@ export class NlbWorld implements Surroundings {
 
   /** Called now and then: those who have heard each other for two periods must not serve the same. */
   checkNeighbours(): void {
-    for (const machine of this.machines) {
-      for (const other of this.machines) {
-        if (other.id <= machine.id || machine.agent === null || other.agent === null) continue;
-        this.#checkPair(machine, machine.agent, other, other.agent);
+    for (const computer of this.computers) {
+      for (const other of this.computers) {
+        if (other.id <= computer.id || computer.agent === null || other.agent === null) continue;
+        this.#checkPair(computer, computer.agent, other, other.agent);
       }
     }
   }
 
-  #checkPair(machine: Machine, agent: Agent, other: Machine, otherAgent: Agent): void {
+  #checkPair(computer: Computer, agent: Agent, other: Computer, otherAgent: Agent): void {
     const pair = pairOf(agent, otherAgent);
     const mutual = this.#mutual.get(pair);
     const both =
-      mutual !== undefined && machine.kernel.isOpen && other.kernel.isOpen ? sharedPart(machine, other) : null;
+      mutual !== undefined && computer.kernel.isOpen && other.kernel.isOpen ? sharedPart(computer, other) : null;
     if (both === null || mutual === undefined) return void this.#twice.delete(pair);
     const known = this.#twice.get(pair);
     if (known === undefined)
@@ -380,40 +380,42 @@ export class NlbWorld implements Surroundings {
     );
     if (this.scheduler.nowMs - sinceMs < 2 * this.timing.periodMs + 2 * this.delayMaxMs) return;
     throw new Violation(
-      `${both} passes on the hosts ${machine.id} and ${other.id}, which have heard each other since ` +
+      `${both} passes on the hosts ${computer.id} and ${other.id}, which have heard each other since ` +
         `${sinceMs.toFixed(1)}, at ${this.scheduler.nowMs.toFixed(1)} ms`,
     );
   }
 }
 
 /** The lease of the one came by an echo of the other, or of a former life of it. */
-function isFromOther(one: Machine, other: Machine): boolean {
+function isFromOther(one: Computer, other: Computer): boolean {
   return one.kernel.gateMembers.some(
-    (life) => life.host === other.id && life.incarnation <= other.kernel.life!.incarnation,
+    (lifecycle) => lifecycle.host === other.id && lifecycle.incarnation <= other.kernel.lifecycle!.incarnation,
   );
 }
 
 /** What the one took still passes on the other, by an echo of a member of the map in which it was taken. */
-function tookTooEarly(taker: Machine, other: Machine): boolean {
+function tookTooEarly(taker: Computer, other: Computer): boolean {
   if (
-    !taker.kernel.takenMembers.some((life) => other.kernel.gateMembers.some((member) => sameIncarnation(life, member)))
+    !taker.kernel.takenMembers.some((lifecycle) =>
+      other.kernel.gateMembers.some((member) => sameIncarnation(lifecycle, member)),
+    )
   )
     return false;
   return [...other.kernel.serving()].some(([rule, parts]) => (parts & (taker.kernel.taken.get(rule) ?? 0n)) !== 0n);
 }
 
 function hears(one: Agent, other: Agent): boolean {
-  const peer = one.state.peers.get(other.machine.id);
-  return peer !== undefined && peer.isMutual && peer.incarnation === other.life.incarnation;
+  const peer = one.state.peers.get(other.computer.id);
+  return peer !== undefined && peer.isMutual && peer.incarnation === other.lifecycle.incarnation;
 }
 
 function pairOf(a: Agent, b: Agent): string {
-  const [low, high] = a.machine.id < b.machine.id ? [a, b] : [b, a];
-  return `${low.machine.id}/${low.life.incarnation} ${high.machine.id}/${high.life.incarnation}`;
+  const [low, high] = a.computer.id < b.computer.id ? [a, b] : [b, a];
+  return `${low.computer.id}/${low.lifecycle.incarnation} ${high.computer.id}/${high.lifecycle.incarnation}`;
 }
 
 /** A part that passes on both now; null = none. */
-function sharedPart(a: Machine, b: Machine): string | null {
+function sharedPart(a: Computer, b: Computer): string | null {
   for (const [rule, parts] of a.kernel.serving()) {
     const both = parts & (b.kernel.served.get(rule) ?? 0n);
     if (both !== 0n) return rule === "default" ? "what no rule covers" : `a part of '${rule}'`;

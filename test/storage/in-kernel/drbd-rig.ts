@@ -4,9 +4,9 @@ import { monotonicMs } from "../../../src/platform/clock.ts";
 import { CopyKeeper } from "../../../src/service/storage/copy-keeper.ts";
 import { connect } from "../../../src/storage/drivers/drbd/connect.ts";
 import { endpointOf, takeDown } from "../../../src/storage/drivers/drbd/device.ts";
-import { questionsOf, startOf } from "../../../src/storage/drivers/drbd/handler.ts";
+import { requestPathsOf, startOf } from "../../../src/storage/drivers/drbd/handler.ts";
 import { namesOf, statusOf } from "../../../src/storage/drivers/drbd/status.ts";
-import { releaseVolume } from "../../../src/storage/volume.ts";
+import { releaseVolume } from "../../../src/storage/file-system.ts";
 import { take } from "./every-driver.ts";
 import type { Rig } from "./every-driver.ts";
 import { log, nextClaimant, shHere, until } from "./support.ts";
@@ -116,7 +116,7 @@ export async function heal(): Promise<void> {
 }
 
 async function settle(): Promise<void> {
-  const isBusy = ({ names, status }: Side): boolean => questionsOf(names).length > 0 || status?.isSuspended === true;
+  const isBusy = ({ names, status }: Side): boolean => requestPathsOf(names).length > 0 || status?.isSuspended === true;
   const hasLost = ({ status }: Side): boolean => status?.role === "Primary" && status.disk === "Diskless";
   if (isCut || !a.isRunning || !b.isRunning || log.ledger.copies!.chosen !== null) return;
   const isWhole = (): boolean =>

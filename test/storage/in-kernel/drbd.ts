@@ -12,8 +12,8 @@ import { disconnect, endpointOf } from "../../../src/storage/drivers/drbd/device
 import { HUNG_MS } from "../../../src/storage/drivers/drbd/device.ts";
 import { drbdDriver } from "../../../src/storage/drivers/drbd/driver.ts";
 import { hasAbandonedRequests } from "../../../src/storage/drivers/drbd/status.ts";
+import { releaseVolume, takeVolume } from "../../../src/storage/file-system.ts";
 import { growFileSystem } from "../../../src/storage/grow.ts";
-import { releaseVolume, takeVolume } from "../../../src/storage/volume.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { a, b, complete, cut, heal, rig, SECRET, SECTORS, setCopies, setUp } from "./drbd-rig.ts";
 import type { Side } from "./drbd-rig.ts";

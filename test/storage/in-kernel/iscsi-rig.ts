@@ -51,24 +51,24 @@ export async function restorePath({ map }: ScsiNode, path: string): Promise<void
 }
 
 /** A script for a command that must not be lost to a pending unit attention. */
-export function persistScript(path: string, words: string): string {
+export function persistScript(path: string, text: string): string {
   const read = `/usr/bin/sg_persist --no-inquiry --read-keys /dev/${path}`;
-  return `until ${read} > /dev/null 2>&1 || [ $? != 6 ]; do :; done; ${PERSIST} ${words} /dev/${path}`;
+  return `until ${read} > /dev/null 2>&1 || [ $? != 6 ]; do :; done; ${PERSIST} ${text} /dev/${path}`;
 }
 
 /** A script with which a path takes the disk, as another node or a stranger would. */
 export function takeScript(path: string, key: string, from?: string): string {
   const take = from === undefined ? "--reserve" : `--preempt-abort --param-sark=${from}`;
   return [`--register-ignore --param-sark=${key}`, `${take} --prout-type=5 --param-rk=${key}`]
-    .map((words) => persistScript(path, `--out ${words}`))
+    .map((text) => persistScript(path, `--out ${text}`))
     .join("\n");
 }
 
 /** Replaces the driver's next call of sg_persist that has these words by a script, in which `real` makes that call. */
-export function intercept(words: string, script: string): void {
+export function intercept(phrase: string, script: string): void {
   const text = `#!/bin/sh
     words="$*"; real() { /usr/bin/sg_persist $words; }
-    case "$words" in *"${words}"*) mkdir ${SHIM}.used 2> /dev/null || exec /usr/bin/sg_persist "$@"
+    case "$words" in *"${phrase}"*) mkdir ${SHIM}.used 2> /dev/null || exec /usr/bin/sg_persist "$@"
       ${script} ;;
     *) real ;; esac`;
   writeFileSync(SHIM, text, { mode: 0o755 });

@@ -176,9 +176,9 @@ export async function connect(initiator: string, role: Role, target: string): Pr
 }
 
 /** Waits for the session, and takes pending unit attentions first. */
-export async function persist(device: string, words: string): Promise<string> {
+export async function persist(device: string, text: string): Promise<string> {
   await until(`${device} answers`, () => succeeds(`sg_turs ${device} || [ $? = 24 ]`));
-  return shHere(`sg_persist --no-inquiry ${words} ${device}`);
+  return shHere(`sg_persist --no-inquiry ${text} ${device}`);
 }
 
 /** Such as "0xa 0xb, held by 0xa: Write Exclusive". */

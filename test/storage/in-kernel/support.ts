@@ -3,7 +3,7 @@ import type { LedgerAnswer, LedgerChange } from "../../../src/model/disk-ledger.
 import type { DiskConsent, DiskSpec, FileSystem } from "../../../src/model/disks.ts";
 import { runTool, TOOL_PATH } from "../../../src/platform/run.ts";
 import type { Claimant } from "../../../src/storage/contract.ts";
-import type { Volume, VolumeWork } from "../../../src/storage/volume.ts";
+import type { Volume, VolumeWork } from "../../../src/storage/file-system.ts";
 import { localShell, sh } from "../../support/sh.ts";
 import { untilWith } from "../../support/until.ts";
 
@@ -49,8 +49,8 @@ export const work: VolumeWork = {
   signal: new AbortController().signal,
   progress: () => undefined,
   log: () => undefined,
-  async run(program, words) {
-    const { code, output, errors } = await runTool(program, words, LIMIT_MS);
+  async run(program, args) {
+    const { code, output, errors } = await runTool(program, args, LIMIT_MS);
     return { code, output: output + errors };
   },
 };

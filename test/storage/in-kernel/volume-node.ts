@@ -65,8 +65,8 @@ async function carryOut({ action, resource, providers = [] }: Effect): Promise<v
     noteRemainder: () => undefined,
     signalFailure: () => undefined,
     lastOutputLine: () => null,
-    spawn(program: string, words: readonly string[]) {
-      const child = spawn(program, words, { detached: true, stdio: ["ignore", "inherit", "inherit"] });
+    spawn(program: string, args: readonly string[]) {
+      const child = spawn(program, args, { detached: true, stdio: ["ignore", "inherit", "inherit"] });
       groups.push(child.pid!);
       return { exited: new Promise((resolve) => child.once("exit", resolve)) };
     },

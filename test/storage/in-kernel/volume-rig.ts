@@ -44,8 +44,8 @@ export class VolumeNode {
   }
 
   async startService(): Promise<void> {
-    const words = [...this.#enter, process.execPath, process.argv[1]!, String(this.id)];
-    const service = spawn("nsenter", words, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
+    const args = [...this.#enter, process.execPath, process.argv[1]!, String(this.id)];
+    const service = spawn("nsenter", args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
     for await (const [message] of on(service, "message")) if ("isReady" in message) break;
     this.#service = service.on("message", (message: FromNode) => this.#hear(message));
     if (driver.up.has(this.id)) return distribute();

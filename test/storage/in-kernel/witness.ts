@@ -119,12 +119,12 @@ describe("disk witness: its disk", () => {
 
   test("a disk with data, of a role or of another cluster is refused and left as it is", async () => {
     const refuses = async (reason: RegExp, witness = witnessOf(b), cluster = "test"): Promise<void> => {
-      const look = async () => [await readRegistrations(b.paths[0]), await shHere(`head -c 1M ${RAW} | cksum`)];
-      const before = await look();
+      const check = async () => [await readRegistrations(b.paths[0]), await shHere(`head -c 1M ${RAW} | cksum`)];
+      const before = await check();
       await assert.rejects(proveDisk(b.disk.id, cluster), reason);
       const result = await initialise(witness);
       assert.match(result.kind === "unknown" ? result.reason : result.kind, reason);
-      assert.deepEqual(await look(), before);
+      assert.deepEqual(await check(), before);
     };
     await take(a);
     await refuses(/reserved for another purpose/);

@@ -14,7 +14,7 @@ export const sh = shWith({ limitMs: WAIT_LIMIT_MS, stopsAtError: true, isVerbati
 /** Reads from the API of a node, at a fraction of the cost of the command. @returns null when it does not answer */
 export async function ask<View>(host: LabHost, path: string): Promise<View | null> {
   const socket = `/var/lib/muster/nodes/${host.name}/api.sock`;
-  const words = ["curl", "--silent", "--fail", "--max-time", "10", "--unix-socket", socket, `http://localhost${path}`];
-  const { code, stdout } = await host.run(words, { timeoutMs: WAIT_LIMIT_MS });
+  const args = ["curl", "--silent", "--fail", "--max-time", "10", "--unix-socket", socket, `http://localhost${path}`];
+  const { code, stdout } = await host.run(args, { timeoutMs: WAIT_LIMIT_MS });
   return code === 0 ? (JSON.parse(stdout) as View) : null;
 }

@@ -40,8 +40,8 @@ export async function setUp(
   await cluster.muster("n1", "cluster", "set", "QuarantineThreshold=0");
   const disk = await rig.addDisk(cluster);
   assert.equal((await cluster.json<DiskView[]>("n1", "disk", "list"))[0]!.driver, driver);
-  const words = ["db", "--template", "postgresql", "--disk", DISK, "--address", ADDRESS, "--no-wait"];
-  await cluster.muster("n1", "role", "create", ...words);
+  const args = ["db", "--template", "postgresql", "--disk", DISK, "--address", ADDRESS, "--no-wait"];
+  await cluster.muster("n1", "role", "create", ...args);
   const owner = await settledOwner(lab.host("n1"));
   await createTable(lab, owner);
   return { owner, disk };

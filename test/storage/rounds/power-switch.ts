@@ -4,7 +4,7 @@ import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import type { LabCluster } from "../../lab/support/cluster.ts";
 import { sh, until } from "./commands.ts";
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** The exit code of "status" for a machine that is off. */
 const OFF = 2;
 
@@ -34,7 +34,7 @@ export class PowerSwitch {
   private constructor(lab: Lab) {
     this.#lab = lab;
     for (const host of lab.hosts) mkdirSync(directoryOf(host));
-    setInterval(() => lab.hosts.forEach((host) => this.#serve(host)), LOOK_MS).unref();
+    setInterval(() => lab.hosts.forEach((host) => this.#serve(host)), POLL_MS).unref();
   }
 
   static async install(cluster: LabCluster): Promise<PowerSwitch> {

@@ -199,7 +199,7 @@ describe("routes", () => {
   });
 
   test("networks are shown, renamed and set; interfaces are listed", async () => {
-    const tell = (addresses: readonly string[]): Promise<unknown> =>
+    const report = (addresses: readonly string[]): Promise<unknown> =>
       facade.command({
         verb: "network.discover",
         node: "n1",
@@ -210,7 +210,7 @@ describe("routes", () => {
           defaultGateway: position === 0,
         })),
       });
-    await tell(["10.0.0.1/24", "10.7.0.1/16"]);
+    await report(["10.0.0.1/24", "10.7.0.1/16"]);
     const { body: networks } = await ask("GET", "/v1/networks");
     assert.deepEqual(
       networks.map((one: { name: string; prefixes: string[] }) => [one.name, one.prefixes]),
@@ -244,7 +244,7 @@ describe("routes", () => {
     await refused("GET", "/v1/networks/nowhere", undefined, "MUSTER_NETWORK_NOT_FOUND");
     await refused("PATCH", "/v1/networks/front", { properties: { Role: 9 } }, "MUSTER_PROPERTY_RANGE", "Role");
     await refused("PATCH", "/v1/networks/front", { role: 1 }, "MUSTER_INVALID_ARGUMENT");
-    await tell([]);
+    await report([]);
     assert.deepEqual((await ask("GET", "/v1/networks")).body, []);
   });
 

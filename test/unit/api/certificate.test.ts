@@ -26,14 +26,10 @@ const DAY_S = 86_400;
 /** A certificate like those of a public authority: it expires, and has an RSA key. */
 function publicCertificate(directory: string, days: number): string {
   const paths = ["certificate.pem", "key.pem"].map((name) => join(directory, name));
-  const words = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", String(days), "-subj", `/CN=${NAME}`];
-  execFileSync(
-    "openssl",
-    [...words, "-addext", `subjectAltName=DNS:${NAME}`, "-out", paths[0]!, "-keyout", paths[1]!],
-    {
-      stdio: "ignore",
-    },
-  );
+  const args = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", String(days), "-subj", `/CN=${NAME}`];
+  execFileSync("openssl", [...args, "-addext", `subjectAltName=DNS:${NAME}`, "-out", paths[0]!, "-keyout", paths[1]!], {
+    stdio: "ignore",
+  });
   return paths.map((path) => readFileSync(path, "utf8")).join("");
 }
 

@@ -30,7 +30,7 @@ interface NodeApi {
 }
 
 /** "role web state Online" */
-const words = (changes: readonly ClusterChange[]): string[] =>
+const summariesOf = (changes: readonly ClusterChange[]): string[] =>
   changes.flatMap((one) =>
     one.changes.map(({ object, name, what, value }) => `${object} ${name} ${what}${value === null ? "" : ` ${value}`}`),
   );
@@ -70,7 +70,7 @@ describe("changes of objects", () => {
     const happened = then();
     for await (const change of stream) {
       found.push(change);
-      if (words(found).length >= count) break;
+      if (summariesOf(found).length >= count) break;
     }
     end.abort();
     await happened;
@@ -85,7 +85,7 @@ describe("changes of objects", () => {
       await run({ verb: "group.set", group: "web", name: "shop" });
       await run({ verb: "group.delete", group: "shop" });
     });
-    assert.deepEqual(words(found), [
+    assert.deepEqual(summariesOf(found), [
       // It is to be online from now on, whatever happens.
       "role web properties",
       "role web owner n2",
@@ -113,7 +113,7 @@ describe("changes of objects", () => {
       await run({ verb: "group.online", group: "db" });
     };
     const found = await read({ objects: ["role"], what: ["state"], name: "DB" }, 3, happens);
-    assert.deepEqual(words(found), ["role db state Offline", "role db state Pending", "role db state Online"]);
+    assert.deepEqual(summariesOf(found), ["role db state Offline", "role db state Pending", "role db state Online"]);
     const refused = nodes[0]!.client.changes({ objects: ["role", "car" as "role"] }).next();
     await assert.rejects(refused, { code: "MUSTER_INVALID_ARGUMENT", message: /objects/ });
   });
@@ -133,7 +133,7 @@ describe("changes of objects", () => {
       }
     });
     assert.deepEqual(
-      words(found),
+      summariesOf(found),
       Array.from({ length: count }, (_, number) => `role role-${number} added`),
     );
     assert.ok(found.every(({ readAgain }) => !readAgain));

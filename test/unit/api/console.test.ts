@@ -190,7 +190,7 @@ describe("everything at one glance", () => {
 });
 
 describe("live updates for consoles", () => {
-  interface Told {
+  interface Reported {
     readonly event: string;
     readonly data: OverviewNews;
   }
@@ -202,38 +202,41 @@ describe("live updates for consoles", () => {
   }
 
   /** @returns what one of them has received so far */
-  function reader(stream: OverviewStream): { readonly told: Told[]; readonly stop: () => void } {
-    const told: Told[] = [];
+  function reader(stream: OverviewStream): { readonly reported: Reported[]; readonly stop: () => void } {
+    const reported: Reported[] = [];
     const write = (text: string): void => {
       const [, event = "", data = "null"] = /event: (.*)\ndata: (.*)\n/.exec(text) ?? [];
-      if (event !== "pulse") told.push({ event, data: JSON.parse(data) as OverviewNews });
+      if (event !== "pulse") reported.push({ event, data: JSON.parse(data) as OverviewNews });
     };
-    return { told, stop: stream.add({ write, send: () => assert.fail("it is written once for all") }) };
+    return { reported, stop: stream.add({ write, send: () => assert.fail("it is written once for all") }) };
   }
 
   test("everything first, then what has changed; all of it when the node loses its majority", async () => {
     const stream = new OverviewStream(facade, new Slow(facade));
     const [first, second] = [reader(stream), reader(stream)];
-    assert.deepEqual([first.told[0]!.data.overview.isWhole, first.told[0]!.data.overview.roles.length], [true, 2]);
+    assert.deepEqual(
+      [first.reported[0]!.data.overview.isWhole, first.reported[0]!.data.overview.roles.length],
+      [true, 2],
+    );
     await facade.command({ verb: "group.offline", group: "web" });
-    await until("both hear of it", () => first.told.length > 1 && second.told.length > 1);
-    const { overview, changes } = first.told[1]!.data;
+    await until("both hear of it", () => first.reported.length > 1 && second.reported.length > 1);
+    const { overview, changes } = first.reported[1]!.data;
     assert.deepEqual([overview.isWhole, overview.roles.map(({ name }) => name)], [false, ["web"]]);
     assert.ok(changes!.some(({ object, name }) => object === "role" && name === "web"));
     // The health is computed again much later: that keeps no change waiting.
     await facade.command({ verb: "group.online", group: "web" });
-    const isOnline = (): boolean => first.told.at(-1)!.data.overview.roles[0]?.state === "Online";
+    const isOnline = (): boolean => first.reported.at(-1)!.data.overview.roles[0]?.state === "Online";
     await until("the next one, too", isOnline, { limitMs: 10_000 });
     // Too many changes to name are no reason to send the roles that have none.
     for (let time = 0; time < 100; time++) await facade.command({ verb: "group.restart", group: "web" });
-    await until("many are told", () => first.told.at(-1)!.data.changes === null);
+    await until("many are told", () => first.reported.at(-1)!.data.changes === null);
     assert.deepEqual(
-      first.told.at(-1)!.data.overview.roles.map(({ name }) => name),
+      first.reported.at(-1)!.data.overview.roles.map(({ name }) => name),
       ["web"],
     );
     facade.status = { phase: "waiting", reason: "it hears nobody" };
-    await until("it is told", () => first.told.at(-1)!.data.overview.answeredBy.phase === "waiting");
-    assert.deepEqual([first.told.at(-1)!.data.overview.isWhole, first.told.at(-1)!.data.changes], [true, null]);
+    await until("it is told", () => first.reported.at(-1)!.data.overview.answeredBy.phase === "waiting");
+    assert.deepEqual([first.reported.at(-1)!.data.overview.isWhole, first.reported.at(-1)!.data.changes], [true, null]);
     first.stop();
     second.stop();
   });
@@ -245,13 +248,13 @@ describe("the state for a rehearsal in the browser", () => {
     const text = (await api.inject({ url: "/v1/state", headers: bearer(OWN) })).body;
     assert.ok(!/hunter2|sealed:|"hash"/.test(text));
     assert.match(text, /DB_PASSWORD=\(set\)/);
-    const questions: readonly (readonly Hypothesis[])[] = [
+    const queries: readonly (readonly Hypothesis[])[] = [
       [{ what: "nodeDown", node: "n1" }],
       [{ what: "nodesDown", nodes: ["n1", "n2"] }],
       [{ what: "resourceFails", resource: "web program" }],
       [{ what: "command", command: { verb: "node.pause", node: "n2", drain: true } }],
     ];
-    for (const steps of questions) {
+    for (const steps of queries) {
       const answer = await api.inject({ method: "POST", url: "/v1/what-if", headers: bearer(OWN), payload: { steps } });
       assert.deepEqual(JSON.parse(JSON.stringify(whatIf(restoreShared(text), steps))), answer.json());
     }

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { operationDuties } from "../../../src/core/index.ts";
-import { CANCELLED } from "../../../src/model/machine-requests.ts";
+import { CANCELLED } from "../../../src/model/vm-requests.ts";
 import { Jobs } from "../../../src/service/operations/jobs.ts";
 import { until } from "../../support/until.ts";
 import { GIB, openSite } from "../interfaces/site.ts";
 
-/** Procedures as operations, with simulated nodes. test/machines/operations.test.ts has real ones. */
+/** Procedures as operations, with simulated nodes. test/vms/operations.test.ts has real ones. */
 
 const VM = { name: "web", rbdPool: "p", sizeBytes: GIB };
 

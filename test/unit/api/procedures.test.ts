@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
-import { describeMachines, describeRoles } from "../../../src/core/index.ts";
+import { describeVms, describeRoles } from "../../../src/core/index.ts";
 import { invalid } from "../../../src/model/errors.ts";
 import type { MusterError } from "../../../src/model/errors.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
@@ -33,7 +33,7 @@ test("a procedure continues when its client is gone, and is audited", { timeout:
   await assert.rejects(fetch(`${url}/v1/machines`, request), { name: "AbortError" });
   while (facade.written.length === 0) await sleepMs(10);
   assert.deepEqual(facade.written, ["Asked: root (127.0.0.1): muster vm create web"]);
-  assert.equal(describeMachines(facade.state()).length, 1);
+  assert.equal(describeVms(facade.state()).length, 1);
 });
 
 test("a late failure is undone, and audited as that of the procedure", async () => {

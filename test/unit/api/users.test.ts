@@ -25,7 +25,7 @@ const OPERATIONS = new Set([
   "volumeResume",
 ]);
 /** They change nothing, although they have a body. */
-const QUESTIONS = new Set(["whatIf", "clusterDiff", "sessionBegin", "sessionEnd", "sessionLink", "sessionPass"]);
+const QUERIES = new Set(["whatIf", "clusterDiff", "sessionBegin", "sessionEnd", "sessionLink", "sessionPass"]);
 /** They show all secrets (encrypted), the names of open files, logs, or the weaknesses of machines. */
 const CONFIDENTIAL = new Set([
   "vmConsole",
@@ -112,7 +112,7 @@ describe("rights", () => {
     assert.ok(operations.length > 60, `${operations.length} operations`);
     let number = 0;
     for (const { operationId, path, method } of operations) {
-      const isQuestion = (method === "GET" && !CONFIDENTIAL.has(operationId)) || QUESTIONS.has(operationId);
+      const isQuery = (method === "GET" && !CONFIDENTIAL.has(operationId)) || QUERIES.has(operationId);
       const statusFor = async (token: string, role = "web"): Promise<number> => {
         const url = path
           .replace("{resource}", `${role}-program`)
@@ -123,15 +123,15 @@ describe("rights", () => {
       assert.equal(await statusFor(""), 401, `nobody: ${operationId}`);
       assert.equal(await statusFor("wrong"), 401, `a wrong token: ${operationId}`);
       address = `10.0.0.${++number}`;
-      if (isQuestion && STREAMS.test(`${path} ${operationId}`)) continue;
+      if (isQuery && STREAMS.test(`${path} ${operationId}`)) continue;
       const may = async (token: string, role?: string): Promise<boolean> => {
         const status = await statusFor(token, role);
         assert.notEqual(status, 401, operationId);
         return status !== 403;
       };
-      assert.equal(await may(reader), isQuestion, `who may look: ${operationId}`);
-      assert.equal(await may(operator), isQuestion || OPERATIONS.has(operationId), `an operator: ${operationId}`);
-      assert.equal(await may(operator, "other"), isQuestion, `an operator, another role: ${operationId}`);
+      assert.equal(await may(reader), isQuery, `who may look: ${operationId}`);
+      assert.equal(await may(operator), isQuery || OPERATIONS.has(operationId), `an operator: ${operationId}`);
+      assert.equal(await may(operator, "other"), isQuery, `an operator, another role: ${operationId}`);
       // Nothing may be gone before all were asked.
       if (method !== "DELETE") assert.ok(await may(all), `who may do everything: ${operationId}`);
     }

@@ -18,7 +18,7 @@ import { DISK, cleanUpAfterExit, diskPrefix } from ${from("../../../bench/suppor
 import { withLab } from ${from("../../lab/support/with-lab.ts")};
 import { TestNetwork } from ${from("../network/test-network.ts")};
 cleanUpAfterExit();
-const { namespace } = new TestNetwork(1).machine(1);
+const { namespace } = new TestNetwork(1).host(1);
 const options = { detached: true, stdio: "ignore" };
 const inside = spawn("ip", ["netns", "exec", namespace, "sleep", "60"], options);
 const outside = spawn("sleep", ["60"], options);

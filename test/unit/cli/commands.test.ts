@@ -29,13 +29,13 @@ describe("commands, as a cluster answers them", () => {
   });
   after(() => api.close());
 
-  function run(...words: string[]): Promise<Ran> {
+  function run(...args: string[]): Promise<Ran> {
     return new Promise((resolve) => {
       const environment = { ...process.env, MUSTER_CONNECT: url, MUSTER_TOKEN: TOKEN };
       const options = { env: environment, timeout: LIMIT_MS, killSignal: "SIGKILL" } as const;
       const child = execFile(
         process.execPath,
-        ["--disable-warning=ExperimentalWarning", MUSTER, ...words],
+        ["--disable-warning=ExperimentalWarning", MUSTER, ...args],
         options,
         (_, out, error) => resolve({ code: child.exitCode ?? -1, out, error }),
       );
@@ -43,8 +43,8 @@ describe("commands, as a cluster answers them", () => {
   }
 
   // oxlint-disable-next-line typescript/no-explicit-any
-  async function answer(...words: string[]): Promise<any> {
-    const { code, out, error } = await run(...words, "--json");
+  async function answer(...args: string[]): Promise<any> {
+    const { code, out, error } = await run(...args, "--json");
     assert.equal(code, 0, error);
     return JSON.parse(out);
   }
@@ -69,15 +69,15 @@ describe("commands, as a cluster answers them", () => {
       made.map(({ name }) => name),
       ["a", "b"],
     );
-    const words = ["--address", "127.0.0.60", "--port", "80", "--json", "--", "/srv/p", "--target", "x"];
-    const planned = await run("role", "create", "shop", "--dry-run", ...words);
+    const args = ["--address", "127.0.0.60", "--port", "80", "--json", "--", "/srv/p", "--target", "x"];
+    const planned = await run("role", "create", "shop", "--dry-run", ...args);
     const { groups } = JSON.parse(planned.out || planned.error);
     assert.deepEqual(
       groups.map((one: { readonly group: string; readonly after: string }) => [one.group, one.after]),
       [["shop", "Online"]],
     );
     assert.notEqual((await run("role", "show", "shop")).code, 0, "nothing was made");
-    const { out, error } = await run("role", "create", "shop", ...words);
+    const { out, error } = await run("role", "create", "shop", ...args);
     const { state, resources } = JSON.parse(out || error);
     assert.deepEqual([state, resources], ["Online", ["shop address", "shop program"]]);
     const program = await answer("resource", "show", "shop program");
@@ -85,28 +85,28 @@ describe("commands, as a cluster answers them", () => {
   });
 
   test("role create --port is for a program or a service", async () => {
-    for (const words of [[], ["--address", "127.0.0.60"], ["--script", "/srv/p"]])
-      assert.match((await run("role", "create", "c", "--port", "80", ...words)).error, /--port: .*program/);
+    for (const args of [[], ["--address", "127.0.0.60"], ["--script", "/srv/p"]])
+      assert.match((await run("role", "create", "c", "--port", "80", ...args)).error, /--port: .*program/);
   });
 
   test("role create with what it runs, and its properties beside those of the role", async () => {
-    const words = ["--force", "--no-wait", "Priority=high"];
-    await run("role", "create", "pump", "--script", "/srv/pump.sh", "User=nobody", "RestartThreshold=4", ...words);
+    const args = ["--force", "--no-wait", "Priority=high"];
+    await run("role", "create", "pump", "--script", "/srv/pump.sh", "User=nobody", "RestartThreshold=4", ...args);
     const { type, properties, privateProperties } = await answer("resource", "show", "pump script");
     assert.deepEqual(
       [type, properties.RestartThreshold, privateProperties.ScriptFilepath, privateProperties.User],
       ["Generic Script", 4, "/srv/pump.sh", "nobody"],
     );
     assert.equal((await answer("role", "show", "pump")).properties.Priority, 3_000);
-    await run("role", "create", "fax", "--user", "www", ...words, "Environment=A=1", "--", "/srv/fax", "--unit", "x");
+    await run("role", "create", "fax", "--user", "www", ...args, "Environment=A=1", "--", "/srv/fax", "--unit", "x");
     const { User, CommandLine, Environment } = (await answer("resource", "show", "fax program")).privateProperties;
     assert.deepEqual([User, CommandLine, Environment], ["www", "/srv/fax --unit x", ["A=1"]]);
   });
 
   test("role create knows where well-known services answer, and what to set in their files", async () => {
-    const words = ["--unit", "redis-server", "--force", "--no-wait"];
-    assert.match((await run("role", "create", "cache", ...words)).error, /until it has a password[^]*DataDirectory=/);
-    await run("role", "create", "cache2", ...words, "--port", "7000");
+    const args = ["--unit", "redis-server", "--force", "--no-wait"];
+    assert.match((await run("role", "create", "cache", ...args)).error, /until it has a password[^]*DataDirectory=/);
+    await run("role", "create", "cache2", ...args, "--port", "7000");
     const urlOf = async (name: string): Promise<string> =>
       (await answer("resource", "show", `${name} service`)).privateProperties.HealthCheckUrl;
     assert.deepEqual([await urlOf("cache"), await urlOf("cache2")], ["tcp://%ADDRESS%:6379", "tcp://%ADDRESS%:%PORT%"]);
@@ -143,7 +143,7 @@ describe("commands, as a cluster answers them", () => {
   });
 
   test("role create names the option that is missing or too much", async () => {
-    for (const [words, problem] of [
+    for (const [args, problem] of [
       [["--type", "service"], /--unit: Which systemd service/],
       [["--type", "agent"], /--agent: Which OCF agent/],
       [["--type", "container"], /--type: one of program, service, agent, script/],
@@ -151,7 +151,7 @@ describe("commands, as a cluster answers them", () => {
       [["--unit", "cron", "--user", "www"], /--user: .*program/],
       [["--unit", "cron", "ServiceNam=x"], /ServiceNam: [^]*ServiceName is the closest/],
     ] as const) {
-      const { error, code } = await run("role", "create", "d", ...words);
+      const { error, code } = await run("role", "create", "d", ...args);
       assert.match(error, problem);
       assert.equal(code, 2, error);
     }
@@ -172,10 +172,10 @@ test(
       const addresses = ["127.0.0.1"];
       await createHostCluster({ directory, clusterName: "shop", node: "n1", addresses, profile: "standard" });
       // What it takes from the adapters of the machine is not taken from this one.
-      const words = ["node", "reset", "--force", "--json", "--directory", directory];
+      const args = ["node", "reset", "--force", "--json", "--directory", directory];
       const { stdout, stderr } = spawnSync(
         "unshare",
-        ["--net", process.execPath, "--disable-warning=ExperimentalWarning", MUSTER, ...words],
+        ["--net", process.execPath, "--disable-warning=ExperimentalWarning", MUSTER, ...args],
         { encoding: "utf8", timeout: LIMIT_MS, killSignal: "SIGKILL" },
       );
       assert.deepEqual(JSON.parse(stdout || stderr), { reset: true, cleaned: true });

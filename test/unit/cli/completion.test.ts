@@ -5,7 +5,7 @@ import { createProgram } from "../../../src/cli/program.ts";
 
 test("the tab key offers nouns, verbs, options, their values, properties and names", () => {
   const program = createProgram();
-  const after = (...words: string[]): ReturnType<typeof completions> => completions(program, words);
+  const after = (...args: string[]): ReturnType<typeof completions> => completions(program, args);
   assert.ok(after("").words.includes("role"));
   assert.ok(!after("").words.includes("lease"), "what help does not show is not offered");
   assert.ok(after("role", "").words.includes("restart"));

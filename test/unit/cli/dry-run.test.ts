@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { machinePlanText } from "../../../src/cli/machine-plan.ts";
+import { hostPlanText } from "../../../src/cli/host-plan.ts";
 import { createBalancingCluster } from "../../../src/host/balanced-host.ts";
 import { createHostCluster } from "../../../src/host/create.ts";
 import { formatJoinToken } from "../../../src/security/join-token.ts";
@@ -58,20 +58,20 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
         );
       });
 
-  function run(...words: string[]): { readonly code: number | null; readonly out: string; readonly error: string } {
+  function run(...args: string[]): { readonly code: number | null; readonly out: string; readonly error: string } {
     const before = files();
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
-      ["--disable-warning=ExperimentalWarning", MUSTER, ...words, "--dry-run"],
+      ["--disable-warning=ExperimentalWarning", MUSTER, ...args, "--dry-run"],
       { encoding: "utf8", timeout: LIMIT_MS, killSignal: "SIGKILL" },
     );
-    assert.deepEqual(files(), before, `${words.join(" ")} changed files`);
+    assert.deepEqual(files(), before, `${args.join(" ")} changed files`);
     return { code: status, out: stdout, error: stderr };
   }
 
   // oxlint-disable-next-line typescript/no-explicit-any
-  function plan(...words: string[]): Record<string, any> {
-    const { code, out, error } = run(...words, "--json");
+  function plan(...args: string[]): Record<string, any> {
+    const { code, out, error } = run(...args, "--json");
     assert.equal(code, 0, error);
     assert.match(error, /Nothing was changed\./);
     const answer = JSON.parse(out);
@@ -80,13 +80,13 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
     return answer;
   }
 
-  function refused(pattern: RegExp, ...words: string[]): void {
-    const { code, out, error } = run(...words, "--json");
+  function refused(pattern: RegExp, ...args: string[]): void {
+    const { code, out, error } = run(...args, "--json");
     assert.notEqual(code, 0, out);
     assert.match(error, pattern);
   }
 
-  const create = (...words: string[]): string[] => [
+  const create = (...args: string[]): string[] => [
     "cluster",
     "create",
     "--directory",
@@ -95,7 +95,7 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
     "127.0.0.1",
     "--node",
     "n1",
-    ...words,
+    ...args,
   ];
 
   test("cluster create: what would be made, and what would be refused", () => {
@@ -174,7 +174,7 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
   });
 
   test("nlb create, join and remove", () => {
-    const nlb = (...words: string[]): string[] => ["nlb", ...words, "--adapter", "lo"];
+    const nlb = (...args: string[]): string[] => ["nlb", ...args, "--adapter", "lo"];
     const made = plan(
       ...nlb(
         "create",
@@ -222,8 +222,8 @@ describe("dry runs of what concerns this machine", { skip: CANNOT }, () => {
 
 test("a plan for people has its steps, what is to be known, and the details below", () => {
   assert.equal(
-    machinePlanText({ facts: {}, steps: ["One.", "Two."], notes: ["Three."], detail: "A table" }),
+    hostPlanText({ facts: {}, steps: ["One.", "Two."], notes: ["Three."], detail: "A table" }),
     "What would be done:\n  One.\n  Two.\n\nTo know:\n  Three.\n\nA table",
   );
-  assert.equal(machinePlanText({ facts: {}, steps: ["One."] }), "What would be done:\n  One.");
+  assert.equal(hostPlanText({ facts: {}, steps: ["One."] }), "What would be done:\n  One.");
 });

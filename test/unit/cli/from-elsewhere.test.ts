@@ -6,24 +6,24 @@ import { createProgram } from "../../../src/cli/program.ts";
 
 /** What is wrong with a command that users will paste; null = it exists, with these options. */
 function problemOf(line: string): string | null {
-  const words = line
+  const args = line
     .replace(/'[^']*'/g, "X")
     .split(" ")
     .slice(1);
   let command: Program = createProgram();
   let place = 0;
-  for (; place < words.length; place++) {
-    const next = command.commands.find((one) => one.name() === words[place]);
+  for (; place < args.length; place++) {
+    const next = command.commands.find((one) => one.name() === args[place]);
     if (next === undefined) break;
     command = next;
   }
-  if (command.commands.length > 0) return `there is no '${words.join(" ")}'`;
-  const options = words.slice(place).filter((word) => word.startsWith("--") && word !== "--");
+  if (command.commands.length > 0) return `there is no '${args.join(" ")}'`;
+  const options = args.slice(place).filter((word) => word.startsWith("--") && word !== "--");
   const missing = options.find((option) => !command.options.some(({ long }) => long === option));
   if (missing !== undefined) return `'${line}' has no ${missing}`;
-  const takesWords = command.registeredArguments.length > 0;
-  const given = words.slice(place).some((word, at, all) => !word.startsWith("--") && !all[at - 1]?.startsWith("--"));
-  return given && !takesWords ? `'${line}' takes no words` : null;
+  const takesArgs = command.registeredArguments.length > 0;
+  const given = args.slice(place).some((word, at, all) => !word.startsWith("--") && !all[at - 1]?.startsWith("--"));
+  return given && !takesArgs ? `'${line}' takes no words` : null;
 }
 
 test("every command for what people know from elsewhere exists", () => {
@@ -37,8 +37,8 @@ test("every command for what people know from elsewhere exists", () => {
 
 test("each is there once, and without a command there is a reason", () => {
   const all = elsewhere.flatMap(({ known }) => known);
-  const words = all.map((one) => one.words.toLowerCase());
-  assert.deepEqual([...new Set(words)], words);
+  const args = all.map((one) => one.foreign.toLowerCase());
+  assert.deepEqual([...new Set(args)], args);
   assert.deepEqual(
     all.filter(({ commands, note }) => commands.length === 0 && note === ""),
     [],

@@ -9,7 +9,7 @@ const { muster, close } = await openInProcess();
 after(close);
 
 const listed = (help: string): string[] => [...help.matchAll(/^ {2}([a-z][\w-]*) {2}/gm)].map((match) => match[1]!);
-const completed = (...words: string[]) => completions(createProgram(), [...words, ""]);
+const completed = (...args: string[]) => completions(createProgram(), [...args, ""]);
 
 test("the first help fits one screen", async () => {
   const help = await muster("--help");

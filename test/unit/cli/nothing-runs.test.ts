@@ -12,8 +12,8 @@ after(() => rmSync(place, { recursive: true }));
 
 test("where no cluster runs, the next command fits the machine", async () => {
   const member = join(place, "member");
-  const words = { clusterName: "shop", node: "n1", addresses: ["127.0.0.1"], profile: "standard" } as const;
-  await createHostCluster({ directory: member, ...words });
+  const args = { clusterName: "shop", node: "n1", addresses: ["127.0.0.1"], profile: "standard" } as const;
+  await createHostCluster({ directory: member, ...args });
   const embedded = join(place, "on one machine");
   createCluster(embedded, "demo", ["n1", "n2"]);
   const former = process.env["MUSTER_DIRECTORY"];

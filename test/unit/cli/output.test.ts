@@ -32,6 +32,6 @@ test("times are printed in the largest sensible unit", () => {
 });
 
 test("every error has a documented exit code", () => {
-  const told = exitCodes().flatMap(({ errors }) => errors);
-  assert.deepEqual([...told].sort(), Object.keys(ErrorCatalogue).sort());
+  const reported = exitCodes().flatMap(({ errors }) => errors);
+  assert.deepEqual([...reported].sort(), Object.keys(ErrorCatalogue).sort());
 });

@@ -25,10 +25,10 @@ test("the arguments of ssh: options, then what cannot be an option, then argumen
       "--json",
     ],
   );
-  const words = ["a b", "it's", "$(reboot)", ";", "", "*", "fd00::7/64"];
-  const [, , , ...line] = sshArguments("web2", words, {});
+  const args = ["a b", "it's", "$(reboot)", ";", "", "*", "fd00::7/64"];
+  const [, , , ...line] = sshArguments("web2", args, {});
   assert.equal(
     execFileSync("sh", ["-c", `printf '%s\\n' ${line.join(" ")}`], { encoding: "utf8" }),
-    `${words.join("\n")}\n`,
+    `${args.join("\n")}\n`,
   );
 });

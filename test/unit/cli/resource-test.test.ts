@@ -17,22 +17,25 @@ describe("resource test: a resource is tried without a cluster", LONG, () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-resource-test-"));
   after(() => rmSync(directory, { recursive: true, force: true }));
 
-  function run(...words: readonly string[]): { readonly code: number | null; readonly said: string } {
+  function run(...args: readonly string[]): { readonly code: number | null; readonly output: string } {
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
-      ["--disable-warning=ExperimentalWarning", MUSTER, ...words],
+      ["--disable-warning=ExperimentalWarning", MUSTER, ...args],
       { encoding: "utf8", cwd: directory, timeout: PATIENCE_MS, killSignal: "SIGKILL" },
     );
-    return { code: status, said: stdout + stderr };
+    return { code: status, output: stdout + stderr };
   }
 
   test("one that works takes all steps, and nothing is left", () => {
     const CommandLine = "sh -c 'sleep 4321 & sleep 4321'";
-    const words = ["--type", "generic application", `CommandLine=${CommandLine}`, "--json"];
-    const { code, said } = run("resource", "test", ...words);
-    assert.equal(code, 0, said);
-    const { isWell, steps } = JSON.parse(said) as { isWell: boolean; steps: { step: string; problem: null }[] };
-    assert.ok(isWell);
+    const args = ["--type", "generic application", `CommandLine=${CommandLine}`, "--json"];
+    const { code, output } = run("resource", "test", ...args);
+    assert.equal(code, 0, output);
+    const { isWell: isHealthy, steps } = JSON.parse(output) as {
+      isWell: boolean;
+      steps: { step: string; problem: null }[];
+    };
+    assert.ok(isHealthy);
     assert.match(
       steps.map(({ step }) => step).join("; "),
       /comes online.*goes offline.*comes online again.*terminated/,
@@ -44,35 +47,35 @@ describe("resource test: a resource is tried without a cluster", LONG, () => {
   });
 
   test("a failed test prints the step, the reason, and the output", () => {
-    const { code, said } = run(
+    const { code, output } = run(
       "resource",
       "test",
       "--type",
       "Generic Application",
       "CommandLine=sh -c 'echo no; exit 3'",
     );
-    assert.equal(code, 1, said);
-    assert.match(said, /FAIL {2}comes online .*code 3[^]*end of its output[^]*no/);
+    assert.equal(code, 1, output);
+    assert.match(output, /FAIL {2}comes online .*code 3[^]*end of its output[^]*no/);
   });
 
   test("a new module is a type that works; one that lies is found out", () => {
     assert.equal(run("resource-type", "new", "fax-machine.ts").code, 0);
-    assert.match(run("resource-type", "new", "fax-machine.ts").said, /there already/);
-    const { code, said } = run("resource", "test", "--module", "fax-machine.ts", "Seconds=60");
-    assert.equal(code, 0, said);
+    assert.match(run("resource-type", "new", "fax-machine.ts").output, /there already/);
+    const { code, output } = run("resource", "test", "--module", "fax-machine.ts", "Seconds=60");
+    assert.equal(code, 0, output);
     writeFileSync(join(directory, "liar.mjs"), 'export default { name: "Liar", online() {}, isAlive: () => false };');
-    assert.match(run("resource", "test", "--module", "liar.mjs").said, /FAIL {2}is alive/);
+    assert.match(run("resource", "test", "--module", "liar.mjs").output, /FAIL {2}is alive/);
     assert.match(
-      run("resource", "test", "--module", "liar.mjs", "Seconds=1").said,
+      run("resource", "test", "--module", "liar.mjs", "Seconds=1").output,
       /Seconds: there is no such property/,
     );
   });
 
   test("a task runs its program, although its time has not come", () => {
     const task = ["resource", "test", "--type", "Scheduled Task", "Schedule=0 0 1 1 *"];
-    const { code, said } = run(...task, "CommandLine=sh -c 'echo the tape is full; exit 3'");
-    assert.equal(code, 1, said);
-    assert.match(said, /FAIL {2}runs its program.*code 3.*the tape is full/);
+    const { code, output } = run(...task, "CommandLine=sh -c 'echo the tape is full; exit 3'");
+    assert.equal(code, 1, output);
+    assert.match(output, /FAIL {2}runs its program.*code 3.*the tape is full/);
     assert.equal(run(...task, "CommandLine=true").code, 0);
   });
 
@@ -81,29 +84,29 @@ describe("resource test: a resource is tried without a cluster", LONG, () => {
       writeFileSync(join(directory, name), text, { mode: 0o755 });
       return `ScriptFilepath=${join(directory, name)}`;
     };
-    const said = (path: string): string => run("resource", "test", "--type", "Generic Script", path).said;
+    const output = (path: string): string => run("resource", "test", "--type", "Generic Script", path).output;
     assert.match(
-      said(script("a", "#!/bin/bsah\n")),
+      output(script("a", "#!/bin/bsah\n")),
       /begins with '#!\/bin\/bsah', and there is no program '\/bin\/bsah'/,
     );
-    assert.match(said(script("b", "#!/usr/bin/env pyhton3\n")), /there is no program 'pyhton3'/);
-    assert.match(said(script("c", "#!/bin/sh\r\nexit 0\r\n")), /Windows line endings.*sed -i/);
+    assert.match(output(script("b", "#!/usr/bin/env pyhton3\n")), /there is no program 'pyhton3'/);
+    assert.match(output(script("c", "#!/bin/sh\r\nexit 0\r\n")), /Windows line endings.*sed -i/);
   });
 
   test("a module cannot have the name of a type that comes with Muster", () => {
     writeFileSync(join(directory, "ip.mjs"), 'export default { name: "IP address", online() {} };');
-    const { code, said } = run("resource-type", "check", "ip.mjs");
-    assert.equal(code, 2, said);
-    assert.match(said, /a type that comes with Muster is called 'IP address'/);
+    const { code, output } = run("resource-type", "check", "ip.mjs");
+    assert.equal(code, 2, output);
+    assert.match(output, /a type that comes with Muster is called 'IP address'/);
   });
 
   test("Ctrl-C stops it and leaves nothing, even of a module that blocks", async () => {
     writeFileSync(join(directory, "blocks.mjs"), 'export default { name: "Blocks", online() { for (;;); } };');
-    const words = ["resource", "test", "--module", "blocks.mjs"];
+    const args = ["resource", "test", "--module", "blocks.mjs"];
     const trials = (): readonly string[] => readdirSync(tmpdir()).filter((name) => name.startsWith("muster-trial-"));
     const before = trials();
     for (const signal of ["SIGINT", "SIGKILL"] as const) {
-      const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", MUSTER, ...words], {
+      const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", MUSTER, ...args], {
         cwd: directory,
         stdio: ["ignore", "ignore", "pipe"],
       });
@@ -122,10 +125,13 @@ describe("resource test: a resource is tried without a cluster", LONG, () => {
   });
 
   test("what is missing is named", () => {
-    assert.match(run("resource", "test").said, /--type: name a type/);
-    assert.match(run("resource", "test", "--type", "Fax").said, /no resource type 'Fax'|no resource type named 'Fax'/);
+    assert.match(run("resource", "test").output, /--type: name a type/);
     assert.match(
-      run("resource", "test", "shop", "--type", "Generic Application").said,
+      run("resource", "test", "--type", "Fax").output,
+      /no resource type 'Fax'|no resource type named 'Fax'/,
+    );
+    assert.match(
+      run("resource", "test", "shop", "--type", "Generic Application").output,
       /shop: write properties as NAME=VALUE/,
     );
   });

@@ -10,10 +10,10 @@ const TITLE = "\u001b]0;title\u0007";
 
 test("a terminal gets no control characters of a name, and a pipe gets the exact name", () => {
   const module = new URL("../../../src/cli/output.ts", import.meta.url);
-  const words = ["-e", `import("${module}").then(({ data }) => data(${JSON.stringify(`a${TITLE}\tb`)}))`];
-  const atTerminal = ["--quiet", "--command", [process.execPath, ...words].map(quoteWord).join(" "), "/dev/null"];
+  const args = ["-e", `import("${module}").then(({ data }) => data(${JSON.stringify(`a${TITLE}\tb`)}))`];
+  const atTerminal = ["--quiet", "--command", [process.execPath, ...args].map(quoteWord).join(" "), "/dev/null"];
   assert.equal(execFileSync("script", atTerminal, { encoding: "utf8" }), "a ]0;title \tb\r\n");
-  assert.equal(execFileSync(process.execPath, words, { encoding: "utf8" }), `a${TITLE}\tb\n`);
+  assert.equal(execFileSync(process.execPath, args, { encoding: "utf8" }), `a${TITLE}\tb\n`);
 });
 
 test("a guest's console keeps its colours and cursor movements, and loses its control strings", async () => {

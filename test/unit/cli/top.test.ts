@@ -8,8 +8,8 @@ import { fileURLToPath } from "node:url";
 import { createApi } from "../../../src/api/server.ts";
 import { lineText } from "../../../src/cli/top/cells.ts";
 import { afterKey } from "../../../src/cli/top/keys.ts";
-import { FIRST_LOOK, picture } from "../../../src/cli/top/picture.ts";
-import type { Known, Look } from "../../../src/cli/top/picture.ts";
+import { INITIAL_SCREEN_STATE, picture } from "../../../src/cli/top/picture.ts";
+import type { Known, ScreenState } from "../../../src/cli/top/picture.ts";
 import { Watch } from "../../../src/cli/top/watch.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { createLocalServer } from "../../../src/http/http-server.ts";
@@ -48,8 +48,12 @@ async function knownOf(directory: string): Promise<Known> {
   return { cluster, nodes, roles, events, atMs: 0 };
 }
 
-const textOf = (known: Known | null, look: Look = FIRST_LOOK, size = SIZE, lost: string | null = null): string[] =>
-  picture(known, look, size, lost).map((line) => lineText(line, size.columns, false));
+const textOf = (
+  known: Known | null,
+  screenState: ScreenState = INITIAL_SCREEN_STATE,
+  size = SIZE,
+  lost: string | null = null,
+): string[] => picture(known, screenState, size, lost).map((line) => lineText(line, size.columns, false));
 
 describe("muster top", () => {
   test("fits every terminal, worst first, whatever there is to show", () =>
@@ -64,7 +68,7 @@ describe("muster top", () => {
       }
       const known = await knownOf(directory);
       for (const size of [SIZE, { columns: 200, rows: 60 }, { columns: 20, rows: 5 }, { columns: 80, rows: 1 }]) {
-        const lines = textOf(known, FIRST_LOOK, size);
+        const lines = textOf(known, INITIAL_SCREEN_STATE, size);
         assert.ok(lines.length <= size.rows, `${lines.length} lines in ${size.rows} rows`);
         assert.ok(lines.every((line) => line.length <= size.columns));
       }
@@ -72,9 +76,13 @@ describe("muster top", () => {
       const first = lines.findIndex((line) => line.startsWith("  ROLE")) + 1;
       assert.match(lines[first]!, /role07 +Online +n\d/, "what runs comes before what is stopped on purpose");
       assert.match(lines.at(-1)!, /^q quit/);
-      assert.match(textOf(known, { ...FIRST_LOOK, filter: "ROLE33" }).join("\n"), /role33/);
-      assert.match(textOf(known, { ...FIRST_LOOK, skipped: 1_000 }).join("\n"), /role39/, "the end is the end");
-      assert.match(textOf(known, FIRST_LOOK, SIZE, "The node is gone.")[1]!, /^The node is gone/);
+      assert.match(textOf(known, { ...INITIAL_SCREEN_STATE, filter: "ROLE33" }).join("\n"), /role33/);
+      assert.match(
+        textOf(known, { ...INITIAL_SCREEN_STATE, skipped: 1_000 }).join("\n"),
+        /role39/,
+        "the end is the end",
+      );
+      assert.match(textOf(known, INITIAL_SCREEN_STATE, SIZE, "The node is gone.")[1]!, /^The node is gone/);
     }));
 
   test("a text from elsewhere is no command to the terminal", () =>
@@ -86,18 +94,18 @@ describe("muster top", () => {
     }));
 
   test("keys: filter, sort, scroll, end", () => {
-    const press = (look: Look, ...sequences: string[]): Look | null =>
-      sequences.reduce<Look | null>(
+    const press = (screenState: ScreenState, ...sequences: string[]): ScreenState | null =>
+      sequences.reduce<ScreenState | null>(
         (now, sequence) => now && afterKey(now, { sequence, name: NAMES[sequence] ?? sequence }, 10),
-        look,
+        screenState,
       );
     const NAMES: Readonly<Record<string, string>> = { "\r": "return", "\u001B": "escape", "\u001B[B": "down" };
-    assert.deepEqual(press(FIRST_LOOK, "/", "q", "s", "\r"), { ...FIRST_LOOK, filter: "qs" });
-    assert.deepEqual(press(FIRST_LOOK, "/", "q", "\u001B"), FIRST_LOOK);
-    assert.equal(press(FIRST_LOOK, "\u001B[B", "\u001B[B")!.skipped, 2);
-    assert.equal(press(FIRST_LOOK, "s")!.order, "name");
-    assert.equal(press(FIRST_LOOK, "q"), null);
-    assert.equal(afterKey(FIRST_LOOK, { name: "c", ctrl: true }, 10), null);
+    assert.deepEqual(press(INITIAL_SCREEN_STATE, "/", "q", "s", "\r"), { ...INITIAL_SCREEN_STATE, filter: "qs" });
+    assert.deepEqual(press(INITIAL_SCREEN_STATE, "/", "q", "\u001B"), INITIAL_SCREEN_STATE);
+    assert.equal(press(INITIAL_SCREEN_STATE, "\u001B[B", "\u001B[B")!.skipped, 2);
+    assert.equal(press(INITIAL_SCREEN_STATE, "s")!.order, "name");
+    assert.equal(press(INITIAL_SCREEN_STATE, "q"), null);
+    assert.equal(afterKey(INITIAL_SCREEN_STATE, { name: "c", ctrl: true }, 10), null);
   });
 
   test("continues at another node when the answering one is gone, and reports the gap", () =>
@@ -107,17 +115,17 @@ describe("muster top", () => {
       await api.ready();
       const server = createLocalServer(api);
       await new Promise<void>((resolve) => server.listen(socket, resolve));
-      const told: string[] = [];
+      const reported: string[] = [];
       const untilShown = (what: string) =>
         until(
-          () => `'${what}' is in ${told.join(", ")}`,
-          () => told.includes(what),
+          () => `'${what}' is in ${reported.join(", ")}`,
+          () => reported.includes(what),
           { limitMs: 60_000 },
         );
       const second = join(directory, "second.sock");
       const watch = new Watch([{ socket }, { socket: second }], {
-        onKnown: ({ roles }) => void told.push(`${roles.length} roles`),
-        onLost: (why) => void told.push(why === null ? "found" : "lost"),
+        onKnown: ({ roles }) => void reported.push(`${roles.length} roles`),
+        onLost: (why) => void reported.push(why === null ? "found" : "lost"),
       });
       const ended = watch.run();
       await untilShown("0 roles");

@@ -8,8 +8,8 @@ import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { parseCommandLine, quoteCommandLine } from "../../../src/model/command-line.ts";
 import { apiName } from "../../../src/model/commands/nouns.ts";
-import { bagsOf, namedCommands, optionFields, optionOf, subjectOf } from "../../../src/model/commands/words.ts";
-import type { NamedCommand } from "../../../src/model/commands/words.ts";
+import { bagsOf, namedCommands, optionFields, optionOf, subjectOf } from "../../../src/model/commands/syntax.ts";
+import type { NamedCommand } from "../../../src/model/commands/syntax.ts";
 import { ErrorCatalogue, MusterError } from "../../../src/model/errors.ts";
 import type { ErrorCode } from "../../../src/model/errors.ts";
 import { casesOf } from "../../support/sample.ts";
@@ -155,26 +155,26 @@ const programs = new Map(leaves(createProgram()).map(([path, command]) => [apiNa
  * @param changes with something to change, where a command needs that
  */
 function complete({ verb, declaration, named }: NamedCommand, but?: string, changes = false): string[] {
-  const words = named.name.split(" ");
+  const parts = named.name.split(" ");
   const subject = subjectOf(declaration);
-  if (subject === "name") words.push("a new one");
-  else if (subject !== null) words.push(THERE[words[0]!]!);
+  if (subject === "name") parts.push("a new one");
+  else if (subject !== null) parts.push(THERE[parts[0]!]!);
   const fields = optionFields({ verb, declaration, named });
   for (const [name, field] of fields) {
     const option = optionOf(name, field);
     if (field.isOptional || option === but) continue;
     const choice =
-      typeof field.written === "object" && "words" in field.written ? Object.keys(field.written.words) : [];
+      typeof field.written === "object" && "choices" in field.written ? Object.keys(field.written.choices) : [];
     const special: Readonly<Record<string, string>> = { type: "Generic Application", needs: "none", node: "n1" };
     const value = choice[0] ?? special[option] ?? THERE["role"]!;
-    words.push(`--${option}`, value);
+    parts.push(`--${option}`, value);
   }
-  if (named.name === "volume add" && but !== "disk") words.push("--disk", "spare");
-  if (named.name === "resource create") words.push("CommandLine=true");
+  if (named.name === "volume add" && but !== "disk") parts.push("--disk", "spare");
+  if (named.name === "resource create") parts.push("CommandLine=true");
   const canRename = fields.some(([name, field]) => optionOf(name, field) === "rename");
-  const property = words[0] === "update" ? "StopAfter=2h" : "Description=new";
-  if (changes && words[1] === "set") words.push(...(canRename ? ["--rename", "another"] : [property]));
-  return words;
+  const property = parts[0] === "update" ? "StopAfter=2h" : "Description=new";
+  if (changes && parts[1] === "set") parts.push(...(canRename ? ["--rename", "another"] : [property]));
+  return parts;
 }
 
 /**
@@ -183,14 +183,14 @@ function complete({ verb, declaration, named }: NamedCommand, but?: string, chan
 function checkNext(next: string): void {
   for (const [, line] of next.matchAll(COMMAND)) {
     if (accepted.has(line!)) continue;
-    const words = parseCommandLine(line!);
+    const args = parseCommandLine(line!);
     const program = createProgram();
     for (const [, command] of leaves(program)) command.action(() => undefined);
-    if (words.at(-1) === "--help") words.pop();
-    else program.parse(words, { from: "user" });
+    if (args.at(-1) === "--help") args.pop();
+    else program.parse(args, { from: "user" });
     let command: Program | undefined = program;
-    for (const word of words) command = command?.commands.find((one) => one.name() === word) ?? command;
-    assert.ok(command !== program || words.length === 0, `muster ${line}`);
+    for (const word of args) command = command?.commands.find((one) => one.name() === word) ?? command;
+    assert.ok(command !== program || args.length === 0, `muster ${line}`);
     accepted.add(line!);
   }
 }
@@ -204,19 +204,19 @@ const COMMAND = /\bmuster ((?:'[^']*'|[^'(),;.]|[.,](?=\S))+)/g;
 function wrongFields(one: NamedCommand): Case[] {
   return optionFields(one).flatMap(([name, field]): Case[] => {
     const option = optionOf(name, field);
-    const words = [...complete(one, option), `--${option}`];
+    const args = [...complete(one, option), `--${option}`];
     const { written } = field;
-    if (written === "length" || written === "count" || (typeof written === "object" && "words" in written))
-      return [{ words: [...words, WRONG], exitCode: 2, names: option }];
+    if (written === "length" || written === "count" || (typeof written === "object" && "choices" in written))
+      return [{ words: [...args, WRONG], exitCode: 2, names: option }];
     const isName = JSON.stringify(field.schema).includes('"maxLength":64');
     const isOther = ["rename", "addresses", "name", "cephfs", "ceph-user"].includes(option) || written === "flag";
-    return isName && !isOther ? [{ words: [...words, NOWHERE], exitCode: 105, names: NOWHERE }] : [];
+    return isName && !isOther ? [{ words: [...args, NOWHERE], exitCode: 105, names: NOWHERE }] : [];
   });
 }
 
 function wrongDeclared(one: NamedCommand): Case[] {
   const subject = subjectOf(one.declaration);
-  const words = complete(one);
+  const args = complete(one);
   const cases = wrongFields(one);
   if (subject !== null && subject !== "name")
     cases.push({
@@ -224,18 +224,18 @@ function wrongDeclared(one: NamedCommand): Case[] {
       exitCode: 105,
       names: NOWHERE,
     });
-  if (subject !== null) cases.push({ words: words.slice(0, 2), exitCode: 2, names: "" });
-  if (bagsOf(one.declaration).length > 0) cases.push({ words: [...words, "Colour=red"], exitCode: 2, names: "Colour" });
+  if (subject !== null) cases.push({ words: args.slice(0, 2), exitCode: 2, names: "" });
+  if (bagsOf(one.declaration).length > 0) cases.push({ words: [...args, "Colour=red"], exitCode: 2, names: "Colour" });
   return cases;
 }
 
 /** Commands that only a wrong word keeps from changing this machine are not run with others. */
 function wrongOptions(path: string, command: Program): Case[] {
   const mandatory = command.options.filter((option: Option) => option.mandatory);
-  const words = [...path.split(" "), ...mandatory.flatMap(({ long }) => [long!, "x"])];
-  const unknown = { words: [...words, "--colour"], exitCode: 2, names: "--colour" };
+  const parts = [...path.split(" "), ...mandatory.flatMap(({ long }) => [long!, "x"])];
+  const unknown = { words: [...parts, "--colour"], exitCode: 2, names: "--colour" };
   const withChoices = command.options.filter((option) => option.argChoices !== undefined);
-  return [unknown, ...withChoices.map(({ long }) => ({ words: [...words, long!, WRONG], exitCode: 2, names: long! }))];
+  return [unknown, ...withChoices.map(({ long }) => ({ words: [...parts, long!, WRONG], exitCode: 2, names: long! }))];
 }
 
 /** Times and numbers of commands that ask a cluster, or have it do something. */
@@ -245,11 +245,11 @@ function wrongNumbers(path: string, command: Program): Case[] {
   const needed = command.registeredArguments.filter(({ required }) => required);
   const values = needed.map((one) => (one.name() === "kind" ? "fileShare" : "x"));
   const mandatory = command.options.filter((option) => option.mandatory).flatMap(({ long }) => [long!, "x"]);
-  const words =
+  const args =
     declared === undefined ? [...path.split(" "), ...values, ...mandatory] : complete(declared, undefined, true);
   return command.options
     .filter(({ flags, long }) => /<(time|count)>/.test(flags) && long !== "--for")
-    .map(({ long }) => ({ words: [...words, long!, WRONG], exitCode: 2, names: long! }));
+    .map(({ long }) => ({ words: [...args, long!, WRONG], exitCode: 2, names: long! }));
 }
 
 describe("the error names the problem, and what to do", () => {
@@ -276,10 +276,10 @@ describe("the error names the problem, and what to do", () => {
     rmSync(directory, { recursive: true });
   });
 
-  async function refusal(words: readonly string[]): Promise<MusterError> {
+  async function refusal(args: readonly string[]): Promise<MusterError> {
     const before = facade.durable();
-    const typed = `muster ${quoteCommandLine(words)}`;
-    const error = await run(words, createProgram).then(
+    const typed = `muster ${quoteCommandLine(args)}`;
+    const error = await run(args, createProgram).then(
       () => assert.fail(`${typed} is accepted`),
       (caught: unknown) => MusterError.from(caught),
     );
@@ -298,10 +298,10 @@ describe("the error names the problem, and what to do", () => {
     assert.deepEqual(problems, []);
   }
 
-  async function problemOf({ words, exitCode, names }: Case): Promise<string | null> {
-    const error = await refusal(words);
+  async function problemOf({ words: args, exitCode, names }: Case): Promise<string | null> {
+    const error = await refusal(args);
     if (error.exitCode === exitCode && error.message.toLowerCase().includes(names.toLowerCase())) return null;
-    return `muster ${quoteCommandLine(words)}: ${error.code} ${error.exitCode} ${error.message} | ${error.next}`;
+    return `muster ${quoteCommandLine(args)}: ${error.code} ${error.exitCode} ${error.message} | ${error.next}`;
   }
 
   test("unknown options and wrong choices of every command there is", () =>
@@ -334,8 +334,8 @@ describe("the error names the problem, and what to do", () => {
   test("every command while its node is in no cluster", async () => {
     facade.status = { phase: "left", reason: "its disk is full" };
     const asked = [...namedCommands.values()].map((one) => complete(one, undefined, true));
-    await collect([...asked, ["role", "list"], ["why", "the web"], ["status"]], (words) =>
-      problemOf({ words, exitCode: 106, names: "its disk is full" }),
+    await collect([...asked, ["role", "list"], ["why", "the web"], ["status"]], (args) =>
+      problemOf({ words: args, exitCode: 106, names: "its disk is full" }),
     );
     facade.status = { phase: "active", epoch: 1, members: ["n1", "n2", "n3"], orderer: "n1" };
   });

@@ -40,7 +40,7 @@ const because = (rule: GroupView["reason"]["rule"], forMs = 60_000): GroupView["
   text: "Because.",
 });
 
-type Row<View> = readonly [what: string, changes: Partial<View>, kind: Outcome["kind"], words?: RegExp];
+type Row<View> = readonly [what: string, changes: Partial<View>, kind: Outcome["kind"], pattern?: RegExp];
 
 describe("a role", () => {
   const online = { settled: "online", node: null } as const;
@@ -68,11 +68,11 @@ describe("a role", () => {
     [offline, "it still ends", { state: "Pending" }, "pending"],
     [offline, "somebody has started it again", {}, "instead", /online again/],
   ];
-  for (const [asked, what, changes, kind, words = /./] of rows)
+  for (const [asked, what, changes, kind, pattern = /./] of rows)
     test(`${asked.settled}${asked.node === null ? "" : ` on ${asked.node}`}: ${what}`, () => {
       const outcome = roleOutcome(asked, ["node1"], { role: { ...web, ...changes }, resources: [app] }, NOW_MS);
       assert.equal(outcome.kind, kind, outcome.text);
-      assert.match(outcome.text, words);
+      assert.match(outcome.text, pattern);
     });
 
   test("a role on several nodes is where its primary is", () => {
@@ -96,14 +96,14 @@ describe("a role", () => {
 
   test("a program that nothing asks has to live for a moment before it counts", () => {
     const young: ResourceView = { ...app, processId: 1, reason: because("online", 100) };
-    const look = (one: ResourceView): string => roleOutcome(online, [], { role: web, resources: [one] }).kind;
-    assert.equal(look(young), "pending");
-    assert.equal(look({ ...young, reason: because("online", 2_000) }), "done");
+    const check = (one: ResourceView): string => roleOutcome(online, [], { role: web, resources: [one] }).kind;
+    assert.equal(check(young), "pending");
+    assert.equal(check({ ...young, reason: because("online", 2_000) }), "done");
     const asked = { ...young, privateProperties: { ...young.privateProperties, HealthCheckUrl: "http://:80/" } };
-    assert.equal(look(asked), "pending", "one answer is not enough");
+    assert.equal(check(asked), "pending", "one answer is not enough");
     const answering = { ...asked, reason: because("online", 600) };
-    assert.equal(look(answering), "done");
-    assert.equal(look({ ...answering, failures: { ...app.failures, count: 1 } }), "pending");
+    assert.equal(check(answering), "done");
+    assert.equal(check({ ...answering, failures: { ...app.failures, count: 1 } }), "pending");
   });
 
   test("the rest of a role works, and one resource never has", () => {
@@ -124,11 +124,11 @@ describe("a resource", () => {
     ["offline", false, "it is stopped", { state: "Offline" }, "done"],
     ["offline", false, "it still ends", { state: "OfflinePending", reason: because("offline", 0) }, "pending", /until/],
   ];
-  for (const [settled, moves, what, changes, kind, words = /./] of rows)
+  for (const [settled, moves, what, changes, kind, pattern = /./] of rows)
     test(`${settled}: ${what}`, () => {
       const outcome = resourceOutcome(settled, { ...app, ...changes }, moves, NOW_MS);
       assert.equal(outcome.kind, kind, outcome.text);
-      assert.match(outcome.text, words);
+      assert.match(outcome.text, pattern);
     });
 });
 
@@ -146,11 +146,11 @@ describe("a node", () => {
     ["mayStop", "nothing is left", { mayStop: true }, "done"],
     ["mayStop", "it still has a role", { groups: ["web"] }, "pending", /web/],
   ];
-  for (const [settled, what, changes, kind, words = /^/] of rows)
+  for (const [settled, what, changes, kind, pattern = /^/] of rows)
     test(`${settled}: ${what}`, () => {
       const outcome = nodeOutcome(settled, { ...node1, ...changes }, [], NOW_MS);
       assert.equal(outcome.kind, kind, outcome.text);
-      assert.match(outcome.text, words);
+      assert.match(outcome.text, pattern);
     });
 });
 

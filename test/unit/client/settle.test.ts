@@ -8,7 +8,7 @@ import { Driver } from "../core/driver.ts";
 
 /** A waiting move reports why its outcome differed, even if nothing failed. */
 
-async function whatIsSaid(meanwhile: (driver: Driver) => void, tell?: (text: string) => void): Promise<string> {
+async function progressOf(meanwhile: (driver: Driver) => void, report?: (text: string) => void): Promise<string> {
   const driver = Driver.started(3);
   driver.role("web", { preferred: ["node1"] });
   const events: ClusterEvent[] = [];
@@ -38,38 +38,38 @@ async function whatIsSaid(meanwhile: (driver: Driver) => void, tell?: (text: str
     before: ["node1"],
     at: { epoch, index },
   } as const;
-  return settle(client, sent, { limitMs: Number.POSITIVE_INFINITY, report: tell }).then(
+  return settle(client, sent, { limitMs: Number.POSITIVE_INFINITY, report }).then(
     String,
     (error: Error) => error.message,
   );
 }
 
 test("a move that another one replaced names that move", async () => {
-  const said = await whatIsSaid((driver) => driver.command({ verb: "group.move", group: "web", node: "node3" }));
+  const output = await progressOf((driver) => driver.command({ verb: "group.move", group: "web", node: "node3" }));
   assert.match(
-    said,
+    output,
     /web is not on node2\. It is online on node3\. Role 'web' moves from node1 to node3 instead of node2/,
   );
 });
 
 test("a move that was cancelled reports that", async () => {
-  const said = await whatIsSaid((driver) => driver.command({ verb: "group.cancel", group: "web" }));
+  const output = await progressOf((driver) => driver.command({ verb: "group.cancel", group: "web" }));
   assert.match(
-    said,
+    output,
     /web is not on node2\. It is online on node1\. .*starts again on node1: the move to node2 was cancelled/,
   );
 });
 
 test("a failure on the way is reported, although the move succeeds", async () => {
   const reported: string[] = [];
-  const said = await whatIsSaid(
+  const output = await progressOf(
     (driver) => {
       driver.settle();
       driver.fails(core.describeRole(driver.state, "web").resources[0]!, "it went to the background");
     },
     (text) => reported.push(text),
   );
-  assert.equal(said, "web is online on node2");
+  assert.equal(output, "web is online on node2");
   assert.equal(reported.length, 1);
   assert.match(reported[0]!, /it went to the background/);
 });

@@ -75,9 +75,9 @@ const PROPERTY_EXCEPTIONS = {
   networkInterface: "No command sets them",
 };
 
-function leavesOf(command: Program, words: readonly string[] = []): (readonly [string, Program])[] {
-  if (command.commands.length === 0) return [[apiName(words.join(" ")), command]];
-  return command.commands.flatMap((one) => leavesOf(one, [...words, one.name()]));
+function leavesOf(command: Program, args: readonly string[] = []): (readonly [string, Program])[] {
+  if (command.commands.length === 0) return [[apiName(args.join(" ")), command]];
+  return command.commands.flatMap((one) => leavesOf(one, [...args, one.name()]));
 }
 
 const leaves = new Map(leavesOf(createProgram()));

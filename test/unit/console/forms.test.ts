@@ -7,7 +7,7 @@ import { actionsOn } from "../../../src/console/actions/offered.ts";
 import { problemOf } from "../../../src/console/actions/problems.ts";
 import { findFileServer } from "../../../src/core/state/file-servers.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
-import { readCommands } from "../../../src/model/commands/words.ts";
+import { readCommands } from "../../../src/model/commands/syntax.ts";
 import { invalid } from "../../../src/model/errors.ts";
 import type { MusterError } from "../../../src/model/errors.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
@@ -157,7 +157,10 @@ test("a value that begins with a dash is not shown as an option", async () => {
 
 test("an error has the words of the form, not those of the command line", async () => {
   const inputs = await forms.inputs("role delete", ["web"]);
-  const said = (field: string, problem: string) => problemOf(invalid(field, problem).toBody(), inputs).text;
-  assert.equal(said("volume", "'a' is used by 'b'"), "'a' is used by 'b'.");
-  assert.equal(said("group", "it is online. Stop it, or add --force"), "It is online. Stop it, or select “Force”.");
+  const messageOf = (field: string, problem: string) => problemOf(invalid(field, problem).toBody(), inputs).text;
+  assert.equal(messageOf("volume", "'a' is used by 'b'"), "'a' is used by 'b'.");
+  assert.equal(
+    messageOf("group", "it is online. Stop it, or add --force"),
+    "It is online. Stop it, or select “Force”.",
+  );
 });

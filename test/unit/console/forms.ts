@@ -20,7 +20,7 @@ const BALANCED = {
   rules: [DEFAULT_RULE],
 };
 /** What only machines could answer. */
-const PLAYED: Readonly<Record<string, unknown>> = {
+const SIMULATED: Readonly<Record<string, unknown>> = {
   "/nlb/status": { self: 1, hosts: [HOST], cluster: BALANCED },
   "/nlb/configuration": { host: HOST },
   "/machines/guest": { hardware: null },
@@ -38,7 +38,7 @@ export class Forms {
 
   readonly api: Api = {
     call: (method, path, options) => this.#call(method, path, options),
-    ask: (question, about = "") => this.#call("GET", queries[question].path.replace(/:\w+/, encodeURIComponent(about))),
+    ask: (query, about = "") => this.#call("GET", queries[query].path.replace(/:\w+/, encodeURIComponent(about))),
     whatIf: (steps) => this.#call("POST", "/what-if", { body: { steps } }),
     command: (one, isDryRun = false) => {
       const { method, path, query, body } = requestOf(one);
@@ -55,7 +55,7 @@ export class Forms {
   }
 
   async #call<Answer>(method: Method, path: string, { query = {}, body }: CallOptions = {}): Promise<Answer> {
-    if (method === "GET" && path in PLAYED) return PLAYED[path] as Answer;
+    if (method === "GET" && path in SIMULATED) return SIMULATED[path] as Answer;
     const answer = await (
       await this.#server
     ).inject({

@@ -62,13 +62,13 @@ describe("addresses in a cluster of machines", () => {
   });
 
   test("a role does not get the broadcast or network address of its subnet, not even by force", () => {
-    const said = (command: Command): string => refusal(command, "MUSTER_INVALID_ARGUMENT").message;
+    const messageOf = (command: Command): string => refusal(command, "MUSTER_INVALID_ARGUMENT").message;
     assert.match(
-      said({ ...create("x", "10.0.0.255"), force: true } as Command),
+      messageOf({ ...create("x", "10.0.0.255"), force: true } as Command),
       /broadcast address of 10\.0\.0\.0\/24/,
     );
-    assert.match(said(create("x", "10.0.0.0")), /network address/);
-    assert.match(said(create("x", "fd00::")), /network address of fd00::\/64/);
+    assert.match(messageOf(create("x", "10.0.0.0")), /network address/);
+    assert.match(messageOf(create("x", "fd00::")), /network address of fd00::\/64/);
     driver.do(create("larger", "10.0.0.255", { SubnetMask: "255.255.0.0" }));
   });
 

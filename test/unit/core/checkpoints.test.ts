@@ -140,12 +140,12 @@ describe("whose files count", () => {
   });
 
   test("nothing is left of a resource that was deleted, alone or with its role, or that no longer has files", () => {
-    const ways = [
+    const variants = [
       { verb: "resource.delete", resource: "kea" },
       { verb: "group.delete", group: "lan" },
       { verb: "resource.set", resource: "kea", checkpoints: [] },
     ] as const;
-    for (const command of ways) {
+    for (const command of variants) {
       const driver = started();
       driver.do(record(1, 5, saved()));
       assert.equal(driver.state.tables.checkpoints.size, 1);

@@ -181,7 +181,7 @@ test("a scheduled task whose run failed is shown everywhere, and neither stops n
   driver.do({ verb: "resource.online", resource: "dump" });
   const { id } = core.describeResource(driver.state, "dump");
   const { generation } = driver.state.tables.groupRuntime.get(core.describeGroup(driver.state, "db").id)!;
-  const say = (embeddedFailure: boolean): number =>
+  const report = (embeddedFailure: boolean): number =>
     driver.step({
       kind: "report",
       from: driver.member(1),
@@ -195,10 +195,10 @@ test("a scheduled task whose run failed is shown everywhere, and neither stops n
     }).effects.length;
   const problems = (): string => core.describeCluster(driver.state).problems.join("\n");
   for (let times = 0; times < 3; times++) {
-    assert.equal(say(true), 0, "nothing is ordered");
+    assert.equal(report(true), 0, "nothing is ordered");
     assert.match(problems(), /'dump' of role db: .*disk full/);
     assert.match(core.describeResource(driver.state, "dump").reason.text, /disk full/);
-    assert.equal(say(false), 0);
+    assert.equal(report(false), 0);
     assert.equal(problems(), "");
   }
   assert.equal(driver.groupState("db"), "Online node1");

@@ -20,12 +20,12 @@ export class Driver {
   /** Whether it does what the service of the orderer does: send what the state asks for. */
   sends = true;
 
-  /** @param isOfMachines each node has an address, 10.0.0.N, at which the others reach it */
-  constructor(nodes = 3, isOfMachines = false) {
+  /** @param hasHosts each node has an address, 10.0.0.N, at which the others reach it */
+  constructor(nodes = 3, hasHosts = false) {
     const names = Array.from({ length: nodes }, (_, position) => ({
       id: position + 1,
       name: `node${position + 1}`,
-      ...(isOfMachines ? { addresses: [`10.0.0.${position + 1}`] } : {}),
+      ...(hasHosts ? { addresses: [`10.0.0.${position + 1}`] } : {}),
     }));
     this.state = core.createState({ clusterId: "test", clusterName: "test", nodes: names });
     for (const { id } of names) {
@@ -35,8 +35,8 @@ export class Driver {
   }
 
   /** A cluster with a view in which every node has reported that it runs nothing. */
-  static started(nodes = 3, isOfMachines = false): Driver {
-    const driver = new Driver(nodes, isOfMachines);
+  static started(nodes = 3, hasHosts = false): Driver {
+    const driver = new Driver(nodes, hasHosts);
     driver.view();
     return driver;
   }

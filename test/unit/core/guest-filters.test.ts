@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { FILTER_LEVEL, VIRTUAL_MACHINE } from "../../../src/model/machines.ts";
+import { FILTER_LEVEL, VIRTUAL_MACHINE } from "../../../src/model/vms.ts";
 import { Driver } from "./driver.ts";
 
-function withMachine(): Driver {
+function withVm(): Driver {
   const driver = Driver.started(2, true);
   driver.do({ verb: "group.create", name: "vm" });
   const privateProperties = {
@@ -17,11 +17,11 @@ function withMachine(): Driver {
 }
 
 test("a new machine is filtered, and one from the previous release is not, even after its file is applied", () => {
-  const { state } = withMachine();
-  assert.deepEqual(core.describeUnfilteredMachines(state), []);
+  const { state } = withVm();
+  assert.deepEqual(core.describeUnfilteredVms(state), []);
   const earlier = core.snapshot(state).replace(`{"level":${FILTER_LEVEL},`, `{"level":${FILTER_LEVEL - 1},`);
   const upgraded = core.restore(earlier);
-  assert.deepEqual(core.describeUnfilteredMachines(upgraded), [
+  assert.deepEqual(core.describeUnfilteredVms(upgraded), [
     { role: "vm", resource: "guest", adapters: ["net0", "net1"] },
   ]);
   assert.deepEqual(core.changesTo(upgraded, core.describeDocument(state), false).commands, []);
@@ -29,7 +29,7 @@ test("a new machine is filtered, and one from the previous release is not, even 
 
 test("the addresses of roles are protected, also while they are offline", () => {
   assert.equal(core.addressesForGuestFilters(Driver.started(2, true).state), null);
-  const driver = withMachine();
+  const driver = withVm();
   const before = core.addressesForGuestFilters(driver.state)!;
   driver.do({ verb: "group.create", name: "web" });
   for (const [type, Address] of [

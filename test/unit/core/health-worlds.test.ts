@@ -78,7 +78,7 @@ test("a cluster reported as healthy survives every single loss, and roles go whe
 });
 
 /** Nodes that a role goes to if its own fails. */
-function saidOf({ state }: Driver, name: string): readonly string[] {
+function reportOf({ state }: Driver, name: string): readonly string[] {
   const sentence = core.explainRole(state, name).whatWouldChangeIt.find((one) => one.startsWith("If its node fails"));
   return sentence?.match(/node\d/g) ?? [];
 }
@@ -90,11 +90,11 @@ function checkNode(
   counts: { stops: number; stranded: number; moved: number },
 ): void {
   const node = Number(loss);
-  const say = (what: string): string => `seed ${seed}, node${node} was lost: ${what}`;
-  assert.equal(stops, !survives(driver, node), say("the votes"));
+  const explain = (what: string): string => `seed ${seed}, node${node} was lost: ${what}`;
+  assert.equal(stops, !survives(driver, node), explain("the votes"));
   if (stops) return void counts.stops++;
   const before = online(driver);
-  const said = new Map([...before.keys()].map((name) => [name, saidOf(driver, name)]));
+  const output = new Map([...before.keys()].map((name) => [name, reportOf(driver, name)]));
   const real = driver.copy();
   real.down(node);
   real.settle();
@@ -102,15 +102,15 @@ function checkNode(
   real.wait(60_000);
   const after = online(real);
   const lost = [...before.keys()].filter((name) => !after.has(name));
-  assert.deepEqual(stranded.map(({ name }) => name).toSorted(), lost.toSorted(), say("roles without a node"));
+  assert.deepEqual(stranded.map(({ name }) => name).toSorted(), lost.toSorted(), explain("roles without a node"));
   counts.stranded += lost.length;
   for (const [name, owner] of before) {
     // The other instances keep running where they are.
     if (owner !== `node${node}` || !after.has(name) || core.describeRole(real.state, name).instances.length > 0)
       continue;
     assert.ok(
-      said.get(name)!.includes(after.get(name)!),
-      say(`${name} went to ${after.get(name)}, not ${said.get(name)}`),
+      output.get(name)!.includes(after.get(name)!),
+      explain(`${name} went to ${after.get(name)}, not ${output.get(name)}`),
     );
     counts.moved++;
   }

@@ -14,7 +14,7 @@ const ACROSS = ["10.0.1.1/24", "10.0.2.2/24"];
 
 function started(
   addresses: readonly string[],
-  tells: readonly number[] = addresses.map((_, position) => position + 1),
+  reports: readonly number[] = addresses.map((_, position) => position + 1),
 ): Driver {
   const driver = new Driver(addresses.length);
   driver.state = core.createState({
@@ -27,7 +27,7 @@ function started(
     })),
   });
   driver.view();
-  for (const node of tells)
+  for (const node of reports)
     driver.do({
       verb: "network.discover",
       node: `node${node}`,

@@ -7,8 +7,8 @@ import { Driver } from "./driver.ts";
 /** What a single loss would do, in few lines that are right. */
 
 /** A cluster in which the votes have followed the nodes. */
-function cluster(nodes: number, isOfMachines = true): Driver {
-  const driver = Driver.started(nodes, isOfMachines);
+function cluster(nodes: number, hasHosts = true): Driver {
+  const driver = Driver.started(nodes, hasHosts);
   driver.followVotes();
   return driver;
 }

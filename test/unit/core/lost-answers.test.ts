@@ -31,15 +31,15 @@ function nextView(driver: Driver): void {
 function report(
   driver: Driver,
   effect: string | null,
-  said: { readonly state: "offline" | "failed" | "online"; readonly generation?: number },
+  output: { readonly state: "offline" | "failed" | "online"; readonly generation?: number },
 ): void {
   driver.step({
     kind: "report",
     from: driver.member(1),
     resource: row(driver).id,
-    generation: said.generation ?? generation(driver),
+    generation: output.generation ?? generation(driver),
     effect,
-    state: said.state,
+    state: output.state,
     reason: "",
     processId: null,
   });

@@ -17,15 +17,15 @@ import { Driver, ordersOf } from "./driver.ts";
 
 /** Monitors whose orders all succeed, unless a test answers otherwise. */
 class Cluster extends Driver {
-  #machines = 0;
+  #vms = 0;
 
   constructor() {
     super(3, true);
     this.view();
   }
 
-  machine(name: string, values: PropertyBag = {}, node: string | null = "node1"): void {
-    const Uuid = `00000000-0000-0000-0000-${String(++this.#machines).padStart(12, "0")}`;
+  addVm(name: string, values: PropertyBag = {}, node: string | null = "node1"): void {
+    const Uuid = `00000000-0000-0000-0000-${String(++this.#vms).padStart(12, "0")}`;
     const Disks = [`disk0 source=rbd:vms/${name} slot=8`];
     const privateProperties = { Uuid, MachineType: "pc-q35-7.2", Disks, ...values };
     this.do({ verb: "group.create", name });
@@ -69,14 +69,14 @@ class Cluster extends Driver {
   }
 }
 
-function withMachine(values: PropertyBag = {}): Cluster {
+function withVm(values: PropertyBag = {}): Cluster {
   const cluster = new Cluster();
-  cluster.machine("web", values);
+  cluster.addVm("web", values);
   return cluster;
 }
 
 test("the owner changes in the step that has the source's report, and nothing is stopped before", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   assert.deepEqual(ordersOf(cluster.command({ verb: "group.move", group: "web", node: "node2" })), [
     "2 receive web-vm",
   ]);
@@ -96,7 +96,7 @@ test("the owner changes in the step that has the source's report, and nothing is
 });
 
 test("a migration that fails leaves the guest running, and reports why", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   const result = cluster.sending(cluster.copying(), "failed", "the guest writes faster than the link");
   assert.deepEqual(ordersOf(result), ["2 terminate web-vm"]);
   assert.match(result.events[0]!.text, /keeps running on node1: .* the guest writes faster than the link/);
@@ -110,7 +110,7 @@ test("the source's reason is kept if the target reports first", () => {
     ["the guest writes too fast", " node1 reports: the guest writes too fast."],
     [MIGRATION_CANCELLED, ""],
   ] as const) {
-    const cluster = withMachine();
+    const cluster = withVm();
     const send = cluster.copying();
     const { attempt } = send.migration!;
     const source = new MigrationSource({
@@ -129,7 +129,7 @@ test("the source's reason is kept if the target reports first", () => {
 });
 
 test("a source that finishes after a cancel is taken back only when the target's copy is gone", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   const send = cluster.copying();
   const cancelled = cluster.command({ verb: "operation.cancel", operation: "1" });
   assert.deepEqual(ordersOf(cancelled), ["2 terminate web-vm", "1 cancel web-vm"]);
@@ -144,7 +144,7 @@ test("a source that finishes after a cancel is taken back only when the target's
 
 // Seed 910499: the target alone had the report `sent`, and ran. The others replayed a later cancel without that report.
 test("a paused source is killed if the target was lost after a cancel, but before it confirmed the kill", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   const send = cluster.copying();
   cluster.command({ verb: "operation.cancel", operation: "1" });
   cluster.down(2);
@@ -153,7 +153,7 @@ test("a paused source is killed if the target was lost after a cancel, but befor
 });
 
 test("a paused source is taken back if the target was lost after it confirmed the kill", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   const send = cluster.copying();
   cluster.report(cluster.command({ verb: "operation.cancel", operation: "1" }).effects[0]!);
   cluster.down(2);
@@ -161,7 +161,7 @@ test("a paused source is taken back if the target was lost after it confirmed th
 });
 
 test("a paused source is killed, never resumed, if the target was lost before the abort", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   const send = cluster.copying();
   assert.deepEqual(ordersOf(cluster.down(2)), ["1 cancel web-vm"]);
   assert.deepEqual(ordersOf(cluster.sending(send, "sent")), ["1 terminate web-vm"]);
@@ -169,7 +169,7 @@ test("a paused source is killed, never resumed, if the target was lost before th
 });
 
 test("after the loss of the source, the guest boots only when the paused copy is gone", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   cluster.copying();
   const lost = cluster.down(1);
   assert.deepEqual(ordersOf(lost), ["2 terminate web-vm"]);
@@ -177,7 +177,7 @@ test("after the loss of the source, the guest boots only when the paused copy is
 });
 
 test("a cold start resumes neither side of a migration", () => {
-  const before = withMachine();
+  const before = withVm();
   const { resource, generation, migration } = before.copying();
   const cluster = new Cluster();
   cluster.state = core.loadState(core.durableRows(before.state));
@@ -195,7 +195,7 @@ test("a cold start resumes neither side of a migration", () => {
 });
 
 test("the target gets the settings that the guest runs with, not those of its next start", () => {
-  const cluster = withMachine({ Memory: 512 });
+  const cluster = withVm({ Memory: 512 });
   cluster.do({ verb: "resource.set", resource: "web-vm", privateProperties: { Memory: 2_048 } });
   const { effects } = cluster.command({ verb: "group.move", group: "web", node: "node2" });
   assert.equal(effects[0]!.resource.privateProperties["Memory"], 512);
@@ -204,8 +204,8 @@ test("the target gets the settings that the guest runs with, not those of its ne
 });
 
 test("a drain migrates no more machines at a time than a node may", () => {
-  const cluster = withMachine();
-  for (const name of ["b", "c"]) cluster.machine(name);
+  const cluster = withVm();
+  for (const name of ["b", "c"]) cluster.addVm(name);
   cluster.do({ verb: "cluster.set", properties: { MaximumParallelMigrations: 1 } });
   assert.equal(cluster.command({ verb: "node.pause", node: "node1", drain: true }).effects.length, 1);
   assert.match(cluster.reason(), /waits: node1 is at its MaximumParallelMigrations \(1\)/);
@@ -218,7 +218,7 @@ test("a drain migrates no more machines at a time than a node may", () => {
 });
 
 test("a node that shuts down waits until the source of a migration has exited", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   cluster.command({ verb: "node.shutdown", node: "node1" });
   cluster.report(cluster.orders.shift()!);
   cluster.sending(cluster.orders.shift()!, "sent");
@@ -230,7 +230,7 @@ test("a node that shuts down waits until the source of a migration has exited", 
 
 test("a failed migration fails a drain, but a node that shuts down stops the guest", () => {
   for (const isShutdown of [false, true]) {
-    const cluster = withMachine();
+    const cluster = withVm();
     cluster.command(
       isShutdown ? { verb: "node.shutdown", node: "node1" } : { verb: "node.pause", node: "node1", drain: true },
     );
@@ -242,7 +242,7 @@ test("a failed migration fails a drain, but a node that shuts down stops the gue
 });
 
 test("a machine on storage without a fence is saved to move, and waits for its lost node", () => {
-  const cluster = withMachine({ Disks: ["disk0 source=/mnt/smb/web.raw slot=8"], StateDirectory: "/mnt/smb" });
+  const cluster = withVm({ Disks: ["disk0 source=/mnt/smb/web.raw slot=8"], StateDirectory: "/mnt/smb" });
   cluster.refused({ verb: "group.move", group: "web", migration: "live" }, "MUSTER_MIGRATION_IMPOSSIBLE");
   const { effects, events } = cluster.command({ verb: "group.move", group: "web", node: "node2" });
   assert.match(events.at(-1)!.text, /quick migration.*\/mnt\/smb\/web.raw is on storage that Muster cannot fence/);
@@ -257,7 +257,7 @@ test("a machine on storage without a fence is saved to move, and waits for its l
 });
 
 test("a guest with a shared disk is moved only if it may be shut down", () => {
-  const cluster = withMachine({ Disks: ["data source=iscsi://10.0.0.9/iqn.2024-01.test:a/0 slot=8"] });
+  const cluster = withVm({ Disks: ["data source=iscsi://10.0.0.9/iqn.2024-01.test:a/0 slot=8"] });
   const { outcome } = cluster.refused({ verb: "group.move", group: "web" }, "MUSTER_MIGRATION_IMPOSSIBLE");
   assert.match(outcome!.error!.message, /would lose its reservations on the shared disk 'data'/);
   const { effects } = cluster.command({ verb: "group.move", group: "web", migration: "restart" });
@@ -265,7 +265,7 @@ test("a guest with a shared disk is moved only if it may be shut down", () => {
 });
 
 test("a dry run of a move predicts the target as owner, even during a migration", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   const move = { verb: "group.move", group: "web", node: "node2" } as const;
   const after = (steps: Parameters<typeof rehearse>[1]): string | null =>
     core.describeGroup(rehearse(cluster.state, steps).after, "web").ownerNode;
@@ -275,7 +275,7 @@ test("a dry run of a move predicts the target as owner, even during a migration"
 });
 
 test("a guest that powers itself off sets its role to offline", () => {
-  const cluster = withMachine();
+  const cluster = withVm();
   const { id, generation } = {
     ...core.describeGroup(cluster.state, "web"),
     ...core.describeResource(cluster.state, "web-vm"),
@@ -289,14 +289,14 @@ test("a guest that powers itself off sets its role to offline", () => {
 test("machines are placed by memory, and one that fits nowhere starts when there is space", () => {
   const cluster = new Cluster();
   for (const node of [1, 2, 3]) cluster.load(node, node === 3 ? { memoryMib: 3_072, processors: 2 } : {});
-  cluster.machine("a", { Memory: 6_000 }, null);
-  cluster.machine("b", { Memory: 6_000 }, null);
+  cluster.addVm("a", { Memory: 6_000 }, null);
+  cluster.addVm("b", { Memory: 6_000 }, null);
   assert.deepEqual(["a", "b"].map((name) => cluster.groupState(name)).sort(), ["Online node1", "Online node2"]);
-  cluster.machine("c", { Memory: 4_096 }, null);
+  cluster.addVm("c", { Memory: 4_096 }, null);
   assert.match(cluster.reason("c"), /node3 has 2048 MiB of memory left for guests, and 4096 MiB are needed/);
   cluster.do({ verb: "group.offline", group: "a" });
   assert.match(cluster.groupState("c"), /^Online/);
-  cluster.machine("wide", { Memory: 64, Processors: 3 });
+  cluster.addVm("wide", { Memory: 64, Processors: 3 });
   const { outcome } = cluster.refused(
     { verb: "group.move", group: "wide", node: "node3" },
     "MUSTER_NODE_NOT_AVAILABLE",
@@ -307,9 +307,9 @@ test("machines are placed by memory, and one that fits nowhere starts when there
 test("a machine of higher priority takes the memory of a lower one", () => {
   const cluster = new Cluster();
   for (const node of [1, 2, 3]) cluster.load(node, { memoryMib: node === 1 ? 9_216 : 1_024 });
-  cluster.machine("low", { Memory: 6_000 });
+  cluster.addVm("low", { Memory: 6_000 });
   cluster.do({ verb: "group.set", group: "low", properties: { Priority: 1_000 } });
-  cluster.machine("usual", { Memory: 6_000 }, null);
+  cluster.addVm("usual", { Memory: 6_000 }, null);
   assert.equal(cluster.groupState("usual"), "Online node1");
   assert.equal(cluster.resourceState("low-vm"), "Offline");
 });
@@ -318,7 +318,7 @@ test("the balancer migrates a busy guest off a busy node, once, unless it is exc
   for (const isExcluded of [false, true]) {
     const cluster = new Cluster();
     const names = ["busy", "idle", "steady"];
-    for (const name of names) cluster.machine(name, { Memory: 256 });
+    for (const name of names) cluster.addVm(name, { Memory: 256 });
     cluster.do({ verb: "group.set", group: "steady", properties: { PlacementOptions: 1 } });
     if (isExcluded) cluster.do({ verb: "group.set", group: "busy", properties: { PlacementOptions: 1 } });
     const [busy, idle, steady] = names.map((name) => core.describeResource(cluster.state, `${name}-vm`).id);
@@ -335,7 +335,7 @@ test("the balancer migrates a busy guest off a busy node, once, unless it is exc
 
 test("a machine whose role requires fencing is stopped before it starts on the target", () => {
   const cluster = new Cluster();
-  cluster.machine("web");
+  cluster.addVm("web");
   cluster.do({ verb: "group.set", group: "web", properties: { RequireFencing: 1 } });
   assert.deepEqual(ordersOf(cluster.command({ verb: "group.move", group: "web", node: "node2" })), [
     "1 offline web-vm",
@@ -347,11 +347,11 @@ test("a machine whose role requires fencing is stopped before it starts on the t
 test("a guest leaves a bridge that has a carrier only elsewhere, as soon as a node can take it", () => {
   const cluster = new Cluster();
   const Networks = ["net0 bridge=br0 mac=52:54:00:00:00:01 slot=9", "net1 bridge=own mac=52:54:00:00:00:02 slot=10"];
-  cluster.machine("web", { Networks });
-  const machine = cluster.state.tables.resources.get(core.describeResource(cluster.state, "web-vm").id)!;
+  cluster.addVm("web", { Networks });
+  const vm = cluster.state.tables.resources.get(core.describeResource(cluster.state, "web-vm").id)!;
   const about = { kind: "readiness", checked: cluster.state.readinessDigest } as const;
   const watch = new BridgeWatch(1, { read: () => ({ br0: "noCarrier" }), gatewaysOf: () => [], ask: async () => [] });
-  const problemAt = (nowMs: number) => (watch.check(cluster.state, [machine], nowMs), watch.problems.get(machine.id));
+  const problemAt = (nowMs: number) => (watch.check(cluster.state, [vm], nowMs), watch.problems.get(vm.id));
   assert.deepEqual([problemAt(0), problemAt(60_000)], [undefined, undefined]);
   cluster.step({ ...about, from: cluster.member(2), problems: [], bridges: { br0: "up" } });
   assert.equal(problemAt(61_000), undefined);
@@ -359,7 +359,7 @@ test("a guest leaves a bridge that has a carrier only elsewhere, as soon as a no
   assert.match(text, /'br0' has no port with a carrier/);
 
   for (const node of ["node2", "node3"]) cluster.do({ verb: "node.pause", node });
-  const problems = [{ resource: machine.id, digest: core.readinessDigestOf(machine), text, isCutOff: true } as const];
+  const problems = [{ resource: vm.id, digest: core.readinessDigestOf(vm), text, isCutOff: true } as const];
   assert.deepEqual(ordersOf(cluster.step({ ...about, from: cluster.member(1), problems })), []);
   assert.match(
     JSON.stringify(core.describeHealth(cluster.state, null)),
@@ -371,8 +371,8 @@ test("a guest leaves a bridge that has a carrier only elsewhere, as soon as a no
 
 test("a bridge with a carrier is silent only if a node that has answered through it no longer does", async () => {
   const cluster = new Cluster();
-  cluster.machine("web", { Networks: ["net0 bridge=br0 mac=52:54:00:00:00:01 slot=9"] });
-  const machine = cluster.state.tables.resources.get(core.describeResource(cluster.state, "web-vm").id)!;
+  cluster.addVm("web", { Networks: ["net0 bridge=br0 mac=52:54:00:00:00:01 slot=9"] });
+  const vm = cluster.state.tables.resources.get(core.describeResource(cluster.state, "web-vm").id)!;
   const report = (node: number, br0: UplinkState): unknown =>
     cluster.step({
       kind: "readiness",
@@ -386,10 +386,10 @@ test("a bridge with a carrier is silent only if a node that has answered through
   const watch = new BridgeWatch(1, { read: () => ({ br0: "up" }), gatewaysOf: () => [], ask });
   const after = async (ms: number): Promise<unknown[]> => {
     for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += BRIDGE_CHECK_MS) {
-      watch.check(cluster.state, [machine], nowMs);
+      watch.check(cluster.state, [vm], nowMs);
       await setImmediate();
     }
-    return [watch.uplinks?.["br0"], watch.problems.has(machine.id)];
+    return [watch.uplinks?.["br0"], watch.problems.has(vm.id)];
   };
   report(2, "up");
   assert.deepEqual(await after(60_000), ["up", false], "the bridges may never have been connected");

@@ -11,47 +11,47 @@ import { Dice, Driver } from "./driver.ts";
 
 /** What each node reports: "-" its node is down, "?" nothing yet, "x" no link, else the nodes it hears. */
 const derivations: {
-  readonly says: readonly string[];
+  readonly reports: readonly string[];
   readonly network: NetworkState | "nothing";
   readonly interfaces: readonly NetworkInterfaceState[];
 }[] = [
-  { says: [""], network: "Up", interfaces: ["Up"] },
-  { says: ["x"], network: "Down", interfaces: ["Failed"] },
-  { says: ["-"], network: "Unavailable", interfaces: ["Unavailable"] },
-  { says: ["?"], network: "nothing", interfaces: [] },
-  { says: ["2", "1"], network: "Up", interfaces: ["Up", "Up"] },
-  { says: ["2", "?"], network: "nothing", interfaces: [] },
-  { says: ["", "-"], network: "Up", interfaces: ["Up", "Unavailable"] },
-  { says: ["-", "-"], network: "Unavailable", interfaces: ["Unavailable", "Unavailable"] },
+  { reports: [""], network: "Up", interfaces: ["Up"] },
+  { reports: ["x"], network: "Down", interfaces: ["Failed"] },
+  { reports: ["-"], network: "Unavailable", interfaces: ["Unavailable"] },
+  { reports: ["?"], network: "nothing", interfaces: [] },
+  { reports: ["2", "1"], network: "Up", interfaces: ["Up", "Up"] },
+  { reports: ["2", "?"], network: "nothing", interfaces: [] },
+  { reports: ["", "-"], network: "Up", interfaces: ["Up", "Unavailable"] },
+  { reports: ["-", "-"], network: "Unavailable", interfaces: ["Unavailable", "Unavailable"] },
   // One way is no way.
-  { says: ["2", ""], network: "Down", interfaces: ["Unreachable", "Unreachable"] },
-  { says: ["", ""], network: "Down", interfaces: ["Unreachable", "Unreachable"] },
-  { says: ["", "x"], network: "Partitioned", interfaces: ["Up", "Failed"] },
-  { says: ["x", "x"], network: "Down", interfaces: ["Failed", "Failed"] },
-  { says: ["23", "13", "12"], network: "Up", interfaces: ["Up", "Up", "Up"] },
-  { says: ["2", "1", ""], network: "Partitioned", interfaces: ["Up", "Up", "Failed"] },
-  { says: ["2", "1", "12"], network: "Partitioned", interfaces: ["Up", "Up", "Failed"] },
-  { says: ["3", "3", "12"], network: "Partitioned", interfaces: ["Unreachable", "Unreachable", "Up"] },
-  { says: ["", "", ""], network: "Down", interfaces: ["Unreachable", "Unreachable", "Unreachable"] },
-  { says: ["2", "1", "-"], network: "Up", interfaces: ["Up", "Up", "Unavailable"] },
-  { says: ["x", "x", "-"], network: "Down", interfaces: ["Failed", "Failed", "Unavailable"] },
-  { says: ["2", "1", "x"], network: "Partitioned", interfaces: ["Up", "Up", "Failed"] },
+  { reports: ["2", ""], network: "Down", interfaces: ["Unreachable", "Unreachable"] },
+  { reports: ["", ""], network: "Down", interfaces: ["Unreachable", "Unreachable"] },
+  { reports: ["", "x"], network: "Partitioned", interfaces: ["Up", "Failed"] },
+  { reports: ["x", "x"], network: "Down", interfaces: ["Failed", "Failed"] },
+  { reports: ["23", "13", "12"], network: "Up", interfaces: ["Up", "Up", "Up"] },
+  { reports: ["2", "1", ""], network: "Partitioned", interfaces: ["Up", "Up", "Failed"] },
+  { reports: ["2", "1", "12"], network: "Partitioned", interfaces: ["Up", "Up", "Failed"] },
+  { reports: ["3", "3", "12"], network: "Partitioned", interfaces: ["Unreachable", "Unreachable", "Up"] },
+  { reports: ["", "", ""], network: "Down", interfaces: ["Unreachable", "Unreachable", "Unreachable"] },
+  { reports: ["2", "1", "-"], network: "Up", interfaces: ["Up", "Up", "Unavailable"] },
+  { reports: ["x", "x", "-"], network: "Down", interfaces: ["Failed", "Failed", "Unavailable"] },
+  { reports: ["2", "1", "x"], network: "Partitioned", interfaces: ["Up", "Up", "Failed"] },
   {
-    says: ["2", "1", "4", "3"],
+    reports: ["2", "1", "4", "3"],
     network: "Partitioned",
     interfaces: ["Unreachable", "Unreachable", "Unreachable", "Unreachable"],
   },
   {
-    says: ["24", "13", "24", "13"],
+    reports: ["24", "13", "24", "13"],
     network: "Partitioned",
     interfaces: ["Unreachable", "Unreachable", "Unreachable", "Unreachable"],
   },
 ];
 
-for (const { says, network, interfaces } of derivations) {
-  test(`nodes report ${says.map((text) => `"${text}"`).join(" ")}: ${network}`, () => {
+for (const { reports, network, interfaces } of derivations) {
+  test(`nodes report ${reports.map((text) => `"${text}"`).join(" ")}: ${network}`, () => {
     const derived = deriveNetwork(
-      says.map((text, position) => ({
+      reports.map((text, position) => ({
         id: `i${position}`,
         node: position + 1,
         nodeUp: text !== "-",
@@ -129,17 +129,17 @@ function adapter(
 
 test("a repeated report of a node writes nothing", () => {
   const driver = Driver.started(2);
-  const tell = (): core.StepResult =>
+  const report = (): core.StepResult =>
     driver.command({
       verb: "network.discover",
       node: "node1",
       interfaces: [adapter("eth1", "10.0.1.1/24"), adapter("eth0", "10.0.0.1/24", "FD00:0::1/64"), adapter("eth2")],
     });
   assert.deepEqual(
-    tell().changes.map((change) => change.table),
+    report().changes.map((change) => change.table),
     ["networks", "networks", "networkInterfaces", "networkInterfaces", "requests"],
   );
-  const again = tell();
+  const again = report();
   assert.deepEqual(
     again.changes.map((change) => change.table),
     ["requests"],

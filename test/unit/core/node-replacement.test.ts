@@ -11,7 +11,7 @@ const keyOf = (digit: number): string => String(digit).repeat(64);
 const REPLACE = { verb: "node.replace", node: "node3" } as const;
 const JOIN = { verb: "node.add", name: "node3", addresses: ["10.0.0.9"], machine: keyOf(9) } as const;
 
-function machines(): Driver {
+function hosts(): Driver {
   const driver = Driver.started(3, true);
   for (const node of [1, 2, 3])
     driver.do({ verb: "keys.record", step: { kind: "identify", node, machine: keyOf(node) } });
@@ -36,7 +36,7 @@ function refuses(driver: Driver, command: Command, text: RegExp): void {
 
 /** node1 and node3 have the copies of the disk `data`; only that of `first` is complete. */
 function withCopies(first: "node1:a" | "node3:b") {
-  const driver = machines();
+  const driver = hosts();
   const copies = first === "node1:a" ? [first, "node3:b"] : [first, "node1:a"];
   driver.do({ verb: "disk.create", name: "data", copies, force: true });
   const disk = () => core.replicatedDisks(driver.state)[0]!;
@@ -49,7 +49,7 @@ function withCopies(first: "node1:a" | "node3:b") {
 
 test("the node keeps its id, settings, site and places in lists of owners, at the same or other addresses", () => {
   for (const addresses of [["10.0.0.3"], ["10.0.0.9"]]) {
-    const driver = machines();
+    const driver = hosts();
     driver.do({ verb: "faultdomain.create", name: "west", type: "Site" });
     driver.do({ verb: "node.set", node: "node3", properties: { NodeWeight: 0 }, faultDomain: "west" });
     driver.role("web", { preferred: ["node3", "node1"], possible: ["node3"], online: false });
@@ -72,7 +72,7 @@ test("the node keeps its id, settings, site and places in lists of owners, at th
 });
 
 test("no machine joins before keys that the old one never had are in use, and never the old one", () => {
-  const driver = machines();
+  const driver = hosts();
   driver.do({ verb: "cluster.rotateKeys" });
   driver.down(3);
   driver.do(REPLACE);
@@ -86,9 +86,9 @@ test("no machine joins before keys that the old one never had are in use, and ne
 });
 
 test("a machine that is up, is heard, or may still run its roles is not replaced", () => {
-  const driver = machines();
+  const driver = hosts();
   const check = (command: CommandOf<"node.replace" | "node.add">, isHeard = false): void =>
-    core.refuseLiveMachine(driver.state, command, () => isHeard);
+    core.refuseLiveHost(driver.state, command, () => isHeard);
   assert.throws(() => check(REPLACE), /it is up/);
   // It came back after the command was admitted.
   driver.do(REPLACE);
@@ -104,7 +104,7 @@ test("a machine that is up, is heard, or may still run its roles is not replaced
 });
 
 test("a claim on a disk without a fence is released only when the old host is declared off", () => {
-  const driver = machines();
+  const driver = hosts();
   driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "plain" });
   driver.do({ verb: "group.create", name: "db", preferredOwners: ["node3"] });
   driver.do({ verb: "resource.move", resource: "data", group: "db" });
@@ -123,7 +123,7 @@ test("a claim on a disk without a fence is released only when the old host is de
 });
 
 test("what the old machine may run on hold is not given away", () => {
-  const driver = machines();
+  const driver = hosts();
   driver.do({ verb: "cluster.hold" });
   driver.down(3);
   refuses(driver, REPLACE, /muster cluster release/);

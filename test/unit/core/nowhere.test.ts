@@ -8,8 +8,8 @@ const NO_PROGRAM = "there is no program 'shop'";
 
 /** What each node found; null = nothing against it, "down" = it did not answer. */
 function decide(after: readonly (string | null)[], before: readonly (string | null)[] = []): string | null {
-  const findings = after.flatMap((said, at): [string, ExaminationResult][] =>
-    said === "down" ? [] : [[NODES[at]!, { before: before[at] ?? null, after: said }]],
+  const findings = after.flatMap((output, at): [string, ExaminationResult][] =>
+    output === "down" ? [] : [[NODES[at]!, { before: before[at] ?? null, after: output }]],
   );
   return whyNowhere(NODES, new Map(findings));
 }

@@ -12,7 +12,7 @@ const COPIES = ["node1:a", "node2:b"];
 const PORTALS = [0, 1].map((at) => ({ address: `10.${at}.0.200`, adapter: `eth${at}` }));
 
 /** Nodes with two links. Clients are on eth0. */
-function machines(count: number): Driver {
+function hosts(count: number): Driver {
   const driver = Driver.started(count, true);
   driver.state.failoverWaits = { tokenMs: 500, detectionMs: 1_100, leaseMs: 900, freezeMs: 2_200, permitMs: 7_200 };
   for (const node of driver.up) {
@@ -66,7 +66,7 @@ function setComplete(driver: Driver, complete: readonly string[]): void {
 
 /** Two nodes and a witness. `db` is on node2, on a replicated disk. */
 function replicated(network?: string): Driver {
-  const driver = machines(2);
+  const driver = hosts(2);
   setWitness(driver, "nas:3345");
   addRole(driver, "db", "database");
   driver.do({ verb: "disk.create", name: "data", copies: COPIES, network });
@@ -81,7 +81,7 @@ function replicated(network?: string): Driver {
 
 /** Three nodes. The volume is on node1, on a disk with two paths or on CephFS, and `web` uses it on node2. */
 function shared(cephfs?: string): Driver {
-  const driver = machines(3);
+  const driver = hosts(3);
   if (cephfs === undefined) driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
   driver.do({ verb: "volume.add", ...(cephfs === undefined ? { disk: "data" } : { cephfs, name: "data" }) });
   driver.do({ verb: "group.move", group: "data volume", node: "node1" });
@@ -99,7 +99,7 @@ function shared(cephfs?: string): Driver {
 
 /** Three nodes, and a guest on node1 with a disk on Ceph and a bridge on eth2. */
 function guest(): Driver {
-  const driver = machines(3);
+  const driver = hosts(3);
   const privateProperties = {
     Uuid: "0b5c0b5c-0b5c-0b5c-0b5c-0b5c0b5c0b5c",
     MachineType: "pc-q35-7.2",

@@ -83,22 +83,22 @@ test("a place for all that need one is found whenever there is one", (context) =
     const dice = new Dice(seed);
     const world = worldOf(dice);
     const driver = build(world);
-    const say = (what: string): string =>
+    const explain = (what: string): string =>
       `seed ${seed}: ${what}\n${JSON.stringify([world, [...world.capacity], [...world.sites]])}`;
-    const look = (what: string, before: Places, nodes: readonly string[]): void => {
+    const check = (what: string, before: Places, nodes: readonly string[]): void => {
       const without = world.roles.filter(({ name }) => !before.has(name));
       const after = placesOf(driver);
       for (const role of world.roles) {
         const node = after.get(role.name);
         const others = new Map([...after].filter(([name]) => name !== role.name));
         if (node !== undefined && before.get(role.name) !== node)
-          assert.ok(fits(world, others, role, node), say(`${what}: ${role.name} may not be on ${node}`));
+          assert.ok(fits(world, others, role, node), explain(`${what}: ${role.name} may not be on ${node}`));
       }
       const isPossible = canPlaceAll(world, before, without, nodes);
       const moved = [...before].filter(([name, node]) => after.has(name) && after.get(name) !== node);
       const isUnit = ([name]: readonly [string, string]): boolean =>
         world.rules.some(({ type, groups }) => type.startsWith("Same") && groups.includes(name));
-      assert.ok(moved.length === 0 || (!isPossible && moved.every(isUnit)), say(`${what}: moved ${moved.join()}`));
+      assert.ok(moved.length === 0 || (!isPossible && moved.every(isUnit)), explain(`${what}: moved ${moved.join()}`));
       left += moved.length > 0 ? 1 : 0;
       if (!isPossible) return;
       possible++;
@@ -106,7 +106,7 @@ test("a place for all that need one is found whenever there is one", (context) =
       assert.deepEqual(
         waiting,
         [],
-        say(`${what}: was ${JSON.stringify([...before])}, is ${JSON.stringify([...after])}`),
+        explain(`${what}: was ${JSON.stringify([...before])}, is ${JSON.stringify([...after])}`),
       );
     };
     const all = world.nodes.map((_node, position) => position + 1);
@@ -114,12 +114,12 @@ test("a place for all that need one is found whenever there is one", (context) =
     for (const node of all) driver.up.add(node);
     driver.view();
     driver.settle();
-    look("the cluster started", new Map(), world.nodes);
+    check("the cluster started", new Map(), world.nodes);
     const lost = dice.pick(all);
     const survivors = new Map([...placesOf(driver)].filter(([, node]) => node !== `node${lost}`));
     driver.down(lost);
     driver.settle();
-    look(
+    check(
       `node${lost} was lost`,
       survivors,
       world.nodes.filter((node) => node !== `node${lost}`),
@@ -133,11 +133,11 @@ test("a place for all that need one is found whenever there is one", (context) =
     const places = placesOf(driver);
     const moved = [...still].filter(([name, node]) => places.get(name) !== node).length;
     const what = `${waiting[0]!.name} waited, was ${JSON.stringify([...still])}, is ${JSON.stringify([...places])}`;
-    if (moved === 0) assert.ok(!canPlaceMoving(world, still, waiting, nodes, 3), say(`none was moved: ${what}`));
+    if (moved === 0) assert.ok(!canPlaceMoving(world, still, waiting, nodes, 3), explain(`none was moved: ${what}`));
     else {
       rearranged++;
-      assert.equal(places.size, world.roles.length, say(what));
-      assert.ok(!canPlaceMoving(world, still, waiting, nodes, moved - 1), say(`${moved} moved: ${what}`));
+      assert.equal(places.size, world.roles.length, explain(what));
+      assert.ok(!canPlaceMoving(world, still, waiting, nodes, moved - 1), explain(`${moved} moved: ${what}`));
     }
   }
   assert.ok(possible > worlds / 10);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { contextOf } from "../../../src/core/answers/looking.ts";
+import { contextOf } from "../../../src/core/answers/query-context.ts";
 import * as core from "../../../src/core/index.ts";
 import type { StepResult } from "../../../src/core/index.ts";
 import { violationsOf } from "../../../src/core/placement/affinity.ts";

@@ -185,12 +185,12 @@ test("nothing runs twice, and when the faults stop every role comes to what is w
     }
     for (const resource of core.describeResources(world.state)) {
       if (resource.state !== "Online") continue;
-      const machine = world.machines.find(
+      const host = world.hosts.find(
         (candidate) => candidate.id === core.describeNode(world.state, resource.ownerNode ?? "").id,
       );
-      assert.ok(machine?.runs.has(resource.id), `${resource.name} is said to be online but does not run`);
+      assert.ok(host?.runs.has(resource.id), `${resource.name} is said to be online but does not run`);
     }
-    const running = world.machines.flatMap((machine) => [...machine.runs.keys()]);
+    const running = world.hosts.flatMap((host) => [...host.runs.keys()]);
     const known = new Set(core.describeResources(world.state).map((resource) => resource.id));
     for (const id of running) assert.ok(known.has(id), `${id} still runs although it was deleted`);
   });

@@ -73,14 +73,14 @@ test("the monitor is given the values of the start, and a rebuilt state learns t
   const { id } = recordOf(driver, "app program");
   const item = { resource: id, generation: 1, state: "online", effect: null, processId: 7 } as const;
   const orders: MonitorOrder[] = [];
-  const way = {
+  const options = {
     nowMs: () => 0,
     state: () => driver.state,
     inventory: () => [item],
     isReportingStopped: () => false,
     order: (one: MonitorOrder) => orders.push(one),
   };
-  new MonitorOrders(1, way).followConfiguration(driver.do(newPort));
+  new MonitorOrders(1, options).followConfiguration(driver.do(newPort));
   const update = orders.find((order) => order.kind === "update")!;
   assert.equal(update.resource.privateProperties["Port"], 8080, "the health check goes on asking the old port");
 

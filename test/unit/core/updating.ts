@@ -9,7 +9,7 @@ import { nextScheduledWallMs } from "../../../src/updating/schedule.ts";
 import { Driver } from "./driver.ts";
 
 const SECOND_MS = 1_000;
-const LOOKS_MAX = 20_000;
+const CHECKS_MAX = 20_000;
 
 /** A cluster whose nodes have the real driver of update runs, and machines with one update that needs a reboot. */
 export class Updating {
@@ -62,12 +62,12 @@ export class Updating {
 
   /** Lets the nodes look, a second apart, until the condition holds. */
   until(condition: () => boolean): this {
-    for (let looks = 0; !condition(); looks++) {
-      if (looks > LOOKS_MAX) throw new Error(`it does not come to that: ${JSON.stringify(this.run)}`);
+    for (let checks = 0; !condition(); checks++) {
+      if (checks > CHECKS_MAX) throw new Error(`it does not come to that: ${JSON.stringify(this.run)}`);
       for (const action of this.#later.splice(0)) action();
       if (condition()) break;
       this.driver.wait(SECOND_MS);
-      for (const node of this.driver.up) this.#driverOf(node).look(this.driver.now);
+      for (const node of this.driver.up) this.#driverOf(node).check(this.driver.now);
     }
     return this;
   }

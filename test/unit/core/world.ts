@@ -9,7 +9,7 @@ import { Dice } from "./driver.ts";
  * orders arrive late or are lost with a view, programs fail, nodes die and come back, reports
  * come twice. The log of everything the core was fed is kept.
  */
-interface Machine {
+interface TestHost {
   readonly id: number;
   incarnation: number;
   up: boolean;
@@ -33,7 +33,7 @@ export class World {
   readonly dice: Dice;
   state: ClusterState;
   readonly log: LoggedStep[] = [];
-  readonly machines: Machine[];
+  readonly hosts: TestHost[];
   epoch = 0;
   index = 0;
   now = 0;
@@ -50,7 +50,7 @@ export class World {
     this.onStep = onStep;
     this.names = this.names.slice(0, nodes);
     this.state = core.createState(this.genesis());
-    this.machines = this.names.map((_, position) => ({
+    this.hosts = this.names.map((_, position) => ({
       id: position + 1,
       incarnation: 1,
       up: true,
@@ -120,8 +120,7 @@ export class World {
         (core.nextDeadline(this.state) ?? Number.POSITIVE_INFINITY) > this.now,
         "what was due is due no longer",
       );
-    for (const effect of result.effects)
-      this.machines.find((machine) => machine.id === effect.node)?.orders.push(effect);
+    for (const effect of result.effects) this.hosts.find((host) => host.id === effect.node)?.orders.push(effect);
     this.onStep(this, null, step, result);
     this.checkNothingRunsTwice();
     // The service of the orderer sends what the state asks for; sometimes that is lost.
@@ -132,14 +131,14 @@ export class World {
   view(): void {
     this.epoch += 1;
     this.index = 0;
-    const present = this.machines.filter((machine) => machine.up);
+    const present = this.hosts.filter((host) => host.up);
     // What was on its way in the old view is lost; levels are reported again by the inventory.
-    for (const machine of present) {
-      if (this.dice.chance(50)) machine.orders = [];
-      machine.reports = [];
-      machine.inventoryDue = true;
+    for (const host of present) {
+      if (this.dice.chance(50)) host.orders = [];
+      host.reports = [];
+      host.inventoryDue = true;
     }
-    const first = present[0] as Machine;
+    const first = present[0] as TestHost;
     this.feed({
       kind: "view",
       members: present.map(({ id, incarnation }) => ({ node: id, incarnation })),
@@ -152,48 +151,48 @@ export class World {
     this.now += this.dice.below(this.calm ? 2_000 : 400);
     const due = core.nextDeadline(this.state);
     if (due !== null && due <= this.now) this.feed({ kind: "due" });
-    const present = this.machines.filter((candidate) => candidate.up);
+    const present = this.hosts.filter((candidate) => candidate.up);
     const busy = present.filter(
       (candidate) => candidate.inventoryDue || candidate.orders.length > 0 || candidate.reports.length > 0,
     );
-    const machine = this.dice.pick(busy.length > 0 && this.dice.chance(80) ? busy : present);
+    const host = this.dice.pick(busy.length > 0 && this.dice.chance(80) ? busy : present);
     const luck = this.dice.below(100);
-    if (machine.inventoryDue && (this.calm || luck < 50)) return this.#sendInventory(machine);
-    if (luck < 45) return this.#carryOutOne(machine);
-    if (luck < 85) return this.#deliverOne(machine);
+    if (host.inventoryDue && (this.calm || luck < 50)) return this.#sendInventory(host);
+    if (luck < 45) return this.#carryOutOne(host);
+    if (luck < 85) return this.#deliverOne(host);
     if (this.calm) return;
-    if (luck < 90) return this.#somethingFails(machine);
+    if (luck < 90) return this.#somethingFails(host);
     if (luck < 92) return this.#changeMembers();
     this.#administer();
   }
 
-  #sendInventory(machine: Machine): void {
-    machine.inventoryDue = false;
+  #sendInventory(host: TestHost): void {
+    host.inventoryDue = false;
     // Reports in flight add nothing to this.
-    machine.reports = [];
+    host.reports = [];
     this.feed({
       kind: "inventory",
-      from: { node: machine.id, incarnation: machine.incarnation },
-      resources: [...machine.runs.values()],
+      from: { node: host.id, incarnation: host.incarnation },
+      resources: [...host.runs.values()],
     });
   }
 
-  #carryOutOne(machine: Machine): void {
-    const effect = machine.orders.shift();
+  #carryOutOne(host: TestHost): void {
+    const effect = host.orders.shift();
     if (effect === undefined) return;
-    const done = machine.done.get(effect.id);
+    const done = host.done.get(effect.id);
     if (done !== undefined) {
       // The order was already carried out, so report the current state.
-      const ended = done.state === "online" && !machine.runs.has(effect.resource.id);
-      machine.reports.push(ended ? { ...done, state: "failed", reason: "it died", processId: null } : done);
+      const ended = done.state === "online" && !host.runs.has(effect.resource.id);
+      host.reports.push(ended ? { ...done, state: "failed", reason: "it died", processId: null } : done);
       return;
     }
     const id = effect.resource.id;
-    const had = machine.runs.get(id);
+    const had = host.runs.get(id);
     const answer = (state: ReportInput["state"], generation: number, processId: number | null): void => {
       const report: ReportInput = {
         kind: "report",
-        from: { node: machine.id, incarnation: machine.incarnation },
+        from: { node: host.id, incarnation: host.incarnation },
         resource: id,
         generation,
         effect: effect.id,
@@ -201,8 +200,8 @@ export class World {
         reason: state === "failed" ? "it broke" : "",
         processId,
       };
-      machine.done.set(effect.id, report);
-      machine.reports.push(report);
+      host.done.set(effect.id, report);
+      host.reports.push(report);
     };
     if (effect.action === "online") {
       assert.ok(
@@ -210,10 +209,10 @@ export class World {
         `${effect.resource.name} is started over an older copy`,
       );
       if (!this.calm && this.dice.chance(15)) {
-        machine.runs.delete(id);
+        host.runs.delete(id);
         return answer("failed", effect.generation, null);
       }
-      machine.runs.set(id, {
+      host.runs.set(id, {
         resource: id,
         generation: effect.generation,
         state: "online",
@@ -223,27 +222,27 @@ export class World {
       return answer("online", effect.generation, this.now);
     }
     if (had !== undefined && had.generation > effect.generation) return answer("offline", effect.generation, null);
-    machine.runs.delete(id);
+    host.runs.delete(id);
     answer("offline", effect.generation, null);
   }
 
-  #deliverOne(machine: Machine): void {
-    const report = machine.reports.shift();
+  #deliverOne(host: TestHost): void {
+    const report = host.reports.shift();
     // FIFO per sender: nothing overtakes the inventory of a view.
     if (report === undefined) return;
-    if (machine.inventoryDue) return this.#sendInventory(machine);
+    if (host.inventoryDue) return this.#sendInventory(host);
     this.feed(report);
     // Sent again before it was seen; whatever else happens may come in between.
-    if (!this.calm && this.dice.chance(15)) machine.reports.unshift(report);
+    if (!this.calm && this.dice.chance(15)) host.reports.unshift(report);
   }
 
-  #somethingFails(machine: Machine): void {
-    const item = this.dice.pick([...machine.runs.values(), null]);
+  #somethingFails(host: TestHost): void {
+    const item = this.dice.pick([...host.runs.values(), null]);
     if (item === null) return;
-    machine.runs.delete(item.resource);
-    machine.reports.push({
+    host.runs.delete(item.resource);
+    host.reports.push({
       kind: "report",
-      from: { node: machine.id, incarnation: machine.incarnation },
+      from: { node: host.id, incarnation: host.incarnation },
       resource: item.resource,
       generation: item.generation,
       effect: null,
@@ -254,41 +253,41 @@ export class World {
   }
 
   #changeMembers(): void {
-    const machine = this.dice.pick(this.machines);
-    const ups = this.machines.filter((candidate) => candidate.up).length;
+    const host = this.dice.pick(this.hosts);
+    const ups = this.hosts.filter((candidate) => candidate.up).length;
     if (this.forgets && this.dice.chance(10)) return this.#forget();
-    if (machine.up && this.dice.chance(40)) return this.view();
-    if (machine.up && ups === 1) return;
-    machine.up = !machine.up || this.dice.chance(20);
-    machine.incarnation += 1;
-    machine.runs.clear();
-    machine.orders = [];
-    machine.done = new Map();
-    machine.reports = [];
-    machine.inventoryDue = false;
+    if (host.up && this.dice.chance(40)) return this.view();
+    if (host.up && ups === 1) return;
+    host.up = !host.up || this.dice.chance(20);
+    host.incarnation += 1;
+    host.runs.clear();
+    host.orders = [];
+    host.done = new Map();
+    host.reports = [];
+    host.inventoryDue = false;
     this.view();
   }
 
   /** A cold start while everything keeps running: the inventories are all that is known. */
   #forget(): void {
     this.state = core.loadState(core.durableRows(this.state));
-    for (const machine of this.machines) {
-      machine.orders = [];
-      machine.reports = [];
+    for (const host of this.hosts) {
+      host.orders = [];
+      host.reports = [];
     }
     this.view();
-    for (const machine of this.machines.filter((candidate) => candidate.up).sort(() => this.dice.below(3) - 1))
-      this.#sendInventory(machine);
+    for (const host of this.hosts.filter((candidate) => candidate.up).sort(() => this.dice.below(3) - 1))
+      this.#sendInventory(host);
   }
 
   command(command: Command): StepResult {
-    const machine = this.machines.find((candidate) => candidate.up) as Machine;
-    const key = `${machine.id}.${machine.incarnation}`;
+    const host = this.hosts.find((candidate) => candidate.up) as TestHost;
+    const key = `${host.id}.${host.incarnation}`;
     const number = (this.#numbers.get(key) ?? 0) + (this.calm || this.dice.chance(95) ? 1 : 0);
     this.#numbers.set(key, number);
     return this.feed({
       kind: "command",
-      requestId: { node: machine.id, incarnation: machine.incarnation, number },
+      requestId: { node: host.id, incarnation: host.incarnation, number },
       command,
     });
   }
@@ -355,11 +354,11 @@ export class World {
 
   /** No more faults: all nodes are up, everything works, and time passes. */
   calmDown(turns: number): void {
-    for (const machine of this.machines) {
-      if (machine.up) continue;
-      machine.up = true;
-      machine.incarnation += 1;
-      machine.done = new Map();
+    for (const host of this.hosts) {
+      if (host.up) continue;
+      host.up = true;
+      host.incarnation += 1;
+      host.done = new Map();
     }
     this.view();
     for (const node of this.names) this.command({ verb: "node.resume", node });
@@ -370,15 +369,15 @@ export class World {
   /** The one thing all of this is for. */
   checkNothingRunsTwice(): void {
     const seen = new Map<string, number>();
-    for (const machine of this.machines) {
-      for (const id of machine.runs.keys()) {
+    for (const host of this.hosts) {
+      for (const id of host.runs.keys()) {
         const other = seen.get(id);
-        assert.equal(other, undefined, `${id} runs on nodes ${other} and ${machine.id}`);
-        seen.set(id, machine.id);
+        assert.equal(other, undefined, `${id} runs on nodes ${other} and ${host.id}`);
+        seen.set(id, host.id);
       }
       // r1.5 and r1.5.2 are the same program in two instances of a role.
-      const originals = [...machine.runs.keys()].map((id) => id.split(".").slice(0, 2).join("."));
-      assert.equal(new Set(originals).size, originals.length, `two instances run on node ${machine.id}: ${originals}`);
+      const originals = [...host.runs.keys()].map((id) => id.split(".").slice(0, 2).join("."));
+      assert.equal(new Set(originals).size, originals.length, `two instances run on node ${host.id}: ${originals}`);
     }
   }
 }

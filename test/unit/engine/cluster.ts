@@ -69,7 +69,7 @@ export class TestMember {
     }
   }
 
-  tell(command: Record<string, unknown>): void {
+  send(command: Record<string, unknown>): void {
     this.process.stdin?.write(`${JSON.stringify(command)}\n`);
   }
 

@@ -95,12 +95,12 @@ test("20 MiB are fetched while multicasts continue", async (t) => {
     const [one, two] = members;
     assert.ok(one !== undefined && two !== undefined);
     const memberships = two.events.filter((event) => event.event === "members").length;
-    one.tell({ do: "chatter", everyMs: 2, burst: 5 });
+    one.send({ do: "chatter", everyMs: 2, burst: 5 });
     const gaps: number[] = [];
     const fetchMs: number[] = [];
     for (let trial = 0; trial < 3; trial++) {
       const mark = two.events.length;
-      two.tell({ do: "fetch", from: one.self, request: "big" });
+      two.send({ do: "fetch", from: one.self, request: "big" });
       const fetched = await two.event(
         (event) => event.event === "fetched" || event.event === "fetchFailed",
         mark,

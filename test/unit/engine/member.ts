@@ -13,11 +13,11 @@ const { key, ...rest } = JSON.parse(settings) as Omit<LocalEngineOptions, "key">
 const engine = createLocalEngine({
   ...rest,
   key: Buffer.from(key, "hex"),
-  onNotice: (text) => tell({ event: "notice", text }),
+  onNotice: (text) => send({ event: "notice", text }),
 });
 const fetchReply = Buffer.alloc(20 * 1024 * 1024, "muster ");
 
-function tell(event: Record<string, unknown>): void {
+function send(event: Record<string, unknown>): void {
   process.stdout.write(`${JSON.stringify({ at: Number(process.hrtime.bigint()) / 1e6, ...event })}\n`);
 }
 
@@ -43,9 +43,9 @@ const commands: Record<string, (command: Record<string, unknown>) => void> = {
   oversize: ({ bytes }) => {
     try {
       engine.multicast(Buffer.alloc(Number(bytes)));
-      tell({ event: "sent" });
+      send({ event: "sent" });
     } catch (error) {
-      tell({ event: "refused", ...describe(error) });
+      send({ event: "refused", ...describe(error) });
     }
   },
   quiet: ({ quiet }) => {
@@ -56,7 +56,7 @@ const commands: Record<string, (command: Record<string, unknown>) => void> = {
     flood = { left: Number(count), payload: Buffer.alloc(Number(bytes), "x") };
     for (let n = 0; n < Number(window) && flood.left > 0; n++, flood.left--) engine.multicast(flood.payload);
   },
-  count: () => tell({ event: "count", seen, order }),
+  count: () => send({ event: "count", seen, order }),
   /** Reports when so many messages have been seen since `quiet`. */
   expect: ({ count }) => (expected = Number(count)),
   /** From now on, whenever there is a membership, messages that name their sender and have no gap. */
@@ -72,18 +72,18 @@ const commands: Record<string, (command: Record<string, unknown>) => void> = {
       .fetch(from as { node: number; incarnation: number }, Buffer.from(String(request)), Number(timeoutMs ?? 5_000))
       .then(
         (reply) =>
-          tell({
+          send({
             event: "fetched",
             bytes: reply.length,
             tail: Buffer.from(reply.subarray(-16)).toString(),
             tookMs: performance.now() - startedAt,
           }),
-        (error: unknown) => tell({ event: "fetchFailed", ...describe(error) }),
+        (error: unknown) => send({ event: "fetchFailed", ...describe(error) }),
       );
   },
   stop: () => {
     void engine.stop().then(() => {
-      tell({ event: "stopped" });
+      send({ event: "stopped" });
       process.exitCode = 0;
       lines.close();
     });
@@ -102,7 +102,7 @@ try {
   await engine.start({
     onMembers: (members) => {
       isMember = true;
-      tell({ event: "members", members });
+      send({ event: "members", members });
     },
     onMessage: (from, payload) => {
       seen++;
@@ -111,8 +111,8 @@ try {
         flood.left--;
         engine.multicast(flood.payload);
       }
-      if (seen === expected) tell({ event: "reached", seen, order });
-      if (!isQuiet) tell({ event: "message", from, text: Buffer.from(payload).toString() });
+      if (seen === expected) send({ event: "reached", seen, order });
+      if (!isQuiet) send({ event: "message", from, text: Buffer.from(payload).toString() });
     },
     onFetch: (from, request) => {
       const text = Buffer.from(request).toString();
@@ -121,10 +121,10 @@ try {
       if (text === "never") return new Promise(() => {});
       return Promise.resolve(Buffer.from(`node ${engine.self.node} to node ${from.node}: ${text}`));
     },
-    onLost: (reason) => tell({ event: "lost", reason }),
+    onLost: (reason) => send({ event: "lost", reason }),
   });
-  tell({ event: "started" });
+  send({ event: "started" });
 } catch (error) {
-  tell({ event: "notStarted", ...describe(error) });
+  send({ event: "notStarted", ...describe(error) });
   process.exit(3);
 }

@@ -201,7 +201,7 @@ test("stop of a member and of the sequencer: the others see it at once and nothi
     const [one, two, three] = await cluster.form(3);
     assert.ok(one !== undefined && two !== undefined && three !== undefined);
     let at = clock();
-    three.tell({ do: "stop" });
+    three.send({ do: "stop" });
     for (const member of [one, two])
       assert.ok((await member.membership([1, 2])).at - at < 10_000, "not by the silence");
     assert.equal(await three.exited, 0);
@@ -212,10 +212,10 @@ test("stop of a member and of the sequencer: the others see it at once and nothi
 
     const mark = two.events.length;
     at = clock();
-    one.tell({ do: "stop" });
+    one.send({ do: "stop" });
     assert.ok((await two.membership([2], mark)).at - at < 10_000, "not by the silence");
     assert.equal(await one.exited, 0);
-    two.tell({ do: "stop" });
+    two.send({ do: "stop" });
     await two.event((event) => event.event === "stopped");
     assert.deepEqual(cluster.sockets(), []);
     assert.equal(await two.exited, 0);

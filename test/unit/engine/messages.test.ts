@@ -19,7 +19,7 @@ test("all see all messages in one order, each sender's as it sent them, its own 
   try {
     const members = await cluster.form(3);
     for (let n = 1; n <= 200; n++)
-      for (const member of members) member.tell({ do: "multicast", text: `${member.self.node}:${n}` });
+      for (const member of members) member.send({ do: "multicast", text: `${member.self.node}:${n}` });
     const seen = await Promise.all(
       members.map(async (member) => {
         const isMessage = (event: { event: string }): boolean => event.event === "message";
@@ -52,12 +52,12 @@ test("throughput of three processes that all send", async (t) => {
       const total = each * members.length;
       const marks = members.map((member) => member.events.length);
       for (const member of members) {
-        member.tell({ do: "quiet", quiet: true });
-        member.tell({ do: "expect", count: total });
+        member.send({ do: "quiet", quiet: true });
+        member.send({ do: "expect", count: total });
       }
       await new Promise((resolve) => setTimeout(resolve, 50));
       const startedAt = clock();
-      for (const member of members) member.tell({ do: "flood", count: each, bytes, window: 200 });
+      for (const member of members) member.send({ do: "flood", count: each, bytes, window: 200 });
       const reached = await Promise.all(
         members.map((member, position) => member.event((event) => event.event === "reached", marks[position], 60_000)),
       );
@@ -80,11 +80,11 @@ test("time from a multicast to its own delivery, one at a time", async (t) => {
     ] as const) {
       assert.ok(member !== undefined);
       const mark = member.events.length;
-      member.tell({ do: "quiet", quiet: true });
-      member.tell({ do: "expect", count: 2_000 });
+      member.send({ do: "quiet", quiet: true });
+      member.send({ do: "expect", count: 2_000 });
       await new Promise((resolve) => setTimeout(resolve, 50));
       const startedAt = clock();
-      member.tell({ do: "flood", count: 2_000, bytes: 200, window: 1 });
+      member.send({ do: "flood", count: 2_000, bytes: 200, window: 1 });
       const reached = await member.event((event) => event.event === "reached", mark);
       t.diagnostic(`${what}: ${(((reached.at - startedAt) / 2_000) * 1_000).toFixed(0)} µs on average`);
     }

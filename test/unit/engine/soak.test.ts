@@ -116,7 +116,7 @@ test("random kills, stops and restarts under load", async (t) => {
     const nodes = [1, 2, 3, 4];
     const start = (node: number): TestMember => {
       const member = cluster.add(node);
-      member.tell({ do: "chatter", everyMs: 3, burst: 2 });
+      member.send({ do: "chatter", everyMs: 3, burst: 2 });
       return member;
     };
     const running = new Map(nodes.map((node) => [node, start(node)]));
@@ -142,7 +142,7 @@ test("random kills, stops and restarts under load", async (t) => {
       }
       if (dice < 0.5) {
         deeds.leave++;
-        member.tell({ do: "stop" });
+        member.send({ do: "stop" });
       } else {
         deeds.kill++;
         member.signal("SIGKILL");

@@ -47,7 +47,7 @@ class Remembering extends Driver {
   }
 }
 
-function play(driver: Remembering): void {
+function run(driver: Remembering): void {
   driver.view();
   driver.role("web", { preferred: ["node1"] });
   driver.role("mail");
@@ -133,7 +133,7 @@ describe("history", () => {
       await store.open();
       const driver = new Remembering();
       driver.recorder = new HistoryRecorder(store);
-      play(driver);
+      run(driver);
       for (const { wallTimeMs, snapshot } of driver.past) {
         const from = await store.replayable(wallTimeMs);
         assert.ok(from !== null, `nothing is known of ${wallTimeMs}`);
@@ -154,7 +154,7 @@ describe("history", () => {
       await store.open();
       const driver = new Remembering();
       driver.recorder = new HistoryRecorder(store);
-      play(driver);
+      run(driver);
       // Fetched from another node: the entries between are unknown here.
       const elsewhere: ClusterState = core.restore(core.snapshot(driver.state));
       driver.recorder = null;
@@ -182,7 +182,7 @@ describe("history", () => {
       await store.open();
       const driver = new Remembering();
       driver.recorder = new HistoryRecorder(store);
-      play(driver);
+      run(driver);
       const all = await store.list({ sinceMs: null, untilMs: null, about: null, limit: 1_000 });
       const ofMail = await store.list({ sinceMs: null, untilMs: null, about: "mail", limit: 1_000 });
       assert.equal(all.length, driver.past.length);
@@ -285,7 +285,7 @@ describe("history", () => {
       await store.open();
       const driver = new Remembering();
       driver.recorder = new HistoryRecorder(store);
-      play(driver);
+      run(driver);
       assert.equal(problems.length, 1);
       await assert.rejects(
         store.list({ sinceMs: null, untilMs: null, about: null, limit: 1 }),

@@ -4,7 +4,7 @@ import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { describeVolumes } from "../../../src/core/index.ts";
-import type { MachineOrder, MachineSnapshot } from "../../../src/model/machine-requests.ts";
+import type { VmOrder, VmSnapshot } from "../../../src/model/vm-requests.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { confirmChanges } from "../api/servers.ts";
 import { capturePrinted } from "../cli/in-process.ts";
@@ -38,12 +38,12 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
     if (order.action !== "inspect" && !order.dryRun) calls.push(`${order.action} ${order.id} on ${node}`);
     return { problem: null, warnings: [], disk: { ...EMPTY, drivers: ["rbd"], id: order.id, device: "" } };
   };
-  const snapshots: MachineSnapshot[] = [];
+  const snapshots: VmSnapshot[] = [];
   const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
   const results: Readonly<Record<string, unknown>> = { support, snapshots, leaveLibvirt: [] };
   answers.machineQuery = (_node, { name }) => ({ result: results[name] ?? null }) as never;
   answers.machineChange = (node, { name, order }) => {
-    const { dryRun, action, name: snapshot } = order as MachineOrder<"snapshot"> & { readonly dryRun?: boolean };
+    const { dryRun, action, name: snapshot } = order as VmOrder<"snapshot"> & { readonly dryRun?: boolean };
     if (dryRun !== true) calls.push(`${action ?? name} on ${node}`);
     if (action === "create") snapshots.push({ name: snapshot, atMs: 0, disks: ["disk0"] });
     return { result: null };
@@ -96,9 +96,9 @@ export function openSite() {
     summary: (): string =>
       [facade.durable(), ...describeVolumes(facade.state()).map(({ coordinator }) => coordinator), ...calls].join("\n"),
     /** @returns what it prints @throws MusterError */
-    muster(words: readonly string[]): Promise<string> {
+    muster(args: readonly string[]): Promise<string> {
       Object.assign(process.env, { MUSTER_CONNECT: url, MUSTER_TOKEN: TOKEN });
-      return capturePrinted(() => run(words, createProgram));
+      return capturePrinted(() => run(args, createProgram));
     },
   };
 }

@@ -130,7 +130,7 @@ test("two that own nothing and tick out of turn find together, whatever lies bet
       return { pace, armedMs };
     });
     let messages = 0;
-    const say = (from: number, isTick: boolean, nowMs: number): void => {
+    const send = (from: number, isTick: boolean, nowMs: number): void => {
       const [own, other] = [nodes[from]!, nodes[1 - from]!];
       messages++;
       own.pace.sent(nowMs);
@@ -138,12 +138,12 @@ test("two that own nothing and tick out of turn find together, whatever lies bet
       if (!isTick) return;
       own.pace.armed((own.armedMs = nowMs));
       const answer = other.pace.answer(nowMs, tickMs);
-      if (answer !== "nothing") say(1 - from, answer === "tick", nowMs);
+      if (answer !== "nothing") send(1 - from, answer === "tick", nowMs);
     };
     for (let nowMs = apartMs + 1; nowMs < endMs; nowMs++)
       for (const [from, { pace, armedMs }] of nodes.entries())
         if (nowMs > armedMs && (nowMs - armedMs) % pace.beatMs(tickMs) === 0 && pace.isDue(nowMs, tickMs))
-          say(from, true, nowMs);
+          send(from, true, nowMs);
     assert.ok(messages <= endMs / tickMs, `${apartMs} ms apart: ${messages} messages`);
   }
 });

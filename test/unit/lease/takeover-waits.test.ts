@@ -158,11 +158,11 @@ test("RELEASED cancels the takeover wait of that incarnation and of those before
 
 test("an incarnation that serves is waited for, even when one with a higher number is known to have stopped", () => {
   const bench = new Bench();
-  const deliver = (epoch: number, life: number): void =>
+  const deliver = (epoch: number, instance: number): void =>
     void bench.run(
       bench.ledger.activeDelivered({
         epoch,
-        members: members(1, 2, 3).map((one) => (one.node === 3 ? { ...one, incarnation: life } : one)),
+        members: members(1, 2, 3).map((one) => (one.node === 3 ? { ...one, incarnation: instance } : one)),
         claim: null,
         weights: [weights(1, [1, 1, 1])],
         holds: [],

@@ -53,8 +53,8 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
       if (!numbers.includes(number)) continue;
       const peers = [1, 2, 3]
         .filter((other) => other !== number)
-        .map((other) => ({ address: lab.machine(other).address, port: PORT }));
-      const channel = { kind: "udp", address: lab.machine(number).address, port: PORT, peers };
+        .map((other) => ({ address: lab.host(other).address, port: PORT }));
+      const channel = { kind: "udp", address: lab.host(number).address, port: PORT, peers };
       await node.ask(
         "start",
         {
@@ -73,7 +73,7 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
 
   /** The address of clients leads to machine 1. */
   async function serveOnFirst(): Promise<void> {
-    lab.on(4, ["ip", "route", "replace", `${ADDRESS}/32`, "via", lab.machine(1).address]);
+    lab.on(4, ["ip", "route", "replace", `${ADDRESS}/32`, "via", lab.host(1).address]);
     await nodes[0]!.ask("listen", ADDRESS, 80);
     await nodes[0]!.ask("own", [ADDRESS]);
   }
@@ -239,8 +239,8 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     for (const node of nodes) await node.ask("active", view);
     await until("the gate to open", () => isOpen(1));
     const script =
-      `const s = require("dgram").createSocket("udp4"); s.bind(${PORT + 1}, "${lab.machine(2).address}"); const ` +
-      `to = (b) => s.send(b, ${PORT}, "${lab.machine(1).address}"); to(Buffer.alloc(10)); to(Buffer.alloc(2000, ` +
+      `const s = require("dgram").createSocket("udp4"); s.bind(${PORT + 1}, "${lab.host(2).address}"); const ` +
+      `to = (b) => s.send(b, ${PORT}, "${lab.host(1).address}"); to(Buffer.alloc(10)); to(Buffer.alloc(2000, ` +
       "7)); setTimeout(() => s.close(), 100)";
     lab.on(2, [process.execPath, "-e", script]);
     assert.equal((await status(1)).figures.foreign, 0, "from an address that is no peer's");

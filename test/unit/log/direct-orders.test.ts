@@ -8,7 +8,7 @@ const SEEDS = 40;
 const STEPS = 1_500;
 const CALM_ROUNDS = 150;
 /** So much may be on its way before nothing new is asked for. */
-const ON_THE_WAY_MAX = 200;
+const IN_FLIGHT_MAX = 200;
 
 interface Datagram {
   readonly from: number;
@@ -51,7 +51,7 @@ class DisorderedCluster {
     if (kind < 0.45) this.#deliver();
     else if (kind < 0.75) this.#deliverDatagram();
     else if (kind < 0.9) this.cluster.at(random.pick(this.ids)).sync();
-    else if (asks && this.#datagrams.length + this.#groupLength() < ON_THE_WAY_MAX) this.#ask(random.pick(this.ids));
+    else if (asks && this.#datagrams.length + this.#groupLength() < IN_FLIGHT_MAX) this.#ask(random.pick(this.ids));
     this.#collect();
   }
 
@@ -80,10 +80,10 @@ class DisorderedCluster {
   }
 
   #deliver(): void {
-    const ways = [...this.#group].filter(([, messages]) => messages.length > 0);
-    if (ways.length === 0) return;
-    const [way, messages] = this.#random.pick(ways);
-    const [from, to] = way.split(">").map(Number) as [number, number];
+    const channels = [...this.#group].filter(([, messages]) => messages.length > 0);
+    if (channels.length === 0) return;
+    const [channel, messages] = this.#random.pick(channels);
+    const [from, to] = channel.split(">").map(Number) as [number, number];
     this.cluster.at(to).step({ kind: "message", from: this.cluster.at(from).self, message: messages.shift()! });
   }
 
@@ -100,10 +100,10 @@ class DisorderedCluster {
       const sent = node.take();
       const datagrams = node.datagrams.splice(0);
       for (const to of this.ids) {
-        const way = `${from}>${to}`;
-        this.#group.set(way, [...(this.#group.get(way) ?? []), ...sent]);
+        const channel = `${from}>${to}`;
+        this.#group.set(channel, [...(this.#group.get(channel) ?? []), ...sent]);
         for (const message of datagrams) {
-          if (from !== to && (this.#closed.has(way) || this.#random.chance(this.#loss))) continue;
+          if (from !== to && (this.#closed.has(channel) || this.#random.chance(this.#loss))) continue;
           this.#datagrams.push({ from, to, message });
           if (this.#random.chance(0.05)) this.#datagrams.push({ from, to, message });
         }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readBag, readProperties } from "../../../src/model/commands/property-words.ts";
-import { typedLine } from "../../../src/model/commands/words.ts";
+import { readBag, readProperties } from "../../../src/model/commands/property-syntax.ts";
+import { typedLine } from "../../../src/model/commands/syntax.ts";
 import { commonProperties, validateProperties } from "../../../src/model/properties.ts";
 import { readList, withWholeLists, writeList } from "../../../src/model/property-lists.ts";
 import { writeValue } from "../../../src/model/property-text.ts";
@@ -9,7 +9,7 @@ import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { hideSecrets } from "../../../src/model/secrets.ts";
 
 const program = builtInResourceTypes.find(({ name }) => name === "Generic Application")!.privateProperties;
-const read = (...words: string[]) => readProperties(words, program, "a program");
+const read = (...args: string[]) => readProperties(args, program, "a program");
 
 test("a duration needs a unit, except 0", () => {
   assert.throws(() => read("StopTimeout=30"), /StopTimeout: 30 needs a unit.*as 30ms/);
@@ -57,7 +57,7 @@ test("items of a list may contain commas and backslashes", () => {
 });
 
 test("+= and -= change single items, and secrets among them are recognized", () => {
-  const after = (...words: string[]) => withWholeLists(program, { Environment: ["A=1", "B=2"] }, read(...words));
+  const after = (...args: string[]) => withWholeLists(program, { Environment: ["A=1", "B=2"] }, read(...args));
   assert.deepEqual(after("Environment+=C=3", "Environment+=A=9"), { Environment: ["A=9", "B=2", "C=3"] });
   assert.deepEqual(after("Environment-=A", "Environment-=B=2"), { Environment: [] });
   assert.throws(() => after("Environment-=C"), /'C' is not in the list/);

@@ -46,19 +46,19 @@ describe("lines with a time", () => {
   });
 
   test("a program's own times are its text, wherever its output is cut", () => {
-    const said = "started\n2026-05-04T01:00:00.000Z INFO ready\n2026-05-04T01:00:01.000Z INFO ok\n";
-    for (let cut = 0; cut <= said.length; cut++) {
-      const [first, second] = [said.slice(0, cut), said.slice(cut)].map((text) => Buffer.from(text));
-      const startsLine = cut === 0 || said[cut - 1] === "\n";
+    const output = "started\n2026-05-04T01:00:00.000Z INFO ready\n2026-05-04T01:00:01.000Z INFO ok\n";
+    for (let cut = 0; cut <= output.length; cut++) {
+      const [first, second] = [output.slice(0, cut), output.slice(cut)].map((text) => Buffer.from(text));
+      const startsLine = cut === 0 || output[cut - 1] === "\n";
       const file = Buffer.concat([stamped(first!, true, "n1", AT), stamped(second!, startsLine, "n1", AT)]).toString();
-      assert.equal(textOf(file), said, `cut at ${cut}`);
+      assert.equal(textOf(file), output, `cut at ${cut}`);
       assert.ok(parseLines(file, before).every(({ atMs, node }) => atMs === AT && node === "n1"));
     }
   });
 
   test("a program cannot write a line in the old format to choose its time and node", () => {
-    const said = "one\n[muster 2026-99-99T00:00:00.000Z n9] two\n[muster 2020-01-01T00:00:00.000Z n9] three\n";
-    const lines = parseLines(stamped(Buffer.from(said), true, "n1", AT).toString(), before);
+    const output = "one\n[muster 2026-99-99T00:00:00.000Z n9] two\n[muster 2020-01-01T00:00:00.000Z n9] three\n";
+    const lines = parseLines(stamped(Buffer.from(output), true, "n1", AT).toString(), before);
     assert.deepEqual(new Set(lines.map(({ atMs, node }) => `${atMs} ${node}`)), new Set([`${AT} n1`]));
   });
 
@@ -80,7 +80,7 @@ describe("the output file of a role", () => {
   after(() => rmSync(directory, { recursive: true, force: true }));
 
   /** As a role's process would: through a descriptor it inherited. */
-  const say = (output: RoleOutput, text: string): void => void writeSync(output.descriptorFor(null), text);
+  const report = (output: RoleOutput, text: string): void => void writeSync(output.descriptorFor(null), text);
   const written = (output: RoleOutput): string => textOf(readFileSync(output.path, "utf8"));
 
   test("lines of ours are marked, in their order, and are never the last line of the role", async () => {
@@ -89,7 +89,7 @@ describe("the output file of a role", () => {
     assert.equal(output.lastLine(), null);
     output.log("two\nlines");
     assert.equal(output.lastLine(), null);
-    say(output, "first\n\u001b[31mred\u001b[0m\tend \n\n");
+    report(output, "first\n\u001b[31mred\u001b[0m\tend \n\n");
     output.log("after");
     assert.equal(output.lastLine(), "red end");
     await output.close();
@@ -124,7 +124,7 @@ describe("the output file of a role", () => {
     const line = (number: number): string => `line ${String(number).padStart(6, "0")}\n`;
     let number = 0;
     for (let round = 0; round < 60; round++) {
-      for (let index = 0; index < 100; index++) say(output, line(number++));
+      for (let index = 0; index < 100; index++) report(output, line(number++));
       const last = line(number - 1);
       await until(
         "the lines",

@@ -28,7 +28,7 @@ const RESOURCE: ResourceRecord = {
 describe("a resource that is slow to stop", () => {
   let directory: string;
   let copies: number;
-  let said: {
+  let output: {
     readonly state: string;
     readonly effect: string | null;
     readonly copies: number;
@@ -40,7 +40,7 @@ describe("a resource that is slow to stop", () => {
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), "muster-runner-"));
     for (const name of ["locks", "output"]) mkdirSync(join(directory, name));
-    [copies, said, warnings] = [0, [], []];
+    [copies, output, warnings] = [0, [], []];
     const type: ResourceType = {
       name: "Slow",
       properties: {},
@@ -60,10 +60,10 @@ describe("a resource that is slow to stop", () => {
       resource: "r1",
       report: (report: MonitorReport) => {
         if (report.kind !== "state") return;
-        said.push({ state: report.state, effect: report.effect, copies, permitEnded: report.permitEnded === true });
+        output.push({ state: report.state, effect: report.effect, copies, permitEnded: report.permitEnded === true });
         if (report.status?.warning !== undefined) warnings.push(`${report.state}: ${report.status.warning.text}`);
       },
-      lifeOptions: (order) => {
+      lifecycleOptions: (order) => {
         if (order.resource.type !== "Slow") throw new Error("no such type");
         const monitor = {
           directory,
@@ -128,8 +128,8 @@ describe("a resource that is slow to stop", () => {
     runner.offline(false, generation, effect, effect);
   };
   const reaches = async (state: string): Promise<void> => {
-    for (let looks = 0; runner.state !== state; looks++) {
-      assert.ok(looks < 1_000, `it is ${runner.state}, not ${state}`);
+    for (let checks = 0; runner.state !== state; checks++) {
+      assert.ok(checks < 1_000, `it is ${runner.state}, not ${state}`);
       await sleep(5);
     }
   };
@@ -154,9 +154,9 @@ describe("a resource that is slow to stop", () => {
     await sleep(20);
     runner.endWithPermit("the permit ran out");
     await runner.settled();
-    assert.deepEqual(said.at(-1), { state: "offline", effect: "1.20.1", copies: 0, permitEnded: true });
+    assert.deepEqual(output.at(-1), { state: "offline", effect: "1.20.1", copies: 0, permitEnded: true });
     runner.reportLevel();
-    assert.equal(said.at(-1)!.effect, "1.20.1");
+    assert.equal(output.at(-1)!.effect, "1.20.1");
   });
 
   test("a stop at the expiry of the permit is reported as the outcome of the start order", async () => {
@@ -164,10 +164,10 @@ describe("a resource that is slow to stop", () => {
     await reaches("online");
     runner.endWithPermit("the permit ran out");
     await runner.settled();
-    assert.deepEqual(said.at(-1), { state: "offline", effect: "1.10.1", copies: 0, permitEnded: true });
+    assert.deepEqual(output.at(-1), { state: "offline", effect: "1.10.1", copies: 0, permitEnded: true });
     start("1.20.1", 1);
     await reaches("online");
-    assert.equal(said.at(-1)!.permitEnded, false);
+    assert.equal(output.at(-1)!.permitEnded, false);
     end("1.30.1", 1);
     await runner.settled();
   });
@@ -179,8 +179,8 @@ describe("a resource that is slow to stop", () => {
     end("1.21.1", 2);
     await runner.settled();
     assert.equal(copies, 0);
-    for (const { state, copies: left } of said)
-      assert.ok((state !== "offline" && state !== "failed") || left === 0, JSON.stringify(said));
+    for (const { state, copies: left } of output)
+      assert.ok((state !== "offline" && state !== "failed") || left === 0, JSON.stringify(output));
   });
 
   test("a start of a type that is not known fails when its predecessor is gone", async () => {
@@ -188,6 +188,6 @@ describe("a resource that is slow to stop", () => {
     await reaches("online");
     start("1.20.1", 2, { ...RESOURCE, type: "Nothing" });
     await reaches("failed");
-    assert.deepEqual(said.at(-1), { state: "failed", effect: "1.20.1", copies: 0, permitEnded: false });
+    assert.deepEqual(output.at(-1), { state: "failed", effect: "1.20.1", copies: 0, permitEnded: false });
   });
 });

@@ -4,8 +4,8 @@ import { ProcessMonitorHost } from "../../../src/monitor/supervisor/host.ts";
 
 /** Stands for a node's service in tests that kill it: hosts a monitor, obeys and reports to its parent over IPC. */
 const host = new ProcessMonitorHost(JSON.parse(process.argv[2] ?? "") as MonitorHostOptions);
-await host.start({ onReport: tell, onDied: (reason) => tell({ kind: "died", reason }) });
-tell({ kind: "started", monitorProcessId: host.processIds()[0] });
+await host.start({ onReport: send, onDied: (reason) => send({ kind: "died", reason }) });
+send({ kind: "started", monitorProcessId: host.processIds()[0] });
 process.on("message", (order: MonitorOrder) => host.send(order));
 process.on("disconnect", () => void end());
 if (!process.connected) void end();
@@ -15,6 +15,6 @@ async function end(): Promise<void> {
   process.exit(0);
 }
 
-function tell(message: object): void {
+function send(message: object): void {
   if (process.connected) process.send?.(message, undefined, undefined, () => undefined);
 }

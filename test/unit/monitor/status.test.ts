@@ -10,7 +10,7 @@ import { Workbench } from "./helpers.ts";
 const example = fileURLToPath(new URL("../../../docs/examples/backup-lock.ts", import.meta.url));
 
 /** Reports the contents of a file, one word per line: `locked`, `!locked`, `embedded REASON`, `well`, `nonsense`. */
-const TELLER = `
+const REPORTER = `
 import { existsSync, readFileSync, rmSync } from "node:fs";
 
 export default {
@@ -42,7 +42,7 @@ describe("the status that a type reports beside the state", () => {
     bench = new Workbench();
     const directory = bench.path("types");
     mkdirSync(directory);
-    writeFileSync(`${directory}/teller.mjs`, TELLER);
+    writeFileSync(`${directory}/teller.mjs`, REPORTER);
     copyFileSync(example, `${directory}/backup-lock.ts`);
     node = await bench.host(1, { resourceTypeDirectory: directory }).start();
   });
@@ -71,7 +71,7 @@ describe("the status that a type reports beside the state", () => {
     renameSync(bench.path(`${id}.new`), bench.path(id));
   }
 
-  async function says(id: string, text: string): Promise<StateReport> {
+  async function reports(id: string, text: string): Promise<StateReport> {
     const before = reportsOf(id).length;
     put(id, text);
     return until(`the report of ${text}`, () => reportsOf(id)[before]);
@@ -80,11 +80,11 @@ describe("the status that a type reports beside the state", () => {
   test("it is reported when it changes, with every later report and in the inventory", async () => {
     await node.bringOnline(bench.online(resource("s1")));
     assert.ok(!("status" in node.host.inventory()[0]!), "it has said nothing");
-    assert.deepEqual((await says("s1", "locked")).status, { locked: true });
+    assert.deepEqual((await reports("s1", "locked")).status, { locked: true });
     assert.deepEqual(node.host.inventory().find((item) => item.resource === "s1")?.status, { locked: true });
-    const ready = await says("s1", "applicationReady");
+    const ready = await reports("s1", "applicationReady");
     assert.deepEqual([ready.state, ready.status], ["online", { locked: true, applicationReady: true }]);
-    assert.deepEqual((await says("s1", "!locked")).status, { locked: false, applicationReady: true });
+    assert.deepEqual((await reports("s1", "!locked")).status, { locked: false, applicationReady: true });
     // The same once more is no news.
     const count = reportsOf("s1").length;
     put("s1", "!locked");
@@ -98,13 +98,13 @@ describe("the status that a type reports beside the state", () => {
 
   test("an embedded failure has its reason, until it is healthy again", async () => {
     await node.bringOnline(bench.online(resource("s2")));
-    const failed = await says("s2", "embedded the guest does not answer");
+    const failed = await reports("s2", "embedded the guest does not answer");
     assert.deepEqual(
       [failed.state, failed.status, failed.reason],
       ["online", { embeddedFailure: true }, "the guest does not answer"],
     );
-    const well = await says("s2", "well");
-    assert.deepEqual([well.status, well.reason], [{ embeddedFailure: false }, "test"]);
+    const healthy = await reports("s2", "well");
+    assert.deepEqual([healthy.status, healthy.reason], [{ embeddedFailure: false }, "test"]);
   });
 
   test("a check that only warns is shown until one passes, and stops nothing", async () => {

@@ -251,8 +251,8 @@ describe("resource types of users", () => {
       { PendingTimeout: 2_500 },
     );
     await node.bringOnline(bench.online(resource));
-    const told = node.reports.flatMap((report) => (report.resource === "u9d" ? (report.waits ?? []) : []));
-    assert.match(told.join(), /[1-5] of 5 disks/);
+    const reported = node.reports.flatMap((report) => (report.resource === "u9d" ? (report.waits ?? []) : []));
+    assert.match(reported.join(), /[1-5] of 5 disks/);
   });
 
   test("processes a type starts end with it, although it does nothing about them", async () => {
@@ -271,8 +271,8 @@ describe("resource types of users", () => {
     node.host.send(bench.online(probe("u13", "never online", { DeadlockTimeout: 1000 })));
     await until("the death", () => node.deaths.length > 0);
     assert.match(node.deaths[0] ?? "", /DeadlockTimeout .*\b81\b/);
-    const told = node.reports.findLast((report) => report.resource === "u13");
-    assert.match(told?.reason ?? "", /online of '.*' .* DeadlockTimeout \(1 s\)/);
+    const reported = node.reports.findLast((report) => report.resource === "u13");
+    assert.match(reported?.reason ?? "", /online of '.*' .* DeadlockTimeout \(1 s\)/);
     assert.ok(runs(bystander.processId ?? 0), "a type that comes with Muster has another monitor");
     assert.deepEqual(
       node.losses[0]?.blamed.map(({ what }) => what),

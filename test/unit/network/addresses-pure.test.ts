@@ -110,7 +110,7 @@ test("the adapter is that of the subnet, one that is up before one that is not",
 });
 
 test("with OverrideAddressMatch, adapters of containers do not count", () => {
-  const wish = { address: "10.99.0.1", prefixLength: 24, anyNetwork: true };
+  const request = { address: "10.99.0.1", prefixLength: 24, anyNetwork: true };
   const links = ["docker0", "eth0", "veth1"].map((name, index) => ({
     index,
     name,
@@ -119,11 +119,11 @@ test("with OverrideAddressMatch, adapters of containers do not count", () => {
     isUp: true,
   }));
   assert.deepEqual(
-    chooseAdapter(wish, links, [], () => ["docker0", "veth1"]),
+    chooseAdapter(request, links, [], () => ["docker0", "veth1"]),
     { adapter: "eth0", prefixLength: 24 },
   );
   assert.throws(
-    () => chooseAdapter(wish, links, [], () => ["veth1"]),
+    () => chooseAdapter(request, links, [], () => ["veth1"]),
     /needs exactly one that leads to other machines/,
   );
 });

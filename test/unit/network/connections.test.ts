@@ -22,9 +22,9 @@ describe("clients that wait for a machine that is gone", { skip: CANNOT }, () =>
   });
   after(() => lab.close());
 
-  const give = (machine: number): void => {
-    lab.on(machine, ["ip", "addr", "add", `${ADDRESSES[0]}/24`, "dev", "eth0"]);
-    lab.on(machine, ["ip", "addr", "add", `${ADDRESSES[1]}/64`, "dev", "eth0", "nodad"]);
+  const give = (host: number): void => {
+    lab.on(host, ["ip", "addr", "add", `${ADDRESSES[0]}/24`, "dev", "eth0"]);
+    lab.on(host, ["ip", "addr", "add", `${ADDRESSES[1]}/64`, "dev", "eth0", "nodad"]);
   };
 
   test("are known by their connections, and are freed by who has the address now", async () => {

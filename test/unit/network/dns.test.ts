@@ -82,26 +82,26 @@ test("an update is made under the condition that nothing changed", () => {
 });
 
 test("the output of nsupdate", () => {
-  const told = (code: number | null, errors: string): string => {
+  const reported = (code: number | null, errors: string): string => {
     const outcome = readOutcome(code, errors, SERVER);
     return "problem" in outcome ? `${outcome.kind}: ${outcome.problem}` : outcome.kind;
   };
-  assert.equal(told(0, ""), "done");
+  assert.equal(reported(0, ""), "done");
   for (const answer of ["YXDOMAIN", "NXRRSET", "YXRRSET", "NXDOMAIN"])
-    assert.equal(told(2, `update failed: ${answer}\n`), "conflict");
+    assert.equal(reported(2, `update failed: ${answer}\n`), "conflict");
   assert.match(
-    told(2, "; TSIG error with server: tsig indicates error\nupdate failed: NOTAUTH(BADKEY)\n"),
+    reported(2, "; TSIG error with server: tsig indicates error\nupdate failed: NOTAUTH(BADKEY)\n"),
     /^refused: /,
   );
-  assert.match(told(2, "update failed: NOTAUTH(BADTIME)\n"), /^refused: /);
-  assert.match(told(2, "update failed: REFUSED\n"), /^refused/);
-  assert.match(told(2, "update failed: SERVFAIL\n"), /^unreachable/);
-  assert.match(told(2, "; Communication with 192.0.2.53#53 failed: timed out\n"), /^unreachable: /);
-  assert.match(told(null, ""), /^unreachable: /);
-  assert.match(told(1, "syntax error"), /^unreachable: nsupdate .*\b1\b/);
+  assert.match(reported(2, "update failed: NOTAUTH(BADTIME)\n"), /^refused: /);
+  assert.match(reported(2, "update failed: REFUSED\n"), /^refused/);
+  assert.match(reported(2, "update failed: SERVFAIL\n"), /^unreachable/);
+  assert.match(reported(2, "; Communication with 192.0.2.53#53 failed: timed out\n"), /^unreachable: /);
+  assert.match(reported(null, ""), /^unreachable: /);
+  assert.match(reported(1, "syntax error"), /^unreachable: nsupdate .*\b1\b/);
   const quoting = "k:2: unknown option 'c2VjcmV0'\ncould not read key from k.{private,key}: unexpected token\n";
   for (const code of [0, 2])
-    assert.match(told(code, quoting), /^badKeyFile: [^']*$/, "it sent the update unsigned, and quotes the file");
+    assert.match(reported(code, quoting), /^badKeyFile: [^']*$/, "it sent the update unsigned, and quotes the file");
 });
 
 test("a key file has one key with a good algorithm", () => {

@@ -18,7 +18,7 @@ const NODES = [1, 2];
 const LEFTOVERS = "for f in -4 -6; do ip $f rule; ip $f route show table all; done | grep 3343 || :";
 
 function wire(lab: TestNetwork, isV6: boolean): void {
-  lab.on(1, ["ip", "link", "add", "eth1", "type", "veth", "peer", "name", "eth1", "netns", lab.machine(2).namespace]);
+  lab.on(1, ["ip", "link", "add", "eth1", "type", "veth", "peer", "name", "eth1", "netns", lab.host(2).namespace]);
   for (const node of NODES) {
     const ends = `local ${addressIn(0, node, isV6)} remote ${addressIn(0, 3 - node, isV6)}`;
     const script = `sysctl -qw net.ipv4.conf.all.rp_filter=1 net.ipv4.conf.eth1.rp_filter=1

@@ -83,8 +83,8 @@ describe("the gate in the kernel", { skip: CANNOT }, () => {
       assert.equal(await connects(ADDRESS, 3_000), true);
       assert.equal(await connects(ADDRESS6, 3_000), true);
       assert.ok(lab.pings(2, ADDRESS) && lab.pings(2, ADDRESS6));
-      assert.equal(lab.neighbour(2, ADDRESS), lab.machine(1).hardwareAddress);
-      assert.equal(lab.neighbour(2, ADDRESS6), lab.machine(1).hardwareAddress);
+      assert.equal(lab.neighbour(2, ADDRESS), lab.host(1).hardwareAddress);
+      assert.equal(lab.neighbour(2, ADDRESS6), lab.host(1).hardwareAddress);
       assert.equal(await client.ask("exchange", `to ${ADDRESS}`, 2_000), true);
       const stream = client.ask<number>("stream", `to ${ADDRESS}`, 5, 1_500);
       const stoppedMs = await node.ask<number>("stopRenewing");
@@ -106,11 +106,11 @@ describe("the gate in the kernel", { skip: CANNOT }, () => {
   test("what the node sends of itself does not pass either", async () => {
     await install();
     await node.ask("own", [ADDRESS]);
-    assert.equal(lab.succeeds(1, ["ping", "-n", "-c", "1", "-W", "1", "-I", ADDRESS, lab.machine(2).address]), false);
+    assert.equal(lab.succeeds(1, ["ping", "-n", "-c", "1", "-W", "1", "-I", ADDRESS, lab.host(2).address]), false);
     await node.ask("arm", 0, 60_000);
     await node.ask("point", 0);
     await until("an answer", () =>
-      lab.succeeds(1, ["ping", "-n", "-c", "1", "-W", "2", "-I", ADDRESS, lab.machine(2).address]),
+      lab.succeeds(1, ["ping", "-n", "-c", "1", "-W", "2", "-I", ADDRESS, lab.host(2).address]),
     );
   });
 
@@ -267,7 +267,7 @@ describe("the gate in the kernel", { skip: CANNOT }, () => {
     // Machine 1 routes for a container whose address is the clustered one.
     const routed = "10.78.0.5";
     lab.behind(1, "veth0", routed);
-    lab.on(2, ["ip", "route", "add", "10.78.0.0/24", "via", lab.machine(1).address]);
+    lab.on(2, ["ip", "route", "add", "10.78.0.0/24", "via", lab.host(1).address]);
     await install([routed]);
     assert.equal(lab.pings(2, routed), true, "it is not this node's: it carries it on");
     await node.ask("own", [routed]);

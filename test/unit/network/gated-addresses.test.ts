@@ -3,7 +3,7 @@ import { after, before, describe, test } from "node:test";
 import { gateTable } from "../../../src/network/gate-rules.ts";
 import { ADDRESS_PROTOCOL } from "../../../src/network/netlink-messages.ts";
 import type { LinkAddress } from "../../../src/network/netlink-messages.ts";
-import { machineAddresses } from "../../../src/network/own-addresses.ts";
+import { hostAddresses } from "../../../src/network/own-addresses.ts";
 import { until } from "../../support/until.ts";
 import type { Remote } from "./test-network.ts";
 import { CANNOT, TestNetwork } from "./test-network.ts";
@@ -20,11 +20,8 @@ test("what no role brought is the machine's own, where the kernel shows who put 
     protocol,
   });
   const own = at("10.0.0.1", 0);
-  assert.deepEqual(machineAddresses([own, at("10.0.0.50", ADDRESS_PROTOCOL), at("fe80::1", 3)]), [
-    "10.0.0.1",
-    "fe80::1",
-  ]);
-  assert.deepEqual(machineAddresses([own, at("10.0.0.50", 0)]), [], "either may be a role's");
+  assert.deepEqual(hostAddresses([own, at("10.0.0.50", ADDRESS_PROTOCOL), at("fe80::1", 3)]), ["10.0.0.1", "fe80::1"]);
+  assert.deepEqual(hostAddresses([own, at("10.0.0.50", 0)]), [], "either may be a role's");
 });
 
 describe("the gate never shuts what keeps a machine reachable", { skip: CANNOT }, () => {
@@ -33,7 +30,7 @@ describe("the gate never shuts what keeps a machine reachable", { skip: CANNOT }
   before(async () => {
     lab = new TestNetwork(2);
     node = lab.remote(1, new URL("./gated-node.ts", import.meta.url));
-    await node.ask("open", [lab.machine(1).address]);
+    await node.ask("open", [lab.host(1).address]);
     await node.ask("begin", TABLE);
   });
   after(() => lab.close());
@@ -41,7 +38,7 @@ describe("the gate never shuts what keeps a machine reachable", { skip: CANNOT }
   const clustered = (): Promise<readonly string[]> => node.ask("clustered");
 
   test("a role with the address of its node, of either version, shuts neither", async () => {
-    const { address, address6 } = lab.machine(1);
+    const { address, address6 } = lab.host(1);
     await node.ask("create", "right", ROLE);
     await node.ask("create", "typo", address);
     await node.ask("create", "typo 6", "FD77:0::0001");
@@ -74,7 +71,7 @@ describe("the gate never shuts what keeps a machine reachable", { skip: CANNOT }
   });
 
   test("a gate of a former release that shuts the machine's address is opened by the next start alone", async () => {
-    const { address } = lab.machine(1);
+    const { address } = lab.host(1);
     lab.on(1, [
       "nft",
       `add element inet ${TABLE} clustered4 { ${address} }; add element arp ${TABLE} clustered4 { ${address} }`,

@@ -23,10 +23,10 @@ serve({
     await addresses.open();
   },
   begin(table: string) {
-    const life = (gate = new KernelGate(nftables, table));
+    const incarnation = (gate = new KernelGate(nftables, table));
     const { clustered, exempt } = addresses.initial();
-    life.install(clustered, exempt);
-    addresses.attach({ setClustered: async (all) => life.setClustered(all) });
+    incarnation.install(clustered, exempt);
+    addresses.attach({ setClustered: async (all) => incarnation.setClustered(all) });
   },
   create(name: string, Address: string) {
     const type = Address.includes(":") ? "IPv6 Address" : "IP Address";

@@ -26,6 +26,6 @@ test("adapters are read once, and again after a change of an address, a route or
     "ip route delete 10.77.0.0/24",
     "ip link set far down",
   ];
-  const words = ["--net", process.execPath, "--input-type=module", "--eval", PROGRAM, ...changes];
-  assert.equal(execFileSync("unshare", words, { encoding: "utf8" }), "true\n10.77.0.1/24 0\n10.77.0.1/24 1\n\n");
+  const args = ["--net", process.execPath, "--input-type=module", "--eval", PROGRAM, ...changes];
+  assert.equal(execFileSync("unshare", args, { encoding: "utf8" }), "true\n10.77.0.1/24 0\n10.77.0.1/24 1\n\n");
 });

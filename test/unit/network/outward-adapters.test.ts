@@ -17,7 +17,7 @@ const made = (name: string, more: Partial<AdapterDescription> = {}): AdapterDesc
 const card = (name: string): AdapterDescription => made(name, { hasDevice: true });
 const LOOPBACK = made("lo", { hardwareType: 772 });
 
-const MACHINES: readonly {
+const HOSTS: readonly {
   readonly what: string;
   readonly adapters: readonly AdapterDescription[];
   readonly inward: readonly string[];
@@ -75,7 +75,7 @@ const MACHINES: readonly {
   },
 ];
 
-for (const { what, adapters, inward } of MACHINES)
+for (const { what, adapters, inward } of HOSTS)
   test(`what leads to no other machine: ${what}`, () =>
     assert.deepEqual(inwardAdapters([LOOPBACK, ...adapters]), ["lo", ...inward]));
 
@@ -83,14 +83,14 @@ describe("the kernel's own description", { skip: CANNOT }, () => {
   test("of a namespace with a bridge, a tap, a tunnel and a virtual cable", () => {
     const lab = new TestNetwork(1);
     try {
-      for (const words of [
+      for (const text of [
         "link add br0 type bridge",
         "link add inside type veth peer name other",
         "link set inside master br0",
         "tuntap add dev tap0 mode tap",
         "link add x0 type vxlan id 5 dstport 4789 dev eth0",
       ])
-        lab.on(1, ["ip", ...words.split(" ")]);
+        lab.on(1, ["ip", ...text.split(" ")]);
       const module = new URL("../../../src/network/outward-adapters.ts", import.meta.url).href;
       const script =
         `import { describedAdapters } from ${JSON.stringify(module)};` +

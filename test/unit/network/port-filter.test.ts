@@ -78,7 +78,7 @@ let sourcePort = 20_000;
 function setUp(): void {
   lab = new TestNetwork(3);
   const [forger, routed] = [lab.behind(1, "eth1", SECOND.peer), lab.behind(3, "eth1", IPV4.routed)];
-  const [node, peer, stranger] = lab.machines.map(({ namespace }) => namespace) as [string, string, string];
+  const [node, peer, stranger] = lab.hosts.map(({ namespace }) => namespace) as [string, string, string];
   const runIn = (namespace: string, script: string): string =>
     run(["ip", "netns", "exec", namespace, "sh", "-ec", script]);
   runIn(
@@ -103,7 +103,7 @@ function setUp(): void {
     forger: start(forger),
     guest: start(lab.behind(1, "eth2", GUEST)),
   };
-  for (const machine of [1, 2]) lab.on(machine, ["nft", OBSERVER]);
+  for (const host of [1, 2]) lab.on(host, ["nft", OBSERVER]);
 }
 
 function follow(driver: Driver, protects = true): Promise<void> {

@@ -64,8 +64,8 @@ const FILTER = tapRules(UUID, [{ tap: "tap", mac: MAC.replaceAll(/..(?!$)/g, "$&
 const skip = process.getuid!() !== 0 && "needs root";
 
 function passing(rules: string): string[] {
-  const words = ["--net", "sh", "-ec", SCRIPT, "sh", rules, SENDER];
-  return JSON.parse(execFileSync("unshare", words, { input: JSON.stringify(FRAMES), encoding: "utf8" })) as string[];
+  const args = ["--net", "sh", "-ec", SCRIPT, "sh", rules, SENDER];
+  return JSON.parse(execFileSync("unshare", args, { input: JSON.stringify(FRAMES), encoding: "utf8" })) as string[];
 }
 
 test("a filtered tap passes a guest's own frames, and no forged one", { skip }, () => {

@@ -16,18 +16,15 @@ const SOCKET_TABLE_SIZE = "/proc/sys/net/ipv4/tcp_ehash_entries";
 let counter = 0;
 
 /** Runs a program; its output in one text. @throws Error with its error output, unless `allowed` takes its code */
-export function run(
-  words: readonly string[],
-  allowed: (code: number | null) => boolean = (code) => code === 0,
-): string {
-  const [program = "", ...rest] = words;
+export function run(args: readonly string[], allowed: (code: number | null) => boolean = (code) => code === 0): string {
+  const [program = "", ...rest] = args;
   const { status, stdout, stderr, error } = spawnSync(program, rest, {
     encoding: "utf8",
     timeout: PATIENCE_MS,
     killSignal: "SIGKILL",
   });
   if (error !== undefined) throw error;
-  if (!allowed(status)) throw new Error(`${words.join(" ")}: code ${status}: ${stderr}${stdout}`);
+  if (!allowed(status)) throw new Error(`${args.join(" ")}: code ${status}: ${stderr}${stdout}`);
   return `${stdout}${stderr}`;
 }
 
@@ -42,7 +39,7 @@ export function removeOf(isOver: (owner: number) => boolean): void {
   }
 }
 
-export interface Machine {
+export interface TestHost {
   readonly namespace: string;
   readonly address: string;
   readonly address6: string;
@@ -54,18 +51,18 @@ export interface Machine {
  * has 10.77.0.n and fd77::n. The loopback device is up.
  */
 export class TestNetwork {
-  readonly machines: readonly Machine[];
+  readonly hosts: readonly TestHost[];
   readonly #prefix = `mt${process.pid}x${++counter}`;
   readonly #remotes: Remote[] = [];
   readonly #behind: string[] = [];
 
-  constructor(machines: number) {
+  constructor(hosts: number) {
     if (counter === 1) {
       // Nothing else would ever remove those of a test that was killed.
       removeOf((owner) => !existsSync(`/proc/${owner}`));
       whenInterrupted(() => removeOf((owner) => owner === process.pid));
     }
-    this.machines = Array.from({ length: machines }, (_, position) => {
+    this.hosts = Array.from({ length: hosts }, (_, position) => {
       const number = position + 1;
       return {
         namespace: `${this.#prefix}n${number}`,
@@ -94,7 +91,7 @@ export class TestNetwork {
       const size = Math.abs(Number(readFileSync(SOCKET_TABLE_SIZE, "latin1")));
       run([...inSwitch, "sysctl", "-qw", `net.ipv4.tcp_child_ehash_entries=${size}`]);
     }
-    for (const [position, { namespace, address, address6, hardwareAddress }] of this.machines.entries()) {
+    for (const [position, { namespace, address, address6, hardwareAddress }] of this.hosts.entries()) {
       run([...inSwitch, "ip", "netns", "add", namespace]);
       run(["ip", "-n", namespace, "link", "set", "lo", "up"]);
       run([
@@ -125,20 +122,20 @@ export class TestNetwork {
     return `${this.#prefix}sw`;
   }
 
-  machine(number: number): Machine {
-    const machine = this.machines[number - 1];
-    if (machine === undefined) throw new Error(`there is no machine ${number}`);
-    return machine;
+  host(number: number): TestHost {
+    const host = this.hosts[number - 1];
+    if (host === undefined) throw new Error(`there is no machine ${number}`);
+    return host;
   }
 
   /** A program on a machine. */
-  on(number: number, words: readonly string[], allowed?: (code: number | null) => boolean): string {
-    return run(["ip", "netns", "exec", this.machine(number).namespace, ...words], allowed);
+  on(number: number, args: readonly string[], allowed?: (code: number | null) => boolean): string {
+    return run(["ip", "netns", "exec", this.host(number).namespace, ...args], allowed);
   }
 
-  succeeds(number: number, words: readonly string[]): boolean {
+  succeeds(number: number, args: readonly string[]): boolean {
     let code: number | null = null;
-    this.on(number, words, (status) => {
+    this.on(number, args, (status) => {
       code = status;
       return true;
     });
@@ -152,13 +149,12 @@ export class TestNetwork {
 
   /** What the machine has learned of an address; empty = nothing that could be used. */
   neighbour(number: number, address: string): string {
-    const line = run(["ip", "-n", this.machine(number).namespace, "neigh", "show", address, "dev", "eth0"]);
+    const line = run(["ip", "-n", this.host(number).namespace, "neigh", "show", address, "dev", "eth0"]);
     return /lladdr (\S+)/.exec(line)?.[1] ?? "";
   }
 
   forgetNeighbours(number: number): void {
-    for (const family of ["-4", "-6"])
-      run(["ip", "-n", this.machine(number).namespace, family, "neigh", "flush", "all"]);
+    for (const family of ["-4", "-6"]) run(["ip", "-n", this.host(number).namespace, family, "neigh", "flush", "all"]);
   }
 
   /** Pulls the cable of a machine, or plugs it in. */
@@ -171,7 +167,7 @@ export class TestNetwork {
    * of a /24.
    */
   behind(number: number, device: string, inside: string): string {
-    const { namespace } = this.machine(number);
+    const { namespace } = this.host(number);
     const name = `${this.#prefix}b${this.#behind.length}`;
     run(["ip", "netns", "add", name]);
     this.#behind.push(name);
@@ -188,7 +184,7 @@ export class TestNetwork {
 
   /** A process of the machine that does what it is asked. */
   remote(number: number, script = new URL("./remote.ts", import.meta.url), argument = ""): Remote {
-    const remote = new Remote(this.machine(number).namespace, fileURLToPath(script), argument);
+    const remote = new Remote(this.host(number).namespace, fileURLToPath(script), argument);
     this.#remotes.push(remote);
     return remote;
   }
@@ -200,7 +196,7 @@ export class TestNetwork {
   }
 
   #removeNamespaces(): void {
-    for (const name of [...this.#behind, ...this.machines.map((machine) => machine.namespace), this.#switch])
+    for (const name of [...this.#behind, ...this.hosts.map((host) => host.namespace), this.#switch])
       run(["ip", "netns", "del", name], () => true);
   }
 }
@@ -212,7 +208,7 @@ export class Remote {
   readonly child: ChildProcess;
   readonly exited: Promise<number | string | null>;
   /** Unsolicited messages from the process. */
-  readonly told: { readonly kind: string; readonly [field: string]: unknown }[] = [];
+  readonly reported: { readonly kind: string; readonly [field: string]: unknown }[] = [];
   readonly #waiting = new Map<number, { resolve: (result: unknown) => void; reject: (error: Error) => void }>();
   #number = 0;
 
@@ -227,7 +223,7 @@ export class Remote {
       this.child.once("error", () => resolve("not started"));
     });
     this.child.on("message", (message: Answer | { kind: string }) => {
-      if ("kind" in message) this.told.push(message);
+      if ("kind" in message) this.reported.push(message);
       else this.#answered(message);
     });
     void this.exited.then((code) => {
@@ -243,11 +239,11 @@ export class Remote {
     else waiting?.reject(new Error(problem));
   }
 
-  ask<Result = void>(verb: string, ...words: readonly unknown[]): Promise<Result> {
+  ask<Result = void>(verb: string, ...args: readonly unknown[]): Promise<Result> {
     return new Promise((resolve, reject) => {
       const number = ++this.#number;
       this.#waiting.set(number, { resolve: resolve as (result: unknown) => void, reject });
-      this.child.send({ number, verb, words }, (error) => {
+      this.child.send({ number, verb, args }, (error) => {
         if (error !== null) this.#answered({ number, problem: error.message });
       });
     });
@@ -263,13 +259,13 @@ export class Remote {
 }
 
 /** The process's side: answers what it is asked, and exits with the test. */
-export function serve(verbs: Readonly<Record<string, (...words: never[]) => unknown>>): void {
-  process.on("message", (question: { number: number; verb: string; words: never[] }) => {
+export function serve(verbs: Readonly<Record<string, (...args: never[]) => unknown>>): void {
+  process.on("message", (request: { number: number; verb: string; args: never[] }) => {
     void (async () => {
       try {
-        process.send?.({ number: question.number, result: await verbs[question.verb]?.(...question.words) });
+        process.send?.({ number: request.number, result: await verbs[request.verb]?.(...request.args) });
       } catch (error) {
-        process.send?.({ number: question.number, problem: error instanceof Error ? error.message : String(error) });
+        process.send?.({ number: request.number, problem: error instanceof Error ? error.message : String(error) });
       }
     })();
   });

@@ -54,7 +54,7 @@ test(
       const host = lab.remote(1, new URL("./adapter-remote.ts", import.meta.url));
       const isHardware = (address: string): boolean =>
         lab.on(1, ["ip", "link", "show", "dev", "eth0"]).includes(`link/ether ${address}`);
-      const told = async (count: number): Promise<string[]> =>
+      const reported = async (count: number): Promise<string[]> =>
         until(`${count} reports`, async () => {
           const replaced = await host.ask<string[]>("replaced");
           return replaced.length === count ? replaced : null;
@@ -63,13 +63,13 @@ test(
       for (const operationMode of ["windowsUnicast", "multicast"] as const) {
         const hardwareAddress = operationMode === "multicast" ? "03:bf:0a:4d:00:64" : "02:bf:0a:4d:00:64";
         await host.ask("apply", { ...PLAN, operationMode, hardwareAddress, multicastGroup: null });
-        assert.ok(isHardware(operationMode === "multicast" ? lab.machine(1).hardwareAddress : hardwareAddress));
+        assert.ok(isHardware(operationMode === "multicast" ? lab.host(1).hardwareAddress : hardwareAddress));
       }
       lab.cable(1, false);
       lab.cable(1, true);
-      assert.deepEqual(await told(0), []);
+      assert.deepEqual(await reported(0), []);
       lab.on(1, ["ip", "link", "set", "dev", "eth0", "address", "0a:00:00:00:00:77"]);
-      assert.match((await told(1))[0]!, /0a:00:00:00:00:01.*0a:00:00:00:00:77/);
+      assert.match((await reported(1))[0]!, /0a:00:00:00:00:01.*0a:00:00:00:00:77/);
       await host.ask("close");
 
       await host.ask("open");
@@ -86,14 +86,14 @@ test(
         "add",
         "eth0",
         "address",
-        lab.machine(1).hardwareAddress,
+        lab.host(1).hardwareAddress,
         "type",
         "veth",
         "peer",
         "name",
         "other",
       ]);
-      assert.match((await told(2))[1]!, /adapter/);
+      assert.match((await reported(2))[1]!, /adapter/);
       await host.ask("close");
     } finally {
       await lab.close();

@@ -77,13 +77,13 @@ describe("the filter in nftables", { skip: CANNOT }, () => {
   after(() => lab.close());
 
   const load = async (next: FilterPlan, isOpen = true): Promise<void> => {
-    await host.ask("make", lab.machine(1).hardwareAddress, 77);
+    await host.ask("make", lab.host(1).hardwareAddress, 77);
     await host.ask("apply", next);
     if (!isOpen) return;
     await host.ask("lease", { do: "arm", slot: 1, lengthMs: HOUR_MS });
     await host.ask("lease", { do: "point", slot: 1 });
   };
-  const own = (address: string): string => (address.includes(":") ? lab.machine(2).address6 : lab.machine(2).address);
+  const own = (address: string): string => (address.includes(":") ? lab.host(2).address6 : lab.host(2).address);
   const connects = (
     address: string,
     port = PORT,
@@ -202,7 +202,7 @@ describe("the filter in nftables", { skip: CANNOT }, () => {
     lab.forgetNeighbours(2);
     lab.forgetNeighbours(1);
     // What the host asks with a virtual address as its sender teaches the others, too.
-    lab.on(1, ["ping", "-n", "-c", "1", "-W", "1", "-I", FOUR, lab.machine(2).address], () => true);
+    lab.on(1, ["ping", "-n", "-c", "1", "-W", "1", "-I", FOUR, lab.host(2).address], () => true);
     assert.ok(["", CLUSTER_MAC].includes(lab.neighbour(2, FOUR)), lab.neighbour(2, FOUR));
     assert.ok(await connects(FOUR, PORT + 1));
   });
@@ -217,17 +217,17 @@ describe("the filter in nftables", { skip: CANNOT }, () => {
       await load(extended(all));
       assert.ok((await connects(FOUR)) && (await connects(SIX)));
       const staying = await host.ask<readonly AffinityEntry[]>("staying", "the rule");
-      assert.deepEqual(staying.map(({ client: one }) => one).sort(), [lab.machine(2).address, lab.machine(2).address6]);
+      assert.deepEqual(staying.map(({ client: one }) => one).sort(), [lab.host(2).address, lab.host(2).address6]);
       assert.ok(
         staying.every(({ leftMs }) => leftMs > 50_000 && leftMs <= 60_000),
         JSON.stringify(staying),
       );
       await host.ask("apply", extended([]));
       assert.ok(await connects(FOUR), "it is remembered, although its bucket has gone");
-      await host.ask("setAway", "the rule", [{ client: lab.machine(2).address, leftMs: 60_000 }]);
+      await host.ask("setAway", "the rule", [{ client: lab.host(2).address, leftMs: 60_000 }]);
       assert.ok(await refused(FOUR));
       await host.ask("setAway", "the rule", []);
-      await host.ask("addStaying", "the rule", [{ client: lab.machine(2).address, leftMs: 5_000 }]);
+      await host.ask("addStaying", "the rule", [{ client: lab.host(2).address, leftMs: 5_000 }]);
       assert.ok(await connects(FOUR));
       await load(extended(all, "network"));
       assert.ok(await connects(FOUR));
@@ -240,10 +240,10 @@ describe("the filter in nftables", { skip: CANNOT }, () => {
 
   test("a new life finds whose rules there are; afterwards nothing is left", async () => {
     await load(plan([rule(share())]));
-    assert.deepEqual(await host.ask("make", lab.machine(1).hardwareAddress, 1_795_252_768_031), { incarnation: 77 });
+    assert.deepEqual(await host.ask("make", lab.host(1).hardwareAddress, 1_795_252_768_031), { incarnation: 77 });
     await host.ask("lease", { do: "close" });
     await host.ask("apply", plan([]));
-    assert.deepEqual(await host.ask("make", lab.machine(1).hardwareAddress, 1), { incarnation: 1_795_252_768_031 });
+    assert.deepEqual(await host.ask("make", lab.host(1).hardwareAddress, 1), { incarnation: 1_795_252_768_031 });
     await host.ask("remove");
     assert.equal(await host.ask("ruleset"), "");
   });

@@ -118,7 +118,7 @@ test(
 test("what is passed on to a container is known to the program too", { skip: SKIP }, async () => {
   const lab = new FilterNetwork();
   try {
-    run(["ip", "-n", lab.lab.machine(1).namespace, "addr", "add", `${VIRTUAL[0]}/32`, "dev", "eth0"]);
+    run(["ip", "-n", lab.lab.host(1).namespace, "addr", "add", `${VIRTUAL[0]}/32`, "dev", "eth0"]);
     const inside = lab.lab.behind(1, "inner", "10.88.0.2");
     lab.lab.on(1, [
       "nft",
@@ -153,7 +153,7 @@ test("untracked connections are found among the kernel's sockets", { skip: SKIP 
       run([
         "ip",
         "-n",
-        lab.lab.machine(1).namespace,
+        lab.lab.host(1).namespace,
         "addr",
         "add",
         `${address}/${address.includes(":") ? 128 : 32}`,

@@ -22,9 +22,9 @@ function relay(hosts: ReadonlyMap<number, Remote>): NodeJS.Timeout {
   const done = new Map<number, number>();
   return setInterval(() => {
     for (const [id, host] of hosts) {
-      const told = host.told as unknown as FromBalancer[];
-      for (let position = done.get(id) ?? 0; position < told.length; position++) {
-        const message = told[position]!;
+      const reported = host.reported as unknown as FromBalancer[];
+      for (let position = done.get(id) ?? 0; position < reported.length; position++) {
+        const message = reported[position]!;
         if (message.kind === "fetchMap")
           void hosts
             .get(message.from)
@@ -34,7 +34,7 @@ function relay(hosts: ReadonlyMap<number, Remote>): NodeJS.Timeout {
         if (message.kind === "exchangeAffinity")
           void host.ask("handle", { kind: "affinityReady", map: message.map }).catch(() => undefined);
       }
-      done.set(id, told.length);
+      done.set(id, reported.length);
     }
   }, 5);
 }

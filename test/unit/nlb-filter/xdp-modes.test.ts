@@ -16,7 +16,7 @@ const MODES: readonly Partial<FilterPlan>[] = [
 for (const place of ["driver", "kernel's stack"] as const) {
   test(`every mode delivers with the program in the ${place}`, { skip: SKIP }, async () => {
     const lab = new FilterNetwork();
-    const { namespace } = lab.lab.machine(1);
+    const { namespace } = lab.lab.host(1);
     try {
       lab.makeAdapter(place === "driver");
       for (const address of VIRTUAL)
@@ -75,7 +75,7 @@ test("what comes by another adapter is decided all the same", { skip: SKIP }, as
   const lab = new FilterNetwork();
   try {
     const inside = lab.inNamespace(lab.lab.behind(1, "inner", "10.88.0.2"));
-    run(["ip", "-n", lab.lab.machine(1).namespace, "addr", "add", `${VIRTUAL[0]}/32`, "dev", "eth0"]);
+    run(["ip", "-n", lab.lab.host(1).namespace, "addr", "add", `${VIRTUAL[0]}/32`, "dev", "eth0"]);
     await lab.host.ask("slowServer", 80, 1, 10, 0);
     for (const engine of ["nftables", "xdp"] as const) {
       await lab.make(engine);
@@ -92,7 +92,7 @@ test("what comes by another adapter is decided all the same", { skip: SKIP }, as
 
 test("frames larger than a page reach the program in the driver", { skip: SKIP }, async () => {
   const lab = new FilterNetwork();
-  const [host, sender] = [lab.lab.machine(1).namespace, lab.lab.machine(2).namespace];
+  const [host, sender] = [lab.lab.host(1).namespace, lab.lab.host(2).namespace];
   try {
     const bridge = host.replace(/n1$/, "sw");
     for (const [namespace, device] of [

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FilterAction, FilterPlan, FilterRule } from "../../../src/nlb/core/filter-contract.ts";
 import { Tcp, icmpFrame, otherFrame, tcpFrame, udpFragments, udpFrame } from "./xdp-frames.ts";
-import { ALL, CLUSTER_MAC, FilterNetwork, SKIP, VIRTUAL, WAYS, plan, rule, share } from "./xdp-support.ts";
+import { ALL, CLUSTER_MAC, FilterNetwork, SKIP, VIRTUAL, FILTER_PATHS, plan, rule, share } from "./xdp-support.ts";
 
 /** Random plans and frames. `FROM=n PLANS=n` runs others. */
 
@@ -117,22 +117,23 @@ test(
       await lab.host.ask("probe");
       const results = new Map<string, string[]>();
       let passed = 0;
-      for (const way of WAYS) {
+      for (const filterPath of FILTER_PATHS) {
         for (let seed = FROM; seed < FROM + PLANS; seed++) {
           const chance = new Chance(seed);
           const wanted = aPlan(chance);
           const packets = Array.from({ length: FRAMES }, (_, number) => aFrame(chance, number));
           // A filter of its own for each: fragments that a former plan had made up its mind about have the same
           // numbers.
-          await lab.makeWay(way);
+          await lab.useFilterPath(filterPath);
           await lab.host.ask("apply", wanted);
           if (seed % 5 !== 0) await lab.open();
           const seen = new Set(await lab.passes(packets.flatMap(({ frames }) => frames)));
           const through = packets.filter(({ client }) => seen.has(client)).map(({ name }) => name);
-          if (way === "nftables") {
+          if (filterPath === "nftables") {
             results.set(`${seed}`, through);
             passed += through.length;
-          } else assert.deepEqual(through, results.get(`${seed}`), `${way}, seed ${seed}: ${JSON.stringify(wanted)}`);
+          } else
+            assert.deepEqual(through, results.get(`${seed}`), `${filterPath}, seed ${seed}: ${JSON.stringify(wanted)}`);
           await lab.host.ask("remove");
         }
       }

@@ -4,7 +4,7 @@ import { addressBytes } from "../../../src/model/addresses.ts";
 import type { FilterPlan } from "../../../src/nlb/core/filter-contract.ts";
 import { bucketOf } from "../../../src/nlb/core/hash.ts";
 import { Tcp, icmpFrame, otherFrame, tcpFrame, udpFragments, udpFrame } from "./xdp-frames.ts";
-import { ALL, CLUSTER_MAC, WAYS, FilterNetwork, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
+import { ALL, CLUSTER_MAC, FILTER_PATHS, FilterNetwork, SKIP, VIRTUAL, plan, rule, share } from "./xdp-support.ts";
 
 /** What a host takes must not depend on its engine: frames from a wire, to the same plans in nftables and in XDP. */
 
@@ -26,8 +26,8 @@ test(
       const clients = Array.from({ length: 600 }, (_, number) => (number < 300 ? four(number * 97) : six(number)));
       const portOf = (number: number): number => 1_024 + ((number * 6_151) % 60_000);
       const results: Record<string, string[]> = {};
-      for (const way of WAYS) {
-        await lab.makeWay(way);
+      for (const filterPath of FILTER_PATHS) {
+        await lab.useFilterPath(filterPath);
         for (const affinity of affinities) {
           await lab.host.ask("apply", plan([rule("a", [80, 80], "both", share(affinity, half))]));
           await lab.open();
@@ -40,9 +40,9 @@ test(
             };
             return number % 2 === 0 ? tcpFrame(CLUSTER_MAC, flow, Tcp.syn) : udpFrame(CLUSTER_MAC, flow);
           });
-          results[`${way} ${affinity}`] = await lab.passes(frames);
+          results[`${filterPath} ${affinity}`] = await lab.passes(frames);
         }
-        assert.match(await lab.host.ask<string>("name"), NAMES[way]);
+        assert.match(await lab.host.ask<string>("name"), NAMES[filterPath]);
         await lab.host.ask("remove");
       }
       for (const affinity of affinities) {
@@ -50,7 +50,8 @@ test(
           .filter((client, number) => half.includes(bucketOf(addressBytes(client), portOf(number), affinity, 0xcafe)))
           .sort();
         t.diagnostic(`${affinity}: ${expected.length} of ${clients.length}`);
-        for (const way of WAYS) assert.deepEqual(results[`${way} ${affinity}`], expected, `${way} ${affinity}`);
+        for (const filterPath of FILTER_PATHS)
+          assert.deepEqual(results[`${filterPath} ${affinity}`], expected, `${filterPath} ${affinity}`);
       }
     } finally {
       await lab.close();
@@ -137,8 +138,8 @@ test("every kind of rule and packet is treated alike, whatever the plan and the 
     };
     const all = cases();
     const results = new Map<string, Record<string, string[]>>();
-    for (const way of WAYS) {
-      await lab.makeWay(way);
+    for (const filterPath of FILTER_PATHS) {
+      await lab.useFilterPath(filterPath);
       const byPlan: Record<string, string[]> = {};
       for (const [name, { plan: wanted, lease }] of Object.entries(plans)) {
         await lab.host.ask("apply", wanted);
@@ -148,10 +149,10 @@ test("every kind of rule and packet is treated alike, whatever the plan and the 
         const passed = new Set(await lab.passes(all.flatMap(({ frames }) => frames)));
         byPlan[name] = all.filter(({ client }) => passed.has(client)).map((one) => one.name);
       }
-      results.set(way, byPlan);
+      results.set(filterPath, byPlan);
       await lab.host.ask("remove");
     }
-    const [nftables, xdp, stack] = WAYS.map((way) => results.get(way)!);
+    const [nftables, xdp, stack] = FILTER_PATHS.map((filterPath) => results.get(filterPath)!);
     for (const name of Object.keys(plans)) {
       t.diagnostic(`${name}: ${xdp![name]!.length} of ${all.length} pass`);
       assert.deepEqual(xdp![name], nftables![name], name);

@@ -13,8 +13,8 @@ export const ALL = Array.from({ length: BUCKETS }, (_, bucket) => bucket);
 export const SKIP =
   CANNOT || (existsSync("/sys/fs/bpf") ? readFacts("lo").problem : "needs a kernel with BPF") || false;
 /** `stack`: XDP where the driver takes no program. */
-export const WAYS = ["nftables", "driver", "stack"] as const;
-type Way = (typeof WAYS)[number];
+export const FILTER_PATHS = ["nftables", "driver", "stack"] as const;
+type FilterPath = (typeof FILTER_PATHS)[number];
 
 export function rule(
   key: string,
@@ -67,15 +67,15 @@ export class FilterNetwork {
   constructor() {
     this.host = this.#remote(1);
     this.sender = this.#remote(2);
-    this.hardwareAddress = this.lab.machine(1).hardwareAddress;
+    this.hardwareAddress = this.lab.host(1).hardwareAddress;
   }
 
-  #remote(machine: number): Remote {
-    return this.lab.remote(machine, new URL("./xdp-remote.ts", import.meta.url));
+  #remote(host: number): Remote {
+    return this.lab.remote(host, new URL("./xdp-remote.ts", import.meta.url));
   }
 
   /** Another process of the host: a later life. */
-  anotherLife(): Remote {
+  anotherIncarnation(): Remote {
     return this.#remote(1);
   }
 
@@ -92,7 +92,7 @@ export class FilterNetwork {
 
   /** Recreates the host's adapter. The veth driver rejects a program if the peer has more queues than the adapter. */
   makeAdapter(takesPrograms: boolean): void {
-    const { namespace, hardwareAddress, address, address6 } = this.lab.machine(1);
+    const { namespace, hardwareAddress, address, address6 } = this.lab.host(1);
     const bridge = namespace.replace(/n1$/, "sw");
     run(["ip", "-n", bridge, "link", "del", "p1"]);
     run([
@@ -120,11 +120,11 @@ export class FilterNetwork {
     run(["ip", "-n", namespace, "addr", "add", `${address6}/64`, "dev", "eth0", "nodad"]);
   }
 
-  async makeWay(way: Way): Promise<void> {
-    const takesPrograms = way !== "stack";
+  async useFilterPath(filterPath: FilterPath): Promise<void> {
+    const takesPrograms = filterPath !== "stack";
     if (takesPrograms !== this.#takesPrograms) this.makeAdapter(takesPrograms);
     this.#takesPrograms = takesPrograms;
-    await this.make(way === "nftables" ? "nftables" : "xdp");
+    await this.make(filterPath === "nftables" ? "nftables" : "xdp");
   }
 
   async open(lengthMs = 60_000, slot = 0): Promise<void> {
@@ -140,7 +140,7 @@ export class FilterNetwork {
     const last = udpFrame(this.hardwareAddress, {
       client: marker,
       clientPort: 9,
-      server: this.lab.machine(1).address,
+      server: this.lab.host(1).address,
       serverPort: 9,
     });
     await this.sender.ask(

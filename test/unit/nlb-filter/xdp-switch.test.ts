@@ -19,7 +19,7 @@ function giveAddresses(lab: FilterNetwork): void {
     run([
       "ip",
       "-n",
-      lab.lab.machine(1).namespace,
+      lab.lab.host(1).namespace,
       "addr",
       "add",
       `${address}/${address.includes(":") ? 128 : 32}`,
@@ -282,7 +282,7 @@ test("a later life finds what was left, closes it, and takes it away", { skip: S
     await lab.host.ask("apply", wanted);
     await lab.open();
     // Programs that serve outlive the service.
-    const server = lab.anotherLife();
+    const server = lab.anotherIncarnation();
     await server.ask("slowServer", 80, CHUNKS, CHUNK_BYTES, 50);
     const downloads = lab.sender.ask<{ bytes: number; problem: string | null }[]>(
       "downloads",
@@ -297,7 +297,7 @@ test("a later life finds what was left, closes it, and takes it away", { skip: S
     await lab.host.exited;
     assert.equal(lab.hasProgram(), true);
     for (const engine of ["xdp", "nftables"] as const) {
-      const host = lab.anotherLife();
+      const host = lab.anotherIncarnation();
       await lab.make(engine, host);
       assert.deepEqual(await host.ask("leftover"), { incarnation: engine === "xdp" ? 1 : 2 });
       await host.ask("probe").catch(() => undefined);
@@ -325,10 +325,10 @@ test("a later life finds what was left, closes it, and takes it away", { skip: S
       if (engine === "xdp") {
         // The XDP program identifies its owner even after nftables was flushed.
         lab.lab.on(1, ["nft", "delete", "table", "inet", "muster_nlb_eth0"]);
-        const look = lab.anotherLife();
-        await look.ask("make", "nftables", lab.hardwareAddress, 99);
-        assert.deepEqual(await look.ask("leftover"), { incarnation: 2 });
-        look.kill();
+        const observer = lab.anotherIncarnation();
+        await observer.ask("make", "nftables", lab.hardwareAddress, 99);
+        assert.deepEqual(await observer.ask("leftover"), { incarnation: 2 });
+        observer.kill();
       }
       host.kill();
       await host.exited;

@@ -20,7 +20,7 @@ function exchanging() {
   const thread = {
     problem: null as Error | null,
     snapshot: null as Pick<BalancerSnapshot, "map" | "lease" | "peers" | "self"> | null,
-    question: async () => {
+    query: async () => {
       if (thread.problem !== null) throw thread.problem;
       return [];
     },
@@ -56,14 +56,14 @@ test("clients of a host that is gone are let in when its lease has run out, and 
       MAP,
       [2, 3].map((host) => ({ host, address: String(host) })),
     );
-    affinity.look(seen(1, 2, 3));
+    affinity.check(seen(1, 2, 3));
     assert.deepEqual(away.at(-1), ["10.0.0.2", "10.0.0.3"]);
     const goneAtMs = monotonicMs();
-    affinity.look(seen(1, 2));
+    affinity.check(seen(1, 2));
     await affinity.exchange(MAP, [{ host: 2, address: "2" }]);
     if (monotonicMs() - goneAtMs < HOLD_MS)
       assert.deepEqual(away.at(-1), ["10.0.0.2", "10.0.0.3"], "its kernel may still answer them");
-    for (let looks = 0; away.at(-1)!.length > 1 && looks < 200; looks++) await pause(20);
+    for (let checks = 0; away.at(-1)!.length > 1 && checks < 200; checks++) await pause(20);
     assert.ok(monotonicMs() - goneAtMs >= HOLD_MS);
     assert.deepEqual(away.at(-1), ["10.0.0.2"]);
   } finally {
@@ -75,8 +75,8 @@ test("a host that is back in time keeps its clients", async () => {
   const { affinity, away, seen } = exchanging();
   try {
     await affinity.exchange(MAP, [{ host: 2, address: "2" }]);
-    affinity.look(seen(1));
-    affinity.look(seen(1, 2));
+    affinity.check(seen(1));
+    affinity.check(seen(1, 2));
     await pause(2 * HOLD_MS);
     assert.deepEqual(away.at(-1), ["10.0.0.2"]);
   } finally {
@@ -92,11 +92,11 @@ test("a kernel that refuses once stops nothing: the next check asks again", asyn
     affinity.start();
     thread.problem = new Error("nft took too long");
     context.mock.timers.tick(5_000);
-    for (let looks = 0; logged.length === 0 && looks < 200; looks++) await pause(20);
+    for (let checks = 0; logged.length === 0 && checks < 200; checks++) await pause(20);
     assert.deepEqual(logged, ["nft took too long"]);
     thread.problem = null;
     context.mock.timers.tick(5_000);
-    for (let looks = 0; away.length === 0 && looks < 200; looks++) await pause(20);
+    for (let checks = 0; away.length === 0 && checks < 200; checks++) await pause(20);
     assert.deepEqual(away, [[]]);
   } finally {
     affinity.stop();

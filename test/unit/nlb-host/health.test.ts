@@ -7,7 +7,7 @@ import { cluster, rule } from "../nlb/support.ts";
 
 /** The health summary of a load balancing cluster. */
 
-const well = (id: number, change: Partial<HostView> = {}): HostView => ({
+const healthy = (id: number, change: Partial<HostView> = {}): HostView => ({
   id,
   name: `web${id}`,
   address: null,
@@ -53,38 +53,38 @@ const STOPPED: Partial<HostView> = {
 };
 
 const rows: readonly (readonly [what: string, seen: NlbStatus, level: string, command: string | null])[] = [
-  ["two hosts", status([well(1), well(2)]), "well", null],
-  ["one host", status([well(1)]), "atRisk", "muster nlb token"],
-  ["a host was stopped", status([well(1), well(2, STOPPED)], [share(1)]), "atRisk", "muster nlb host start 2"],
+  ["two hosts", status([healthy(1), healthy(2)]), "well", null],
+  ["one host", status([healthy(1)]), "atRisk", "muster nlb token"],
+  ["a host was stopped", status([healthy(1), healthy(2, STOPPED)], [share(1)]), "atRisk", "muster nlb host start 2"],
   [
     "one of three hosts is draining",
-    status([well(1), well(2, { ...STOPPED, state: "draining" }), well(3)]),
+    status([healthy(1), healthy(2, { ...STOPPED, state: "draining" }), healthy(3)]),
     "well",
     null,
   ],
-  ["all hosts are stopped", { ...status([well(2, STOPPED)], []), map: null }, "broken", "muster nlb host start 2"],
+  ["all hosts are stopped", { ...status([healthy(2, STOPPED)], []), map: null }, "broken", "muster nlb host start 2"],
   [
     "a host does not respond",
-    status([well(1), well(2, { ...STOPPED, state: "notHeard" }), well(3)]),
+    status([healthy(1), healthy(2, { ...STOPPED, state: "notHeard" }), healthy(3)]),
     "broken",
     "muster nlb host start 2",
   ],
-  ["the hosts agree on their shares", status([well(1), well(2, { state: "converging" })]), "checking", null],
+  ["the hosts agree on their shares", status([healthy(1), healthy(2, { state: "converging" })]), "checking", null],
   [
     "a probe fails",
-    status([well(1), well(2)], [share(1), share(2, { isHealthy: false, parts: 0 })]),
+    status([healthy(1), healthy(2)], [share(1), share(2, { isHealthy: false, parts: 0 })]),
     "broken",
     "muster nlb why 'tcp all:80-80'",
   ],
   [
     "nobody serves a rule",
-    status([well(1), well(2)], [share(1, { parts: 0 }), share(2, { parts: 0 })]),
+    status([healthy(1), healthy(2)], [share(1, { parts: 0 }), share(2, { parts: 0 })]),
     "broken",
     "muster nlb why 'tcp all:80-80'",
   ],
   [
     "only one host takes part in a rule",
-    status([well(1), well(2)], [share(1), share(2, { weight: 0, parts: 0 })]),
+    status([healthy(1), healthy(2)], [share(1), share(2, { weight: 0, parts: 0 })]),
     "atRisk",
     "muster nlb rule show 'tcp all:80-80'",
   ],
@@ -98,7 +98,7 @@ for (const [what, seen, level, command] of rows)
   });
 
 test("people read it first, and what helps last", () => {
-  const lines = statusText(status([well(1), well(2, STOPPED)], [share(1)])).split("\n");
+  const lines = statusText(status([healthy(1), healthy(2, STOPPED)], [share(1)])).split("\n");
   assert.equal(lines[0], "Cluster web.example.org is at risk: 1 of 2 hosts are serving.");
   assert.deepEqual(lines.slice(lines.indexOf("At risk:")), [
     "At risk:",

@@ -24,7 +24,7 @@ test("heartbeats stay in one family of addresses", () => {
 
 test("a socket that cannot be bound is no socket, leaves nothing behind, and comes when it can", async () => {
   const blocker = createSocket("udp4");
-  const told: boolean[] = [];
+  const reported: boolean[] = [];
   const log: string[] = [];
   let heartbeats: HeartbeatSocket | null = null;
   try {
@@ -34,7 +34,7 @@ test("a socket that cannot be bound is no socket, leaves nothing behind, and com
     heartbeats = new HeartbeatSocket(
       blocker.address().port,
       () => undefined,
-      () => told.push(heartbeats!.isOpen),
+      () => reported.push(heartbeats!.isOpen),
       (line) => log.push(line),
     );
     const use = (address: string | null): void => heartbeats!.use("lo", address, "10.0.0.1");
@@ -52,7 +52,7 @@ test("a socket that cannot be bound is no socket, leaves nothing behind, and com
     await until("the socket", () => heartbeats!.isOpen);
     await heartbeats.send(Buffer.from("sent"));
     use(null);
-    assert.deepEqual(told, [true, false]);
+    assert.deepEqual(reported, [true, false]);
     assert.equal(log.length, 2);
     assert.match(log[1]!, /address/);
     use("127.0.0.1");

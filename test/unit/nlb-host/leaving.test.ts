@@ -44,7 +44,7 @@ test("a host whose adapter is recreated exits, and reports why", { skip: CANNOT 
       "add",
       "eth0",
       "address",
-      lab.machine(1).hardwareAddress,
+      lab.host(1).hardwareAddress,
       "type",
       "veth",
       "peer",

@@ -20,8 +20,8 @@ test("what a probe finds after it was taken away counts no more", async () => {
     waiting.push(response);
     server.emit("asked");
   });
-  const told: Health[] = [];
-  const probes = new Probes((_rule, health) => told.push(health));
+  const reported: Health[] = [];
+  const probes = new Probes((_rule, health) => reported.push(health));
   try {
     await once(server.listen(0, "127.0.0.1"), "listening");
     const { port } = server.address() as AddressInfo;
@@ -44,7 +44,7 @@ test("what a probe finds after it was taken away counts no more", async () => {
     probes.use(cluster([rule()]));
     await answer(500);
     await pause(100);
-    assert.deepEqual(told, []);
+    assert.deepEqual(reported, []);
     assert.equal(probes.health(ruleKey(probed)).isHealthy, true);
   } finally {
     probes.stop();
@@ -54,14 +54,14 @@ test("what a probe finds after it was taken away counts no more", async () => {
 });
 
 test("a balancer that starts later receives the known results", async () => {
-  const told: (readonly [string, boolean])[] = [];
+  const reported: (readonly [string, boolean])[] = [];
   const probed = rule({ probe: { kind: "command", command: "exit 1", intervalMs: 1, timeoutMs: 20_000 } });
-  const probes = new Probes((key, { isHealthy }) => told.push([key, isHealthy]));
+  const probes = new Probes((key, { isHealthy }) => reported.push([key, isHealthy]));
   try {
     probes.use(cluster([probed]));
-    for (let looks = 0; told.length === 0 && looks < 500; looks++) await pause(20);
+    for (let checks = 0; reported.length === 0 && checks < 500; checks++) await pause(20);
     probes.repeat();
-    assert.deepEqual(told, [
+    assert.deepEqual(reported, [
       [ruleKey(probed), false],
       [ruleKey(probed), false],
     ]);
@@ -90,7 +90,7 @@ test("a command that does not finish is killed with the processes that it has st
     });
     assert.match(problem!, /1000 ms/);
     assert.ok(existsSync(path));
-    for (let looks = 0; isThere() && looks < 200; looks++) await pause(20);
+    for (let checks = 0; isThere() && checks < 200; checks++) await pause(20);
     assert.equal(isThere(), false);
   } finally {
     try {
@@ -103,12 +103,12 @@ test("a command that does not finish is killed with the processes that it has st
 });
 
 test("the exit status of a command gives the health, and its first line the reason", async () => {
-  const look = (command: string): Promise<string | null> =>
+  const check = (command: string): Promise<string | null> =>
     problemOf({ kind: "command", command, intervalMs: 1_000, timeoutMs: 20_000 });
-  assert.equal(await look("echo all is healthy"), null);
+  assert.equal(await check("echo all is healthy"), null);
   assert.equal(
-    await look("echo no disk; echo more; exit 3"),
+    await check("echo no disk; echo more; exit 3"),
     "'echo no disk; echo more; exit 3' exited with 3: no disk",
   );
-  assert.match((await look("yes"))!, /4096 .*: y$/);
+  assert.match((await check("yes"))!, /4096 .*: y$/);
 });

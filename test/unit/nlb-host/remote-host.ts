@@ -10,14 +10,14 @@ import { serve } from "../network/test-network.ts";
 
 let balancer: Balancer | null = null;
 const servers: Server[] = [];
-const told: FromBalancer[] = [];
+const reported: FromBalancer[] = [];
 
 serve({
   async start(options: BalancerOptions) {
     balancer = await Balancer.start(
       { ...options, key: Buffer.from("k".repeat(32)) },
       (message) => {
-        told.push(message);
+        reported.push(message);
         // Who has a map is asked by the test: it stands for the main thread.
         if (message.kind === "fetchMap" || message.kind === "exchangeAffinity" || message.kind === "log")
           process.send?.(message);
@@ -35,7 +35,7 @@ serve({
     if (map !== null) balancer?.handle({ kind: "map", map });
   },
   handle: (message: Parameters<Balancer["handle"]>[0]) => balancer?.handle(message),
-  told: () => told,
+  reported: () => reported,
   stop: () => balancer?.stop(),
 
   async web(port: number, name: string) {

@@ -27,8 +27,8 @@ describe("the hosts of a balancing cluster", () => {
     [2, "n2"],
     [3, "n3"],
   ]);
-  const look = (...peers: readonly Peer[]): readonly number[] =>
-    roster.look({ peers }, names, 10_000).map(({ id }) => id);
+  const check = (...peers: readonly Peer[]): readonly number[] =>
+    roster.check({ peers }, names, 10_000).map(({ id }) => id);
   const silent = (): readonly number[] => roster.silent.map(({ id }) => id);
   beforeEach(() => {
     place = mkdtempSync(join(tmpdir(), "muster-roster-"));
@@ -37,25 +37,25 @@ describe("the hosts of a balancing cluster", () => {
   afterEach(() => rmSync(place, { recursive: true, force: true }));
 
   test("a host that is no longer heard is reported as missing once, and stays in the list", () => {
-    assert.deepEqual(look(peer(2), peer(3)), []);
-    assert.deepEqual(look(peer(2)), [3]);
-    assert.deepEqual(look(peer(2)), []);
+    assert.deepEqual(check(peer(2), peer(3)), []);
+    assert.deepEqual(check(peer(2)), [3]);
+    assert.deepEqual(check(peer(2)), []);
     const [lost] = roster.silent;
     assert.deepEqual([lost?.name, lost?.heardAtWallMs, lost?.hasStopped], ["n3", 9_900, false]);
-    assert.deepEqual([look(peer(2), peer(3)), silent()], [[], []]);
+    assert.deepEqual([check(peer(2), peer(3)), silent()], [[], []]);
   });
 
   test("it is remembered when this host is restarted", () => {
-    look(peer(2), peer(3));
+    check(peer(2), peer(3));
     roster = open();
     assert.deepEqual(silent(), [2, 3], "not heard yet");
-    assert.deepEqual(look(peer(2)), [], "it is no news");
+    assert.deepEqual(check(peer(2)), [], "it is no news");
     assert.deepEqual(silent(), [3]);
   });
 
   test("one that was stopped in good order is listed, and known to have stopped", () => {
-    look(peer(3, { isEmpty: true, wants: false }));
-    look();
+    check(peer(3, { isEmpty: true, wants: false }));
+    check();
     assert.deepEqual(
       roster.silent.map(({ hasStopped }) => hasStopped),
       [true],
@@ -63,18 +63,18 @@ describe("the hosts of a balancing cluster", () => {
   });
 
   test("a host that has left the cluster is not reported as missing", () => {
-    look(peer(2), peer(3));
+    check(peer(2), peer(3));
     roster.forget([3]);
-    assert.deepEqual([look(peer(2)), silent()], [[], []]);
-    look();
+    assert.deepEqual([check(peer(2)), silent()], [[], []]);
+    check();
     roster.forget([2]);
     assert.deepEqual([silent(), open().silent], [[], []]);
   });
 
   test("one that joins again with its number is a host like any other", () => {
-    look(peer(3));
+    check(peer(3));
     roster.forget([3]);
-    look(peer(3, { incarnation: 2 }));
-    assert.deepEqual(look(), [3]);
+    check(peer(3, { incarnation: 2 }));
+    assert.deepEqual(check(), [3]);
   });
 });

@@ -29,8 +29,8 @@ export function optionsOf(id: number, more: Partial<BalancerOptions> = {}): Omit
   };
 }
 
-export function balancerOn(lab: TestNetwork, machine: number): Remote {
-  return lab.remote(machine, new URL("./remote-host.ts", import.meta.url));
+export function balancerOn(lab: TestNetwork, host: number): Remote {
+  return lab.remote(host, new URL("./remote-host.ts", import.meta.url));
 }
 
 export function snapshotOf(host: Remote): Promise<BalancerSnapshot> {

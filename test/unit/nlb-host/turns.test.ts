@@ -3,31 +3,31 @@ import { test } from "node:test";
 import { Turns } from "../../../src/nlb/host/turns.ts";
 
 /** A host that sends its changes to the others. */
-class Told {
+class NotifyingHost {
   readonly turns = new Turns();
   parameters = "";
-  readonly #others: () => readonly Told[];
-  readonly #onTheWay: () => Promise<void>;
+  readonly #others: () => readonly NotifyingHost[];
+  readonly #inFlight: () => Promise<void>;
 
-  constructor(others: () => readonly Told[], onTheWay: () => Promise<void>) {
+  constructor(others: () => readonly NotifyingHost[], inFlight: () => Promise<void>) {
     this.#others = others;
-    this.#onTheWay = onTheWay;
+    this.#inFlight = inFlight;
   }
 
   change(parameters: string): Promise<readonly string[]> {
     return this.turns.take(async () => {
       this.parameters = parameters;
-      return this.turns.tell(() => Promise.all(this.#others().map((other) => this.#tell(other, parameters))));
+      return this.turns.announce(() => Promise.all(this.#others().map((other) => this.#send(other, parameters))));
     });
   }
 
-  async #tell(other: Told, parameters: string): Promise<string> {
-    await this.#onTheWay();
+  async #send(other: NotifyingHost, parameters: string): Promise<string> {
+    await this.#inFlight();
     const answer = await other.takes(parameters).then(
       () => "ok",
       (error: { readonly code: string }) => error.code,
     );
-    await this.#onTheWay();
+    await this.#inFlight();
     return answer;
   }
 
@@ -36,9 +36,9 @@ class Told {
   }
 }
 
-function pair(onTheWay: () => Promise<void>): readonly [Told, Told] {
-  const one: Told = new Told(() => [two], onTheWay);
-  const two: Told = new Told(() => [one], onTheWay);
+function pair(inFlight: () => Promise<void>): readonly [NotifyingHost, NotifyingHost] {
+  const one: NotifyingHost = new NotifyingHost(() => [two], inFlight);
+  const two: NotifyingHost = new NotifyingHost(() => [one], inFlight);
   return [one, two];
 }
 

@@ -20,17 +20,17 @@ test("three hosts converge, each answers its share, and the answer to 'who' is t
   const taken = new Set<number | null>();
   for (let port = 1_000; port < 1_300; port++) {
     for (const to of [80, 90, 4_000]) {
-      const question = {
+      const query = {
         client: "192.0.2.7",
         clientPort: port,
         address: "10.77.0.11",
         port: to,
         protocol: "tcp",
       } as const;
-      const { host: answer } = whoTakes(question, active!.cluster, map!);
+      const { host: answer } = whoTakes(query, active!.cluster, map!);
       taken.add(answer);
       assert.deepEqual(
-        [1, 2, 3].filter((id) => verdictOf(wire.plans.get(id)!, question)),
+        [1, 2, 3].filter((id) => verdictOf(wire.plans.get(id)!, query)),
         [answer],
       );
     }

@@ -29,9 +29,9 @@ const EXPRESSIONS: readonly (readonly [4 | 6, Affinity, string])[] = [
   [6, "network", "jhash @nh,64,64"],
 ];
 
-function run(program: string, words: readonly string[], input = ""): string {
-  const done = spawnSync(program, words, { encoding: "utf8", input, timeout: PATIENCE_MS, killSignal: "SIGKILL" });
-  if (done.status !== 0) throw new Error(`${program} ${words.join(" ")}: ${done.stderr}`);
+function run(program: string, args: readonly string[], input = ""): string {
+  const done = spawnSync(program, args, { encoding: "utf8", input, timeout: PATIENCE_MS, killSignal: "SIGKILL" });
+  if (done.status !== 0) throw new Error(`${program} ${args.join(" ")}: ${done.stderr}`);
   return done.stdout;
 }
 

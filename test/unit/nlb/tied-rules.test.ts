@@ -12,7 +12,7 @@ import { rule } from "./support.ts";
 
 const ADDRESS = "10.77.0.200";
 const CLIENTS = Array.from({ length: 200 }, (_, number) => `10.1.${number}.${(number * 7) % 250}`);
-const WELL: RuleReport = { value: EQUAL_SHARE, capacity: 100, isHealthy: true, state: "enabled" };
+const HEALTHY: RuleReport = { value: EQUAL_SHARE, capacity: 100, isHealthy: true, state: "enabled" };
 
 const web = (port: number, change: Partial<PortRule> = {}): PortRule =>
   rule({ startPort: port, endPort: port, affinity: "single", affinityScope: "cluster", ...change });
@@ -26,7 +26,7 @@ interface Step {
 function next(
   rules: readonly PortRule[],
   base: Step | null = null,
-  report: (host: HostId, port: number) => RuleReport = () => WELL,
+  report: (host: HostId, port: number) => RuleReport = () => HEALTHY,
 ): Step {
   const members = [1, 2, 3].map((host) => ({
     host,
@@ -56,7 +56,7 @@ test("a client has the same host in all rules of equal affinity and weights", ()
 });
 
 test("a rule that is new follows those that are there, whose clients stay", () => {
-  const uneven = next([web(80)], null, (host) => ({ ...WELL, value: host * 10 }));
+  const uneven = next([web(80)], null, (host) => ({ ...HEALTHY, value: host * 10 }));
   const before = next([web(80)], uneven);
   const after = next([web(443), web(80)], before);
   assert.deepEqual(hosts(after, 80), hosts(before, 80));
@@ -66,7 +66,7 @@ test("a rule that is new follows those that are there, whose clients stay", () =
 test("a host that fails in one rule loses its clients there alone, and gets the same ones back", () => {
   const rules = [web(443), web(80)];
   const before = next(rules);
-  const failed = next(rules, before, (host, port) => ({ ...WELL, isHealthy: host !== 2 || port !== 443 }));
+  const failed = next(rules, before, (host, port) => ({ ...HEALTHY, isHealthy: host !== 2 || port !== 443 }));
   assert.deepEqual(hosts(failed, 80), hosts(before, 80));
   assert.ok(!hosts(failed, 443).includes(2));
   const after = next(rules, failed);

@@ -8,6 +8,6 @@ const MODULE = new URL("../../../src/platform/authorities.ts", import.meta.url).
 
 test("a service trusts the same authorities as any other process, although it is started without Node's own", () => {
   const script = `import("${MODULE}").then(({ authorities }) => console.log(JSON.stringify(authorities())))`;
-  const told = execFileSync(process.execPath, [...LEAN_NODE_OPTIONS, "--eval", script], { encoding: "utf8" });
-  assert.deepEqual(JSON.parse(told), authorities());
+  const reported = execFileSync(process.execPath, [...LEAN_NODE_OPTIONS, "--eval", script], { encoding: "utf8" });
+  assert.deepEqual(JSON.parse(reported), authorities());
 });

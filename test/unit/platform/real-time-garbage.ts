@@ -18,13 +18,13 @@ if (isMainThread) {
   worker.once("message", (isRealTime: boolean) => {
     if (!isRealTime) process.exit();
     let [lastMs, mostMs] = [computedMs(), 0];
-    const look = (): void => {
+    const check = (): void => {
       mostMs = Math.max(mostMs, computedMs() - lastMs);
       lastMs = computedMs();
     };
-    setInterval(look, 10).unref();
+    setInterval(check, 10).unref();
     worker.once("exit", () => {
-      look();
+      check();
       process.stdout.write(`${mostMs}`);
     });
   });

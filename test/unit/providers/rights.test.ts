@@ -40,7 +40,7 @@ const OPERATIONS = new Set(["BringOnline", "TakeOffline", "MoveToNewNode", "Canc
 
 interface Call {
   readonly name: string;
-  readonly isOperation: boolean;
+  readonly isOpenToOperators: boolean;
   readonly urls: Readonly<Record<"/cimom" | "/wsman", string>>;
 }
 
@@ -57,7 +57,7 @@ function calling(of: CimClass, one: CimMethod, named: string): Call {
   const name = one.name === "DeleteGroup" ? "other" : named;
   const given = one.parameters.flatMap((parameter) => {
     const text = ARGUMENTS[parameter.name];
-    return text === undefined || parameter.way === "out" ? [] : [{ ...parameter, text }];
+    return text === undefined || parameter.direction === "out" ? [] : [{ ...parameter, text }];
   });
   const isStatic = one.isStatic === true;
   const inXml = given.map(({ name, isArray, text }) => {
@@ -66,7 +66,7 @@ function calling(of: CimClass, one: CimMethod, named: string): Call {
   const inside = given.map(({ name, text }) => `<p:${name}>${text}</p:${name}>`).join("");
   return {
     name: `${of.name}.${one.name}`,
-    isOperation: OPERATIONS.has(one.name),
+    isOpenToOperators: OPERATIONS.has(one.name),
     urls: {
       "/cimom": method(
         one.name,
@@ -87,7 +87,7 @@ function changing(of: CimClass, name: string): Call[] {
   const changed = `<VALUE.NAMEDINSTANCE>${named}${inside}</VALUE.NAMEDINSTANCE>`;
   const call = (what: string, cimXml: string, wsMan: string): Call => ({
     name: `${what} ${of.name}`,
-    isOperation: false,
+    isOpenToOperators: false,
     urls: { "/cimom": cimXml, "/wsman": wsMan },
   });
   return [
@@ -191,16 +191,16 @@ describe("rights of management tools", () => {
     test(`${url}: who is not known gets nothing, and a reader changes nothing`, async () => {
       const before = facade.durable();
       facade.written.splice(0);
-      for (const { name, urls, isOperation } of changes) {
+      for (const { name, urls, isOpenToOperators } of changes) {
         address += 1;
         for (const token of [null, "wrong", OWN.slice(1), ""])
           assert.equal((await send(url, urls[url], token)).status, 401, `nobody: ${name}`);
-        for (const token of [tokens["reader"]!, ...(isOperation ? [] : [tokens["operator"]!])]) {
+        for (const token of [tokens["reader"]!, ...(isOpenToOperators ? [] : [tokens["operator"]!])]) {
           const { text } = await send(url, urls[url], token);
           assert.ok(isRefused(text), `${name}: ${text}`);
         }
         // An operator may do it to his own role; this is another one.
-        if (isOperation) assert.ok(isRefused((await send(url, urls[url], tokens["operator"]!)).text), name);
+        if (isOpenToOperators) assert.ok(isRefused((await send(url, urls[url], tokens["operator"]!)).text), name);
       }
       assert.equal(facade.durable(), before);
       assert.ok(facade.written.every((line) => /^Asked: (?:reader|operator) \(10\..*Refused: /.test(line)));

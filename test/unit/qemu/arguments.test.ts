@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machineSpecOf } from "../../../src/model/machines.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { vmSpecOf } from "../../../src/model/vms.ts";
 import { qemuArguments, tapName } from "../../../src/qemu/arguments.ts";
 import type { Launch } from "../../../src/qemu/arguments.ts";
 
@@ -23,8 +23,8 @@ const DISKS = [
 
 /** The values of all options of one name. */
 function optionsOf(name: string, values: PropertyBag, launch: Partial<Launch> = {}): string[] {
-  const words = qemuArguments(machineSpecOf({ ...BASE, ...values }), { ...LAUNCH, ...launch });
-  return words.filter((_word, at) => words[at - 1] === name);
+  const args = qemuArguments(vmSpecOf({ ...BASE, ...values }), { ...LAUNCH, ...launch });
+  return args.filter((_word, at) => args[at - 1] === name);
 }
 
 function objectsOf(...options: Parameters<typeof optionsOf>): Record<string, unknown>[] {
@@ -104,8 +104,8 @@ test("each disk is a node with its name and its declared format", () => {
 test("QEMU opens only pinned files, and never the backing file of an image", () => {
   const boot = { Kernel: "/srv/kernel", Initrd: "/srv/initrd", Firmware: "uefi", StateDirectory: "/srv/web" };
   const values = { ...boot, Disks: [...DISKS, "ceph source=rbd:pool/image format=qcow2 slot=9"] };
-  const words = qemuArguments(machineSpecOf({ ...BASE, ...values }), LAUNCH).join(" ");
-  assert.deepEqual([words.match(/\/srv\//g)!.length, words.match(/\/pinned\/srv\//g)!.length], [5, 5]);
+  const text = qemuArguments(vmSpecOf({ ...BASE, ...values }), LAUNCH).join(" ");
+  assert.deepEqual([text.match(/\/srv\//g)!.length, text.match(/\/pinned\/srv\//g)!.length], [5, 5]);
   const images = objectsOf("-blockdev", values).filter(({ driver }) => driver === "qcow2");
   assert.deepEqual(
     images.map(({ backing }) => backing),
@@ -126,7 +126,7 @@ test("a role's name cannot add options", () => {
 test("a tap's name fits the kernel's limit, and differs between machines", () => {
   const Networks = ["net0 bridge=br0 mac=52:54:00:00:00:01 slot=29"];
   const names = [BASE.Uuid, BASE.Uuid.replace(/5$/, "6")]
-    .map((Uuid) => machineSpecOf({ ...BASE, Uuid, Networks }))
+    .map((Uuid) => vmSpecOf({ ...BASE, Uuid, Networks }))
     .map((spec) => tapName(spec, spec.networks[0]!));
   assert.notEqual(names[0], names[1]);
   assert.ok(names.every((name) => name.length <= 15));
@@ -134,5 +134,5 @@ test("a tap's name fits the kernel's limit, and differs between machines", () =>
 
 test("a malformed source is refused with the property's name", () => {
   for (const source of ["rbd:pool", "iscsi://host/target"])
-    assert.throws(() => machineSpecOf({ ...BASE, Disks: [`disk0 source=${source} slot=8`] }), /Disks/);
+    assert.throws(() => vmSpecOf({ ...BASE, Disks: [`disk0 source=${source} slot=8`] }), /Disks/);
 });

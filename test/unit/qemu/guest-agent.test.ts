@@ -12,7 +12,7 @@ import { withinMs } from "../../../src/platform/clock.ts";
 import { GuestAgent } from "../../../src/qemu/guest-agent.ts";
 import { Qmp } from "../../../src/qemu/qmp.ts";
 
-/** The real guests are in test/machines/hostile-guests.test.ts. */
+/** The real guests are in test/vms/hostile-guests.test.ts. */
 
 type Answer = (id: string, command: string) => string;
 

@@ -5,7 +5,7 @@ import { whyCannotRun } from "../../../src/qemu/capabilities.ts";
 import { CommandRefused, JsonLines } from "../../../src/qemu/json-lines.ts";
 import { DoesNotConverge, requireProgress } from "../../../src/qemu/migration.ts";
 import { whyDifferent } from "../../../src/resources/virtual-machine/ticket.ts";
-import { overlapOf } from "../../machines/support/copy-watch.ts";
+import { overlapOf } from "../../vms/support/copy-watch.ts";
 
 test("a processor model can run if every feature that it keeps or adds is there", () => {
   const qemu = {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { hardwareValues, planChange, planMachine } from "../../../src/model/machine-plans.ts";
+import { hardwareValues, planChange, planVm } from "../../../src/model/vm-plans.ts";
 import { writeDomain } from "../../../src/qemu/libvirt-export.ts";
 import { readDomain } from "../../../src/qemu/libvirt-import.ts";
 
@@ -56,7 +56,7 @@ test("a domain that runs, or whose data would be at risk, is refused", () => {
 });
 
 test("an exported machine is imported with the same hardware", () => {
-  const wish = {
+  const input = {
     name: "web",
     sizeBytes: 2 ** 30,
     disks: ["rbd:p/data"],
@@ -68,7 +68,7 @@ test("an exported machine is imported with the same hardware", () => {
   const chosen = { ...CHOICES, machineType: "pc-q35-7.2", cpuModel: "Nehalem,+aes,-vme", stateDirectory: "/srv/web" };
   const { spec } = planChange(
     "web",
-    planMachine({ ...wish, ...boot }, chosen).spec,
+    planVm({ ...input, ...boot }, chosen).spec,
     { addDiskBytes: 2 ** 30 },
     CHOICES.newMac,
   );

@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { machineSpecOf } from "../../../src/model/machines.ts";
-import type { MachineSpec } from "../../../src/model/machines.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { machineUser } from "../../../src/resources/virtual-machine/machine-user.ts";
+import { vmSpecOf } from "../../../src/model/vms.ts";
+import type { VmSpec } from "../../../src/model/vms.ts";
 import { generationOf, memoOf, savedHardware } from "../../../src/resources/virtual-machine/saved-hardware.ts";
+import { vmUser } from "../../../src/resources/virtual-machine/vm-user.ts";
 
 const VALUES = {
   Uuid: "11111111-2222-4333-8444-555555555555",
@@ -16,7 +16,7 @@ const VALUES = {
   Disks: ["disk0 source=/srv/web/disk0.qcow2 format=qcow2 slot=8"],
   Networks: ["net0 bridge=br0 mac=52:54:00:00:00:01 slot=9"],
 };
-const specWith = (values: PropertyBag = {}): MachineSpec => machineSpecOf({ ...VALUES, ...values });
+const specWith = (values: PropertyBag = {}): VmSpec => vmSpecOf({ ...VALUES, ...values });
 const CHANGES: readonly PropertyBag[] = [
   { Disks: ["disk0 source=/srv/other format=qcow2 slot=8"] },
   { Disks: ["disk0 source=/srv/web/disk0.qcow2 format=raw slot=8"] },
@@ -61,8 +61,8 @@ test("this release and release 0.4.0 read the same generation in each other's me
 test("a machine keeps its user id, and never gets that of another", async (t) => {
   const [claims, taken] = [0, 1].map(() => mkdtempSync(join(tmpdir(), "muster-users-"))) as [string, string];
   t.after(() => [claims, taken].forEach((directory) => rmSync(directory, { recursive: true })));
-  const user = await machineUser(VALUES.Uuid, claims);
-  assert.deepEqual([await machineUser(VALUES.Uuid, claims), readdirSync(claims)], [user, [String(user.userId)]]);
+  const user = await vmUser(VALUES.Uuid, claims);
+  assert.deepEqual([await vmUser(VALUES.Uuid, claims), readdirSync(claims)], [user, [String(user.userId)]]);
   symlinkSync("another machine", join(taken, String(user.userId)));
-  assert.notEqual((await machineUser(VALUES.Uuid, taken)).userId, user.userId);
+  assert.notEqual((await vmUser(VALUES.Uuid, taken)).userId, user.userId);
 });

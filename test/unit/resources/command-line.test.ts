@@ -62,7 +62,7 @@ describe("command lines", () => {
       ["$HOME *.txt ~ `date` $(x)", ["$HOME", "*.txt", "~", "`date`", "$(x)"]],
       ["a#b # c", ["a#b", "#", "c"]],
     ];
-    for (const [line, words] of cases) assert.deepEqual(parseCommandLine(line), words, JSON.stringify(line));
+    for (const [line, args] of cases) assert.deepEqual(parseCommandLine(line), args, JSON.stringify(line));
   });
 
   test("what cannot be read is named", () => {
@@ -80,10 +80,10 @@ describe("command lines", () => {
   test("quoting is the inverse, for 5000 random lists of words", () => {
     const random = randomNumbers(20260101);
     for (let round = 0; round < 5000; round++) {
-      const words = Array.from({ length: random(6) }, () =>
+      const args = Array.from({ length: random(6) }, () =>
         Array.from({ length: random(8) }, () => ALPHABET[random(ALPHABET.length)]).join(""),
       );
-      assert.deepEqual(parseCommandLine(quoteCommandLine(words)), words, JSON.stringify(words));
+      assert.deepEqual(parseCommandLine(quoteCommandLine(args)), args, JSON.stringify(args));
     }
   });
 
@@ -101,10 +101,10 @@ describe("command lines", () => {
 
   test("a real shell reads quoted words the same way", () => {
     const random = randomNumbers(99);
-    const words = Array.from({ length: 60 }, () =>
+    const args = Array.from({ length: 60 }, () =>
       Array.from({ length: 1 + random(8) }, () => ALPHABET[random(ALPHABET.length)]).join(""),
     );
-    const printed = execFileSync("sh", ["-c", `printf '%s\\0' ${quoteCommandLine(words)}`], { encoding: "utf8" });
-    assert.deepEqual(printed.split("\0").slice(0, -1), words);
+    const printed = execFileSync("sh", ["-c", `printf '%s\\0' ${quoteCommandLine(args)}`], { encoding: "utf8" });
+    assert.deepEqual(printed.split("\0").slice(0, -1), args);
   });
 });

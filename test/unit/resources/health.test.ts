@@ -121,12 +121,12 @@ describe("health of a Generic Application", () => {
     const values = { HealthCheckUrl: "tcp://127.0.0.1:1" };
     const order = bench.online(bench.application("h4d", quoteCommandLine([process.execPath, "-e", listen]), values));
     node.host.send(order);
-    const told = await until("news of the start", () =>
+    const reported = await until("news of the start", () =>
       node.reports.find((report) => report.resource === "h4d" && report.waits !== undefined),
     );
-    assert.equal(told.state, "onlinePending");
-    assert.equal(told.effect, order.effect);
-    assert.match(told.waits ?? "", new RegExp(`^tcp://127.0.0.1:1 .*refused.*port ${port}$`));
+    assert.equal(reported.state, "onlinePending");
+    assert.equal(reported.effect, order.effect);
+    assert.match(reported.waits ?? "", new RegExp(`^tcp://127.0.0.1:1 .*refused.*port ${port}$`));
   });
 
   test("SIGSTOP is noticed by LooksAlive, and the reason shows that", async () => {

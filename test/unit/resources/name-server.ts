@@ -79,11 +79,11 @@ export class NameServer {
       stdio: ["ignore", "ignore", "pipe"],
     });
     this.#named = named;
-    let said = "";
-    named.stderr.setEncoding("utf8").on("data", (text: string) => (said += text));
-    await until(`named to run: ${said}`, () => {
-      if (named.exitCode !== null) throw new Error(`named ended: ${said}`);
-      return / running$/m.test(said);
+    let output = "";
+    named.stderr.setEncoding("utf8").on("data", (text: string) => (output += text));
+    await until(`named to run: ${output}`, () => {
+      if (named.exitCode !== null) throw new Error(`named ended: ${output}`);
+      return / running$/m.test(output);
     });
   }
 

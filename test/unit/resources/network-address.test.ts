@@ -63,7 +63,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     const id = await online(record({ Address: ADDRESS }));
     assert.match(onAdapter(), /inet 10\.77\.0\.50\/24 .*noprefixroute/);
     assert.equal(lab.pings(2, ADDRESS), true);
-    assert.equal(lab.neighbour(2, ADDRESS), lab.machine(1).hardwareAddress);
+    assert.equal(lab.neighbour(2, ADDRESS), lab.host(1).hardwareAddress);
     assert.deepEqual((await node.ask<GateState>("gateState")).owned, [ADDRESS]);
     await offline(id);
     assert.doesNotMatch(onAdapter(), /10\.77\.0\.50/);
@@ -77,7 +77,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     const id = await online(record({ Address: "FD77:0::0050" }, "IPv6 Address"));
     assert.match(onAdapter(), /inet6 fd77::50\/64 .*deprecated/);
     assert.equal(lab.pings(2, ADDRESS6), true);
-    assert.equal(lab.neighbour(2, ADDRESS6), lab.machine(1).hardwareAddress);
+    assert.equal(lab.neighbour(2, ADDRESS6), lab.host(1).hardwareAddress);
     assert.doesNotMatch(
       lab.on(1, ["ip", "-6", "route", "get", "fd77::2"]),
       /src fd77::50/,
@@ -97,7 +97,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
       await online(record({ Address: ADDRESS6 }, "IPv6 Address")),
     ];
     for (const address of [ADDRESS, ADDRESS6])
-      await until(`the client to learn ${address}`, () => lab.neighbour(2, address) === lab.machine(1).hardwareAddress);
+      await until(`the client to learn ${address}`, () => lab.neighbour(2, address) === lab.host(1).hardwareAddress);
     for (const id of ids) await offline(id);
   });
 
@@ -105,7 +105,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     for (const address of [`${ADDRESS}/24`, `${ADDRESS6}/64`])
       lab.on(2, ["ip", "addr", "add", address, "dev", "eth0", ...(address.includes(":") ? ["nodad"] : [])]);
     const expected = new RegExp(
-      `is already in use by the host with the hardware address ${lab.machine(2).hardwareAddress} on the ` +
+      `is already in use by the host with the hardware address ${lab.host(2).hardwareAddress} on the ` +
         "network of eth0",
     );
     assert.match(await failure(record({ Address: ADDRESS })), expected);
@@ -122,8 +122,8 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     assert.equal(await examine(ADDRESS), null);
     assert.equal(await examine(ADDRESS6, "IPv6 Address"), null);
     assert.match((await examine("10.78.0.50")) ?? "", /none has an address in the same subnet/);
-    assert.match((await examine(lab.machine(1).address)) ?? "", /in use by this node itself/);
-    assert.match((await examine(lab.machine(2).address)) ?? "", new RegExp(lab.machine(2).hardwareAddress));
+    assert.match((await examine(lab.host(1).address)) ?? "", /in use by this node itself/);
+    assert.match((await examine(lab.host(2).address)) ?? "", new RegExp(lab.host(2).hardwareAddress));
     // Online here, it is not in the way of itself.
     const id = await online(record({ Address: ADDRESS }));
     assert.equal(await examine(ADDRESS), null);
@@ -141,7 +141,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
   });
 
   test("an address of this node, and one that another resource has, is refused and left alone", async () => {
-    assert.match(await failure(record({ Address: lab.machine(1).address })), /in use/);
+    assert.match(await failure(record({ Address: lab.host(1).address })), /in use/);
     assert.match(onAdapter(), /inet 10\.77\.0\.1\/24/);
     const id = await online(record({ Address: ADDRESS }));
     assert.match(await failure(record({ Address: ADDRESS })), /'Role'/);
@@ -184,19 +184,19 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
     const sourceTo = (address: string): string =>
       / src (\S+)/.exec(lab.on(1, ["ip", "route", "get", address], () => true))?.[1] ?? "none";
     lab.on(2, ["ip", "addr", "add", `${partner}/32`, "dev", "lo"]);
-    const wanted = record({ Address: ADDRESS, SourceFor: ["203.0.113.0/24", `${lab.machine(2).address}/32`] });
+    const wanted = record({ Address: ADDRESS, SourceFor: ["203.0.113.0/24", `${lab.host(2).address}/32`] });
     assert.match(await failure(wanted), /203\.0\.113\.0\/24: this node has no route/);
-    lab.on(1, ["ip", "route", "add", "default", "via", lab.machine(2).address]);
+    lab.on(1, ["ip", "route", "add", "default", "via", lab.host(2).address]);
     const id = await online({ ...wanted, id: "source" });
-    assert.deepEqual([partner, lab.machine(2).address, "198.51.100.1", "10.77.0.9"].map(sourceTo), [
+    assert.deepEqual([partner, lab.host(2).address, "198.51.100.1", "10.77.0.9"].map(sourceTo), [
       ADDRESS,
       ADDRESS,
-      lab.machine(1).address,
-      lab.machine(1).address,
+      lab.host(1).address,
+      lab.host(1).address,
     ]);
     assert.ok(lab.pings(1, partner));
     await offline(id);
-    assert.deepEqual([partner, lab.machine(2).address].map(sourceTo), Array(2).fill(lab.machine(1).address));
+    assert.deepEqual([partner, lab.host(2).address].map(sourceTo), Array(2).fill(lab.host(1).address));
     assert.doesNotMatch(lab.on(1, ["ip", "route", "show"]), /203\.0\.113/);
     for (const wrong of ["0.0.0.0/0", "203.0.113.7", "fd00::/64"])
       assert.match(await failure(record({ Address: ADDRESS, SourceFor: [wrong] })), /SourceFor/);
@@ -241,7 +241,7 @@ describe("addresses on an adapter", { skip: CANNOT }, () => {
   test("roles stay reachable when the node's own address is removed and added again", async () => {
     const addresses = [ADDRESS, "10.77.0.51"];
     for (const Address of addresses) await online(record({ Address }));
-    const own = lab.machine(1).address;
+    const own = lab.host(1).address;
     for (const verb of ["del", "add"]) lab.on(1, ["ip", "addr", verb, `${own}/24`, "dev", "eth0"]);
     await until("the route from the node's own address", () => lab.on(1, ["ip", "route"]).includes(`src ${own}`));
     await until("the addresses of the roles", () => addresses.every((address) => onAdapter().includes(address)));

@@ -308,8 +308,8 @@ describe("Network Name", { skip: CANNOT }, () => {
     const calls = readFileSync(dns.path("calls"), "utf8").replaceAll("\u0000", " ");
     assert.match(calls, /nsupdate -k \S+\/k512\.key -t 4 -u 2 -r 1/);
     const outputs = readdirSync(bench.path("output")).map((file) => readFileSync(bench.path(`output/${file}`), "utf8"));
-    const told = [calls, ...outputs, JSON.stringify([...node.reports, ...stranger.reports])].join("\n");
-    for (const secret of secrets) assert.equal(told.includes(secret), false);
+    const reported = [calls, ...outputs, JSON.stringify([...node.reports, ...stranger.reports])].join("\n");
+    for (const secret of secrets) assert.equal(reported.includes(secret), false);
   });
 
   async function untilAnswered(label: string, expected: string): Promise<void> {

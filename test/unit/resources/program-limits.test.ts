@@ -94,8 +94,8 @@ describe("what a program may take", () => {
     await node.bringOnline(
       bench.online(bench.application("c1", line.replace("-e '", "-e '$| = 1; "), { CPUQuota: 20 })),
     );
-    const said = await until("the time", () => /^[\d.]+$/m.exec(bench.output("c1"))?.[0]);
-    assert.ok(Number(said) > 0.6, `${said} s`);
+    const printed = await until("the time", () => /^[\d.]+$/m.exec(bench.output("c1"))?.[0]);
+    assert.ok(Number(printed) > 0.6, `${printed} s`);
   });
 
   test("the group that limits it holds its children as well, and is removed when it has exited", async (t) => {

@@ -23,9 +23,9 @@ describe("programs people run", () => {
   after(() => bench.close());
 
   /** Serves on one node, is moved, and serves on the other, on the same port. */
-  async function movesWith(id: string, words: readonly string[], port: number): Promise<void> {
+  async function movesWith(id: string, args: readonly string[], port: number): Promise<void> {
     const url = `http://127.0.0.1:${port}/index.html`;
-    const resource = bench.application(id, quoteCommandLine(words), { HealthCheckUrl: url });
+    const resource = bench.application(id, quoteCommandLine(args), { HealthCheckUrl: url });
     await node.bringOnline(bench.online(resource, 1));
     assert.match(await (await fetch(url)).text(), /hello/);
     const effect = bench.effect();
@@ -59,8 +59,8 @@ describe("programs people run", () => {
       cwd: data,
     });
     const client = ["-h", "127.0.0.1", "-p", port, "-U", "postgres"];
-    const words = ["postgres", "-D", data, "-p", port, "-h", "127.0.0.1", "-k", ""];
-    const resource = bench.application("postgres", quoteCommandLine(words), {
+    const args = ["postgres", "-D", data, "-p", port, "-h", "127.0.0.1", "-k", ""];
+    const resource = bench.application("postgres", quoteCommandLine(args), {
       User: "postgres",
       HealthCheckCommand: quoteCommandLine(["pg_isready", ...client]),
       StopSignal: "SIGINT",
@@ -90,12 +90,12 @@ describe("programs people run", () => {
         `pid nginx.pid; error_log /dev/stderr; events {} http { access_log /dev/stdout; ${places.join(" ")} ` +
           `server { listen 127.0.0.1:${port}; location / { return 200 hello; } } }`,
       );
-      const words = ["nginx", "-p", bench.directory, "-c", bench.path("nginx.conf")];
+      const args = ["nginx", "-p", bench.directory, "-c", bench.path("nginx.conf")];
       const url = `http://127.0.0.1:${port}/`;
       const values = { HealthCheckUrl: url, StopSignal: "SIGQUIT" };
-      node.host.send(bench.online(bench.application("nginx", quoteCommandLine(words), values), 1));
+      node.host.send(bench.online(bench.application("nginx", quoteCommandLine(args), values), 1));
       assert.match((await node.reaches("nginx", "failed")).reason, /background.*daemon off;/);
-      const line = quoteCommandLine([...words, "-g", "daemon off;"]);
+      const line = quoteCommandLine([...args, "-g", "daemon off;"]);
       await node.bringOnline(bench.online(bench.application("nginx", line, values), 2));
       await until("the request in its log", () => /"GET \/ HTTP/.test(bench.output("nginx")));
       node.host.send({ kind: "offline", effect: bench.effect(), generation: 2, resource: "nginx", reason: "test" });

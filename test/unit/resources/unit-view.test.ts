@@ -158,7 +158,7 @@ describe("how a unit of systemd is", () => {
 });
 
 describe("the units that do the work of a service", () => {
-  const runs = (...words: string[]): UnitView["commands"] => [{ path: words[0]!, words, flags: [] }];
+  const runs = (...args: string[]): UnitView["commands"] => [{ path: args[0]!, words: args, flags: [] }];
   const familyOf = (units: Readonly<Record<string, Partial<UnitView>>>): Promise<UnitFamily> =>
     readFamily({ view: async (name) => ({ ...RUNNING, name, ...units[name] }) }, "web.service");
   const refusal = async (main: Partial<UnitView>, others = {}): Promise<string> =>

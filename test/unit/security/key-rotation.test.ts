@@ -110,7 +110,9 @@ class Cluster {
   }
 
   identify(): Promise<void> {
-    return this.run([1, 2, 3], () => membersOf(this.driver.state).every(({ machine }) => machine !== undefined));
+    return this.run([1, 2, 3], () =>
+      membersOf(this.driver.state).every(({ machine: fingerprint }) => fingerprint !== undefined),
+    );
   }
 
   get phase(): string {

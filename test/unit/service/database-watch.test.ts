@@ -34,14 +34,14 @@ function changing(...keys: readonly string[]): StepResult {
 
 test("every change is reported once, with its position; changes of other tables are not", () => {
   const watch = new DatabaseWatch();
-  const told: DatabaseChange[] = [];
-  const stop = watch.listen((change) => told.push(change));
+  const reported: DatabaseChange[] = [];
+  const stop = watch.listen((change) => reported.push(change));
   watch.onEntry(entry(1, 1), changing("a", "b"));
   watch.onEntry(entry(null, 2), changing());
   watch.onEntry(entry(2, 3), changing());
   stop();
   watch.onEntry(entry(3, 4), changing("c"));
-  assert.deepEqual(told, [
+  assert.deepEqual(reported, [
     {
       at: { epoch: 3, index: 1 },
       keys: [
@@ -55,15 +55,15 @@ test("every change is reported once, with its position; changes of other tables 
 
 test("after catching up by a copy, watchers are asked to read again", () => {
   const watch = new DatabaseWatch();
-  const told: DatabaseChange[] = [];
-  watch.listen((change) => told.push(change));
+  const reported: DatabaseChange[] = [];
+  watch.listen((change) => reported.push(change));
   watch.onEntry(entry(1, 1), changing());
   watch.onView(4, 1);
-  assert.equal(told.length, 0, "nothing was missed");
+  assert.equal(reported.length, 0, "nothing was missed");
   watch.onView(5, 9);
   watch.onEntry(entry(12, 4), changing("a"));
   assert.deepEqual(
-    told.map((change) => [change.at.epoch, change.readAgain]),
+    reported.map((change) => [change.at.epoch, change.readAgain]),
     [
       [5, true],
       [3, true],

@@ -7,13 +7,13 @@ import { monotonicMs, sleepMs } from "../../../src/platform/clock.ts";
 import { DiskWatch } from "../../../src/service/checks/disk-watch.ts";
 
 const LIMIT_MS = 2_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** A disk whose directory is missing refuses every write at once. */
 async function watchRefusing(context: {
   readonly others: readonly (number | null)[];
   readonly forMs: number;
-  readonly mendAfterMs?: number;
+  readonly repairAfterMs?: number;
 }): Promise<{ readonly deaths: readonly string[]; readonly problem: string | null }> {
   const directory = mkdtempSync(join(tmpdir(), "disk-watch-"));
   const deaths: string[] = [];
@@ -26,10 +26,10 @@ async function watchRefusing(context: {
   });
   const fromMs = monotonicMs();
   while (monotonicMs() - fromMs < context.forMs && deaths.length === 0) {
-    if (monotonicMs() - fromMs > (context.mendAfterMs ?? Number.POSITIVE_INFINITY))
+    if (monotonicMs() - fromMs > (context.repairAfterMs ?? Number.POSITIVE_INFINITY))
       mkdirSync(join(directory, "disk"), { recursive: true });
     watch.tick(monotonicMs());
-    await sleepMs(LOOK_MS);
+    await sleepMs(POLL_MS);
   }
   const problem = watch.problem(monotonicMs());
   watch.close();
@@ -45,8 +45,8 @@ test("a disk that refuses every write costs the node its roles after DiskTimeout
 
 test("it keeps them when other disks are no better, or writes succeed again in time", async () => {
   assert.deepEqual((await watchRefusing({ others: [LIMIT_MS, null], forMs: 2 * LIMIT_MS })).deaths, []);
-  const mended = await watchRefusing({ others: [0], forMs: 2 * LIMIT_MS, mendAfterMs: LIMIT_MS / 4 });
-  assert.deepEqual(mended, { deaths: [], problem: null });
+  const repaired = await watchRefusing({ others: [0], forMs: 2 * LIMIT_MS, repairAfterMs: LIMIT_MS / 4 });
+  assert.deepEqual(repaired, { deaths: [], problem: null });
 });
 
 test("a stall of the machine does not count against a write that is under way", async (context) => {

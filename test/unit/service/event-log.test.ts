@@ -43,7 +43,7 @@ class Nodes {
 }
 
 /** A cluster whose nodes receive only the events that they were present for. */
-class Telling extends Driver {
+class Reporting extends Driver {
   present: readonly EventLog[] = [];
   isReplayed = false;
 
@@ -59,7 +59,7 @@ const ids = (events: readonly ClusterEvent[]): string[] => events.map(({ id }) =
 test("whichever node is asked, it is the same story; who does not answer is named", async () => {
   const nodes = new Nodes();
   const [first, second, third] = nodes.logs as [EventLog, EventLog, EventLog];
-  const driver = new Telling();
+  const driver = new Reporting();
   driver.present = nodes.logs;
   driver.view();
   // The third one is cut off, and writes down what happens to it.
@@ -79,23 +79,23 @@ test("whichever node is asked, it is the same story; who does not answer is name
 
 test("a node that comes back learns what it missed, and sends it to its followers", () => {
   const [log] = new Nodes().logs as [EventLog];
-  const told: string[] = [];
-  log.listen(({ id }) => told.push(id));
-  const driver = new Telling();
+  const reported: string[] = [];
+  log.listen(({ id }) => reported.push(id));
+  const driver = new Reporting();
   driver.present = [log];
   driver.view();
   driver.present = [];
   driver.do({ verb: "group.create", name: "missed" });
   driver.present = [log];
   driver.isReplayed = true;
-  const seen = told.length;
+  const seen = reported.length;
   driver.do({ verb: "group.create", name: "read again" });
-  assert.equal(told.length, seen, "what is read again is no news");
+  assert.equal(reported.length, seen, "what is read again is no news");
   driver.isReplayed = false;
   driver.state = core.restore(core.snapshot(driver.state));
   driver.do({ verb: "group.create", name: "new" });
-  assert.ok(told.length > seen + 2);
-  assert.deepEqual(told, ids(core.events(driver.state)), "all of it, once and in order");
+  assert.ok(reported.length > seen + 2);
+  assert.deepEqual(reported, ids(core.events(driver.state)), "all of it, once and in order");
 });
 
 describe("what a node writes down for itself", () => {

@@ -7,12 +7,7 @@ import type { Member } from "../../../src/model/identifiers.ts";
 import type { TakeoverWait } from "../../../src/model/votes.ts";
 import { fenceStep } from "../../../src/node/fencing.ts";
 import type { FenceSight } from "../../../src/node/fencing.ts";
-import {
-  checkFenceAgent,
-  checkMetadata,
-  isMachineOn,
-  switchMachine,
-} from "../../../src/service/fencing/fence-agent.ts";
+import { checkFenceAgent, checkMetadata, isHostOn, switchHost } from "../../../src/service/fencing/fence-agent.ts";
 import { Fencing } from "../../../src/service/fencing/fencing.ts";
 import { Driver } from "../core/driver.ts";
 
@@ -92,12 +87,12 @@ describe("a real agent", { skip: SKIP }, () => {
 
   test("reports whether the host is on, and switches it", async () => {
     writeFileSync(file, "on");
-    assert.equal(await isMachineOn(agent), true);
-    await switchMachine(agent, "off");
+    assert.equal(await isHostOn(agent), true);
+    await switchHost(agent, "off");
     assert.equal(readFileSync(file, "utf8"), "off");
-    assert.equal(await isMachineOn(agent), false);
-    await switchMachine(agent, "on");
-    assert.equal(await isMachineOn(agent), true);
+    assert.equal(await isHostOn(agent), false);
+    await switchHost(agent, "on");
+    assert.equal(await isHostOn(agent), true);
   });
 
   test("lists its parameters itself", async () => {
@@ -107,8 +102,8 @@ describe("a real agent", { skip: SKIP }, () => {
 
   test("that fails has proven nothing", async () => {
     const failing = { name: "fence_dummy", parameters: ["type=fail", "power_timeout=1"] };
-    await assert.rejects(switchMachine(failing, "off"), /power OFF/);
-    await assert.rejects(isMachineOn({ name: "fence_that_is_missing", parameters: [] }), /apt install fence-agents/);
+    await assert.rejects(switchHost(failing, "off"), /power OFF/);
+    await assert.rejects(isHostOn({ name: "fence_that_is_missing", parameters: [] }), /apt install fence-agents/);
   });
 
   /** Three nodes, seen by the first; the third has an agent. */
@@ -129,8 +124,8 @@ describe("a real agent", { skip: SKIP }, () => {
       nowMs: () => this.nowMs,
     });
 
-    constructor(isOfMachines = false) {
-      this.driver = Driver.started(3, isOfMachines);
+    constructor(hasHosts = false) {
+      this.driver = Driver.started(3, hasHosts);
       const properties = { FenceAgent: agent.name, FenceParameters: agent.parameters, FenceDelay: 10 };
       this.driver.do({ verb: "node.set", node: "node3", properties });
     }

@@ -13,7 +13,7 @@ class Reporting {
   found: readonly NodeFinding[] = [];
   /** Inputs on their way are lost. */
   isLost = false;
-  said = 0;
+  reported = 0;
   #nowMs = 0;
   report = this.begin();
 
@@ -23,8 +23,8 @@ class Reporting {
       status: () => ({ phase: "active" }) as never,
       state: () => this.driver.state,
       found: () => this.found,
-      say: (input) => {
-        this.said++;
+      submit: (input) => {
+        this.reported++;
         if (!this.isLost) this.driver.step(input);
       },
     });
@@ -45,27 +45,27 @@ class Reporting {
 test("a lasting finding is reported once, and once more when it is over", () => {
   const one = new Reporting();
   one.pass(20_000);
-  assert.equal(one.said, 0);
+  assert.equal(one.reported, 0);
   one.found = [finding("slow")];
   one.pass(5_000);
   assert.deepEqual(one.known, ["slow"]);
   one.pass(60_000);
-  assert.equal(one.said, 1);
+  assert.equal(one.reported, 1);
   one.found = [];
   one.pass(5_000);
-  assert.deepEqual([one.known, one.said], [[], 2]);
+  assert.deepEqual([one.known, one.reported], [[], 2]);
 });
 
 test("a finding that comes and goes within moments is not reported", () => {
   const one = new Reporting();
   one.pass(120_000, (nowMs) => (one.found = nowMs % 4_000 < 2_000 ? [finding("slow")] : []));
-  assert.equal(one.said, 0);
+  assert.equal(one.reported, 0);
 });
 
 test("a text that changes all the time does not delay the report, and is not reported each time", () => {
   const one = new Reporting();
   one.pass(60_000, (nowMs) => (one.found = [finding(`${Math.floor(nowMs / 1_000)} s`)]));
-  assert.deepEqual([one.known.length, one.said], [1, 1]);
+  assert.deepEqual([one.known.length, one.reported], [1, 1]);
 });
 
 test("a report that was lost is sent again; a new incarnation withdraws the findings of the former one", () => {

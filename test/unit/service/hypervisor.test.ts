@@ -9,7 +9,7 @@ const CLOCKS = "/sys/devices/system/clocksource/clocksource0/available_clocksour
 const PHYSICAL = { "/proc/cpuinfo": "processor\t: 0\nflags\t\t: fpu vmx sse2\n" };
 const GUEST = { "/proc/cpuinfo": "processor\t: 0\nflags\t\t: fpu hypervisor sse2\n" };
 
-const MACHINES: readonly (readonly [name: string, files: Readonly<Record<string, string>>, expected: string])[] = [
+const HOSTS: readonly (readonly [name: string, files: Readonly<Record<string, string>>, expected: string])[] = [
   ["a server", { ...PHYSICAL, [VENDOR]: "Dell Inc.\n", [CLOCKS]: "tsc hpet\n" }, "none"],
   ["a physical machine made by Microsoft", { ...PHYSICAL, [VENDOR]: "Microsoft Corporation\n" }, "none"],
   ["a guest without firmware tables", { ...GUEST, [CLOCKS]: "tsc kvm-clock \n" }, "kvm"],
@@ -20,7 +20,7 @@ const MACHINES: readonly (readonly [name: string, files: Readonly<Record<string,
   ["an ARM machine without any sign", { "/proc/cpuinfo": "Features\t: fp asimd\n" }, "unknown"],
 ];
 
-for (const [name, files, expected] of MACHINES)
+for (const [name, files, expected] of HOSTS)
   test(`without systemd, ${name} is ${expected}`, () => {
     assert.equal(
       hypervisorInFiles((path) => files[path] ?? ""),

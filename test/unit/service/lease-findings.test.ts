@@ -39,12 +39,12 @@ test("a lease that is renewed late has a command that gives it more time", () =>
 });
 
 test("a refusal of real-time priority is reported for the process that requested it", () => {
-  const said = (problem: string | null, isEngine: boolean): string | undefined =>
+  const messageOf = (problem: string | null, isEngine: boolean): string | undefined =>
     leaseFindings("n3", { late: new LateRenewals(), realTimeProblem: problem }, isEngine, 0)[0]?.text;
   const start = "When the machine of n3 is busy, its roles may pause or move: the system refused real-time priority to";
-  assert.equal(said("refused", true), `${start} its lease.`);
-  assert.equal(said(null, false), `${start} corosync.`);
-  assert.equal(said("refused", false), `${start} corosync and its lease.`);
+  assert.equal(messageOf("refused", true), `${start} its lease.`);
+  assert.equal(messageOf(null, false), `${start} corosync.`);
+  assert.equal(messageOf("refused", false), `${start} corosync and its lease.`);
 });
 
 test("the kernel reports which process has real-time priority", async (context) => {

@@ -38,13 +38,13 @@ test("a start in progress is reported only if it lasts", () => {
   const sent: CoreInput[] = [];
   const levels = levelsOf(sent);
   const report = { kind: "state", generation: 1, effect: "1.1.0", reason: "", processId: null } as const;
-  const told = (): unknown[] => sent.map((one) => one.kind === "report" && `${one.resource} ${one.state}`);
+  const reported = (): unknown[] => sent.map((one) => one.kind === "report" && `${one.resource} ${one.state}`);
   for (const resource of ["quick", "slow"]) levels.report({ ...report, resource, state: "onlinePending" });
   levels.report({ ...report, resource: "quick", state: "online" });
-  assert.deepEqual(told(), ["quick online"]);
+  assert.deepEqual(reported(), ["quick online"]);
   levels.seen(sent[0]!);
   levels.sendAgain(true);
-  assert.deepEqual(told(), ["quick online", "slow onlinePending"]);
+  assert.deepEqual(reported(), ["quick online", "slow onlinePending"]);
 });
 
 test("the loss of a monitor is reported only when the log has the withdrawal of the mount, also in a new view", () => {

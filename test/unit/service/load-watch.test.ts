@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeResource } from "../../../src/core/index.ts";
 import type { LoadReport } from "../../../src/model/load.ts";
-import { machineUsage, processUsage } from "../../../src/platform/usage.ts";
+import { hostUsage, processUsage } from "../../../src/platform/usage.ts";
 import { LoadWatch } from "../../../src/service/checks/load-watch.ts";
 import { Driver } from "../core/driver.ts";
 
@@ -19,8 +19,8 @@ test("a node reports its load only with machines, apart for guests, and again on
       driver.step({ kind: "load", from: driver.member(1), ...report });
     },
     system: {
-      machineSize: () => ({ memoryMib: 8_192, processors: 4 }),
-      machineUsage: () => ({ busyMs: 2 * nowMs, memoryMib: 3_000 }),
+      hostSize: () => ({ memoryMib: 8_192, processors: 4 }),
+      hostUsage: () => ({ busyMs: 2 * nowMs, memoryMib: 3_000 }),
       processUsage: () => ({ busyMs: 1.5 * nowMs, memoryMib: 1_000 }),
     },
   });
@@ -42,7 +42,7 @@ test("a node reports its load only with machines, apart for guests, and again on
 });
 
 test("the usage of a real process is a part of the machine's", () => {
-  const [own, all] = [processUsage(process.pid)!, machineUsage()];
+  const [own, all] = [processUsage(process.pid)!, hostUsage()];
   assert.ok(own.busyMs > 0 && own.busyMs <= all.busyMs && own.memoryMib > 10 && own.memoryMib < all.memoryMib);
   assert.equal(processUsage(2 ** 30), null);
 });

@@ -18,10 +18,10 @@ class Watching {
     this.driver.followVotes();
   }
 
-  /** @param lookMs how long each clock read takes */
-  pass(ms: number, lookMs = 0): void {
+  /** @param pollMs how long each clock read takes */
+  pass(ms: number, pollMs = 0): void {
     for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs; this.#nowMs += 50)
-      this.#watch.tick(() => (this.#nowMs += lookMs));
+      this.#watch.tick(() => (this.#nowMs += pollMs));
   }
 
   get risks(): number | null {

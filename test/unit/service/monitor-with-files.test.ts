@@ -76,7 +76,7 @@ class World implements MonitorListener {
     this.reports.push("died");
   }
 
-  says(state: ReportedState, effect: string | null): void {
+  report(state: ReportedState, effect: string | null): void {
     this.#inner!.onReport({
       kind: "state",
       resource: resource.id,
@@ -177,12 +177,12 @@ describe("an end", () => {
     await turn();
     world.takes[0]!.resolve(true);
     await turn();
-    world.says("online", "1.1.1");
+    world.report("online", "1.1.1");
   }
 
   test("that was planned is reported when the last files are saved", async () => {
     await running();
-    world.says("offline", "1.2.1");
+    world.report("offline", "1.2.1");
     await turn();
     assert.deepEqual(world.reports, ["online 1.1.1"]);
     world.saves[0]!.resolve({ what: "saved", files: null });
@@ -192,14 +192,14 @@ describe("an end", () => {
 
   test("that is a failure is reported at once", async () => {
     await running();
-    world.says("failed", null);
+    world.report("failed", null);
     assert.deepEqual(world.reports, ["online 1.1.1", "failed null"]);
   });
 
   test("of a disk that does not answer does not hold up the cluster", async (context) => {
     await running();
     context.mock.timers.enable({ apis: ["setTimeout"] });
-    world.says("offline", "1.2.1");
+    world.report("offline", "1.2.1");
     await turn();
     for (let step = 0; step < 980; step++) context.mock.timers.tick(5);
     await turn();
@@ -212,14 +212,14 @@ describe("an end", () => {
   test("files that are to follow from now on are saved at once", async () => {
     const { checkpoints: _none, ...plain } = resource;
     world.monitor.send(online("1.1.1", plain));
-    world.says("online", "1.1.1");
+    world.report("online", "1.1.1");
     const item = { resource: resource.id, generation: 7, state: "online", effect: null, processId: null } as const;
     world.items.set(resource.id, item);
     world.monitor.send({ kind: "update", resource });
     await new Promise((resolve) => setTimeout(resolve, 20));
     assert.equal(world.saves.length, 1);
     world.monitor.send({ kind: "update", resource: plain });
-    world.says("offline", "1.2.1");
+    world.report("offline", "1.2.1");
     assert.deepEqual(world.reports, ["online 1.1.1", "offline 1.2.1"]);
   });
 });

@@ -9,7 +9,7 @@ import { NetworkReport } from "../../../src/node/network-report.ts";
 import { Driver } from "../core/driver.ts";
 
 /** Two nodes of one machine with the real core; what they send is stepped at once, and counted. */
-class Machine {
+class SimulatedHost {
   readonly driver: Driver;
   adapters: Adapter[] = [
     {
@@ -72,7 +72,7 @@ class Machine {
             this.sent.push(command.verb);
             this.driver.command(command);
           },
-          say: (input) => {
+          submit: (input) => {
             this.sent.push(input.kind);
             this.driver.step(input);
           },
@@ -95,25 +95,25 @@ class Machine {
 }
 
 test("a cluster on one machine knows its network, and nothing is sent while nothing changes", () => {
-  const machine = new Machine();
-  machine.pass(2_000);
-  assert.deepEqual(machine.states(), ["Network 1: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
-  assert.equal(core.describeNetwork(machine.driver.state, "Network 1").properties["Role"], 3);
-  machine.reads = 0;
-  assert.deepEqual(machine.pass(300_000), []);
-  assert.equal(machine.reads, 120, "two nodes ask the machine every 5 s");
+  const host = new SimulatedHost();
+  host.pass(2_000);
+  assert.deepEqual(host.states(), ["Network 1: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
+  assert.equal(core.describeNetwork(host.driver.state, "Network 1").properties["Role"], 3);
+  host.reads = 0;
+  assert.deepEqual(host.pass(300_000), []);
+  assert.equal(host.reads, 120, "two nodes ask the machine every 5 s");
 });
 
 test("a change is reported at the next check", () => {
-  const machine = new Machine();
-  machine.pass(2_000);
-  machine.adapters = [
-    ...machine.adapters,
+  const host = new SimulatedHost();
+  host.pass(2_000);
+  host.adapters = [
+    ...host.adapters,
     { adapter: "eth1", hardwareAddress: "", addresses: ["10.7.0.2/16"], defaultGateway: false, loopback: false },
   ];
-  const sent = machine.pass(5_100);
+  const sent = host.pass(5_100);
   assert.equal(sent.filter((one) => one === "network.discover").length, 2);
-  assert.deepEqual(machine.states(), [
+  assert.deepEqual(host.states(), [
     "Network 1: Up",
     "Network 2: Up",
     "node1 - eth0: Up",
@@ -124,76 +124,76 @@ test("a change is reported at the next check", () => {
 });
 
 test("an adapter without a link is a failed interface; one that is gone is none", () => {
-  const machine = new Machine();
-  machine.pass(2_000);
-  const { adapters } = machine;
-  machine.adapters = [];
-  machine.down.add("eth0");
-  assert.ok(!machine.pass(5_100).includes("network.discover"));
-  assert.deepEqual(machine.states(), ["Network 1: Down", "node1 - eth0: Failed", "node2 - eth0: Failed"]);
-  machine.adapters = adapters;
-  machine.pass(5_100);
-  assert.deepEqual(machine.states(), ["Network 1: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
-  machine.adapters = [];
-  machine.down.clear();
-  machine.pass(5_100);
-  assert.deepEqual(machine.states(), []);
+  const host = new SimulatedHost();
+  host.pass(2_000);
+  const { adapters } = host;
+  host.adapters = [];
+  host.down.add("eth0");
+  assert.ok(!host.pass(5_100).includes("network.discover"));
+  assert.deepEqual(host.states(), ["Network 1: Down", "node1 - eth0: Failed", "node2 - eth0: Failed"]);
+  host.adapters = adapters;
+  host.pass(5_100);
+  assert.deepEqual(host.states(), ["Network 1: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
+  host.adapters = [];
+  host.down.clear();
+  host.pass(5_100);
+  assert.deepEqual(host.states(), []);
 });
 
 test("an address that the engine uses is missed at once when it, its route or its adapter is gone", () => {
-  const machine = new Machine(3);
-  machine.pass(6_000);
+  const host = new SimulatedHost(3);
+  host.pass(6_000);
   const up = ["Network 1: Up", "node1 - eth0: Up", "node2 - eth0: Up", "node3 - eth0: Up"];
-  assert.deepEqual(machine.states(), up);
-  const [eth0] = machine.adapters;
+  assert.deepEqual(host.states(), up);
+  const [eth0] = host.adapters;
   const faults: readonly Adapter[][] = [
     [{ ...eth0!, addresses: ["fd00::2/64"] }],
     [{ ...eth0!, unrouted: ["192.0.2.2/24"] }],
     [],
   ];
   for (const fault of faults) {
-    machine.own.set(3, fault);
-    machine.pass(600);
+    host.own.set(3, fault);
+    host.pass(600);
     const failed = ["Network 1: Partitioned", "node1 - eth0: Up", "node2 - eth0: Up", "node3 - eth0: Failed"];
-    assert.deepEqual(machine.states(), failed);
-    assert.ok(!machine.pass(20_000).includes("network.discover"), "it is a fault, and no other set-up");
-    assert.deepEqual(machine.states(), failed);
-    machine.own.clear();
-    machine.pass(6_000);
-    assert.deepEqual(machine.states(), up);
+    assert.deepEqual(host.states(), failed);
+    assert.ok(!host.pass(20_000).includes("network.discover"), "it is a fault, and no other set-up");
+    assert.deepEqual(host.states(), failed);
+    host.own.clear();
+    host.pass(6_000);
+    assert.deepEqual(host.states(), up);
   }
 });
 
 test("a lost carrier is reported at once, and counts when it has lasted without a break", () => {
-  const machine = new Machine(3);
-  machine.pass(6_100);
+  const host = new SimulatedHost(3);
+  host.pass(6_100);
   const counts = (): boolean => {
-    const { interfaceRuntime } = machine.driver.state.tables;
+    const { interfaceRuntime } = host.driver.state.tables;
     return interfaceRuntime.keys().some((id) => hasFailed(interfaceRuntime.get(id)));
   };
-  machine.withoutCarrier.set("docker0", machine.nowMs);
-  assert.deepEqual(machine.pass(1_000), []);
-  machine.own.set(3, []);
-  machine.down.add("eth0");
-  machine.withoutCarrier.set("eth0", machine.nowMs);
-  assert.deepEqual(machine.pass(100), ["connectivity"]);
-  machine.pass(300);
+  host.withoutCarrier.set("docker0", host.nowMs);
+  assert.deepEqual(host.pass(1_000), []);
+  host.own.set(3, []);
+  host.down.add("eth0");
+  host.withoutCarrier.set("eth0", host.nowMs);
+  assert.deepEqual(host.pass(100), ["connectivity"]);
+  host.pass(300);
   // It was back between two ticks.
-  machine.withoutCarrier.set("eth0", machine.nowMs);
-  machine.pass(500);
+  host.withoutCarrier.set("eth0", host.nowMs);
+  host.pass(500);
   assert.equal(counts(), false);
-  assert.equal(machine.reports[2]!.dueAtMs, machine.nowMs);
-  machine.pass(100);
+  assert.equal(host.reports[2]!.dueAtMs, host.nowMs);
+  host.pass(100);
   assert.equal(counts(), true);
-  assert.deepEqual(machine.pass(10_000), []);
-  machine.own.clear();
-  machine.withoutCarrier.clear();
-  machine.pass(100);
-  assert.equal(machine.states().at(-1), "node3 - eth0: Up");
+  assert.deepEqual(host.pass(10_000), []);
+  host.own.clear();
+  host.withoutCarrier.clear();
+  host.pass(100);
+  assert.equal(host.states().at(-1), "node3 - eth0: Up");
 });
 
 test("loopback counts only where there is nothing else", () => {
-  const machine = new Machine();
+  const host = new SimulatedHost();
   const loopback: Adapter = {
     adapter: "lo",
     hardwareAddress: "00:00:00:00:00:00",
@@ -201,28 +201,28 @@ test("loopback counts only where there is nothing else", () => {
     defaultGateway: false,
     loopback: true,
   };
-  const [eth0] = machine.adapters;
-  machine.adapters = [loopback];
-  machine.pass(2_000);
-  assert.deepEqual(machine.states(), ["Network 1: Up", "node1 - lo: Up", "node2 - lo: Up"]);
-  machine.adapters = [eth0!, loopback];
-  machine.pass(5_100);
-  assert.deepEqual(machine.states(), ["Network 2: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
+  const [eth0] = host.adapters;
+  host.adapters = [loopback];
+  host.pass(2_000);
+  assert.deepEqual(host.states(), ["Network 1: Up", "node1 - lo: Up", "node2 - lo: Up"]);
+  host.adapters = [eth0!, loopback];
+  host.pass(5_100);
+  assert.deepEqual(host.states(), ["Network 2: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
 });
 
 test("a new view gets a new report; without a view nothing is sent; a host without data changes nothing", () => {
-  const machine = new Machine();
-  machine.active = false;
-  assert.deepEqual(machine.pass(60_000), []);
-  machine.active = true;
-  machine.pass(2_100);
-  machine.driver.view();
-  machine.epoch += 1;
-  assert.deepEqual(machine.pass(100), ["connectivity", "connectivity"], "at once");
-  assert.deepEqual(machine.pass(1_000), []);
-  machine.forbidden = true;
-  assert.deepEqual(machine.pass(60_000), []);
-  assert.deepEqual(machine.states(), ["Network 1: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
+  const host = new SimulatedHost();
+  host.active = false;
+  assert.deepEqual(host.pass(60_000), []);
+  host.active = true;
+  host.pass(2_100);
+  host.driver.view();
+  host.epoch += 1;
+  assert.deepEqual(host.pass(100), ["connectivity", "connectivity"], "at once");
+  assert.deepEqual(host.pass(1_000), []);
+  host.forbidden = true;
+  assert.deepEqual(host.pass(60_000), []);
+  assert.deepEqual(host.states(), ["Network 1: Up", "node1 - eth0: Up", "node2 - eth0: Up"]);
 });
 
 test("the data of the operating system becomes adapters", () => {

@@ -18,7 +18,7 @@ const RESOURCES = [
 const AT = Date.UTC(2026, 4, 4, 2, 13);
 
 /** Two machines, each with files of its own. */
-class Machines {
+class Hosts {
   readonly place = mkdtempSync(join(tmpdir(), "muster-role-log-"));
   isSilent = false;
 
@@ -26,7 +26,7 @@ class Machines {
     return join(this.place, node);
   }
 
-  says(node: string, resource: string, atMs: number, text: string): void {
+  report(node: string, resource: string, atMs: number, text: string): void {
     const path = outputPath(this.directory(node), resource);
     mkdirSync(dirname(path), { recursive: true });
     appendFileSync(path, stamped(Buffer.from(text), true, node, atMs));
@@ -45,25 +45,25 @@ class Machines {
 }
 
 describe("the output of a role", () => {
-  const machines = new Machines();
-  after(() => rmSync(machines.place, { recursive: true }));
+  const computers = new Hosts();
+  after(() => rmSync(computers.place, { recursive: true }));
   const wanted = { resources: RESOURCES, lines: 50, sinceMs: 0 };
 
   test("of all nodes it was on, by time, whichever node is asked; who does not answer is named", async () => {
-    machines.says("n1", "r1", AT, "started\nready\n");
-    machines.says("n1", "r2", AT + 10, "helps\n");
-    machines.says("n2", "r1", AT + 5_000, "started again\n");
-    machines.says("n1", "r1", AT + 9_000, "back\n");
+    computers.report("n1", "r1", AT, "started\nready\n");
+    computers.report("n1", "r2", AT + 10, "helps\n");
+    computers.report("n2", "r1", AT + 5_000, "started again\n");
+    computers.report("n1", "r1", AT + 9_000, "back\n");
     const texts = ["started", "ready", "helps", "started again", "back"];
     for (const node of ["n1", "n2"]) {
-      const { lines, missing } = await machines.asking(node).list(wanted);
+      const { lines, missing } = await computers.asking(node).list(wanted);
       assert.deepEqual(
         lines.map(({ text }) => text),
         texts,
       );
       assert.deepEqual(missing, []);
     }
-    const { lines: last } = await machines.asking("n2").list({ ...wanted, lines: 2 });
+    const { lines: last } = await computers.asking("n2").list({ ...wanted, lines: 2 });
     assert.deepEqual(
       last.map(({ atMs, node, resource, text }) => [atMs - AT, node, resource, text]),
       [
@@ -71,32 +71,32 @@ describe("the output of a role", () => {
         [9_000, "n1", "program", "back"],
       ],
     );
-    machines.isSilent = true;
-    assert.deepEqual((await machines.asking("n1").list(wanted)).missing, ["n2"]);
-    machines.isSilent = false;
+    computers.isSilent = true;
+    assert.deepEqual((await computers.asking("n1").list(wanted)).missing, ["n2"]);
+    computers.isSilent = false;
   });
 
   test("new output is sent, also after a failover and across a new file", async () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     let hosts = ["n1"];
-    const stop = machines
+    const stop = computers
       .asking("n2")
       .follow(
         { ...wanted, lines: 1 },
-        { hosts: () => hosts, onPage: ({ lines }) => void told.push(...lines.map(({ text }) => text)) },
+        { hosts: () => hosts, onPage: ({ lines }) => void reported.push(...lines.map(({ text }) => text)) },
       );
     try {
-      await until("the last line", () => told.includes("back"));
-      machines.says("n1", "r1", Date.now(), "going\n");
-      const path = outputPath(machines.directory("n1"), "r1");
+      await until("the last line", () => reported.includes("back"));
+      computers.report("n1", "r1", Date.now(), "going\n");
+      const path = outputPath(computers.directory("n1"), "r1");
       renameSync(path, `${path}.1`);
       writeFileSync(path, "");
-      machines.says("n1", "r1", Date.now(), "gone\n");
-      await until("the end on the first node", () => told.includes("gone"));
+      computers.report("n1", "r1", Date.now(), "gone\n");
+      await until("the end on the first node", () => reported.includes("gone"));
       hosts = ["n2"];
-      machines.says("n2", "r1", Date.now(), "here now\n");
-      await until("the first line on the other", () => told.includes("here now"));
-      assert.deepEqual(told, ["back", "going", "gone", "here now"]);
+      computers.report("n2", "r1", Date.now(), "here now\n");
+      await until("the first line on the other", () => reported.includes("here now"));
+      assert.deepEqual(reported, ["back", "going", "gone", "here now"]);
     } finally {
       stop();
     }

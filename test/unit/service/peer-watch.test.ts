@@ -120,9 +120,9 @@ test("who falls silent in one moment is named in one moment", () => {
   peers.pass(5_000, [2]);
   peers.pass(60_000);
   peers.lost = (_from, to) => to === 3;
-  for (let said = ""; said === "";) {
+  for (let output = ""; output === "";) {
     peers.pass(TICK_MS);
-    said = peers.node(3).watch.found(peers.nowMs)[0]?.text ?? "";
-    if (said !== "") assert.match(said, /^Datagrams of n1, n2 do not reach n3/);
+    output = peers.node(3).watch.found(peers.nowMs)[0]?.text ?? "";
+    if (output !== "") assert.match(output, /^Datagrams of n1, n2 do not reach n3/);
   }
 });

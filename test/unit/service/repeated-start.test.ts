@@ -16,15 +16,15 @@ function afterLostStart() {
   assert.equal(first.action, "online");
   const sent: CoreInput[] = [];
   const starts: string[] = [];
-  const way = { nowMs: () => 0, inventory: () => [] };
+  const options = { nowMs: () => 0, inventory: () => [] };
   const levels = new Levels(driver.member(1), {
-    ...way,
+    ...options,
     holdOver: () => null,
     isWithdrawingMount: () => false,
     submit: (input) => sent.push(input),
   });
   const orders = new MonitorOrders(1, {
-    ...way,
+    ...options,
     state: () => driver.state,
     isReportingStopped: (resource, order) => levels.isReportingStopped(resource, order),
     order: (order) => order.kind === "online" && starts.push(order.effect),

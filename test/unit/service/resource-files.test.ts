@@ -162,7 +162,7 @@ describe("contents", () => {
     up = [1, 2, 3];
     nodes[2]!.tick(10_000);
     const contents = { resource: kea().id, digest: driver.state.tables.checkpoints.get(kea().id)!.saved!.digest };
-    for (let look = 0; look < 200 && (await nodes[2]!.give(contents)) === null; look++)
+    for (let attempt = 0; attempt < 200 && (await nodes[2]!.give(contents)) === null; attempt++)
       await new Promise((resolve) => setTimeout(resolve, 10));
     up = [3];
     await take(3, 2);

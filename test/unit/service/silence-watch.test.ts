@@ -23,21 +23,21 @@ test("the leader of the new view knows for how long a lost node had been silent,
         () => 1_000_000 + nowMs,
       ),
   );
-  const told = (status: LogStatus, leaving: readonly number[] = []): unknown[] =>
+  const reported = (status: LogStatus, leaving: readonly number[] = []): unknown[] =>
     watches.map((watch) => watch.onStatus(status, (node) => leaving.includes(node)));
   const heard = (node: number): void => watches.forEach((watch) => watch.heard(member(node)));
-  assert.deepEqual(told(active(1, 1, 2, 3)), [[], []]);
+  assert.deepEqual(reported(active(1, 1, 2, 3)), [[], []]);
   heard(3);
   nowMs = 1_100;
-  told(forming);
+  reported(forming);
   // What comes while the view is forming proves nothing about the time before.
   heard(3);
   nowMs = 1_500;
-  told(forming);
-  assert.deepEqual(told(active(2, 1, 2)), [[], [{ node: 3, atMs: 1_001_100, silentMs: 1_100 }]]);
-  told(forming);
-  told(active(1, 1, 2, 3));
+  reported(forming);
+  assert.deepEqual(reported(active(2, 1, 2)), [[], [{ node: 3, atMs: 1_001_100, silentMs: 1_100 }]]);
+  reported(forming);
+  reported(active(1, 1, 2, 3));
   heard(3);
-  told(forming);
-  assert.deepEqual(told(active(1, 1, 2), [3]), [[], []], "it had said that it stops");
+  reported(forming);
+  assert.deepEqual(reported(active(1, 1, 2), [3]), [[], []], "it had said that it stops");
 });

@@ -12,16 +12,16 @@ const BOOT = "4c0a";
 describe("options that apply only to the next start", () => {
   let directory: string;
   let path: string;
-  let said: string[];
+  let output: string[];
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), "muster-once-"));
     path = join(directory, "start-once.json");
-    said = [];
+    output = [];
   });
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
   const take = (laterMs = 1_000, boot = BOOT) =>
-    takeStartOnce(directory, (line) => said.push(line), { wallTimeMs: WRITTEN_MS + laterMs, boot });
+    takeStartOnce(directory, (line) => output.push(line), { wallTimeMs: WRITTEN_MS + laterMs, boot });
 
   test("a forced start counts once, and only root can ask for it", () => {
     writeStartOnce(directory, "force", WRITTEN_MS);
@@ -29,7 +29,7 @@ describe("options that apply only to the next start", () => {
     assert.equal(take(), "force");
     assert.equal(existsSync(path), false);
     assert.equal(take(), undefined);
-    assert.deepEqual(said, []);
+    assert.deepEqual(output, []);
   });
 
   for (const mode of ["force", "prevent"] as const) {
@@ -42,7 +42,7 @@ describe("options that apply only to the next start", () => {
         writeStartOnce(directory, mode, WRITTEN_MS);
         assert.equal(take(laterMs), undefined);
         assert.equal(existsSync(path), false);
-        assert.match(said.at(-1)!, why);
+        assert.match(output.at(-1)!, why);
       }
       writeStartOnce(directory, mode, WRITTEN_MS);
       assert.equal(take(60_000), mode);
@@ -64,7 +64,7 @@ describe("options that apply only to the next start", () => {
       writeFileSync(path, text);
       assert.equal(take(), undefined, text);
       assert.equal(existsSync(path), false, text);
-      assert.match(said.at(-1)!, /start-once\.json/);
+      assert.match(output.at(-1)!, /start-once\.json/);
     }
     mkdirSync(path);
     assert.equal(take(), undefined);
@@ -76,9 +76,9 @@ describe("options that apply only to the next start", () => {
     assert.equal(take(), "prevent");
     assert.equal(take(600_000), "prevent", "started anew by systemd, however late");
     assert.equal(statSync(path).mode & 0o777, 0o600);
-    assert.deepEqual(said, []);
+    assert.deepEqual(output, []);
     assert.equal(take(1_000, "another"), undefined);
-    assert.match(said.at(-1)!, /before/);
+    assert.match(output.at(-1)!, /before/);
     assert.equal(existsSync(path), false);
   });
 

@@ -22,7 +22,7 @@ class Bench {
     return new UnitWatch({
       self: { id: 2, name: "node2" },
       state: () => driver.state,
-      sharesMachine: false,
+      sharesHost: false,
       report: (copies) => this.isLosingReports || driver.step({ kind: "copies", from: driver.member(2), ...copies }),
       inspect: async (unit, stops) => {
         if (this.isSystemdSilent) throw new Error("no answer");
@@ -31,7 +31,7 @@ class Bench {
         const beside = { text: `${unit} runs without the cluster`, commands: [["systemctl", "stop", unit]] };
         return { units: [unit], running: [unit], beside };
       },
-      run: async (words) => void running.delete(words.at(-1)!),
+      run: async (args) => void running.delete(args.at(-1)!),
     });
   }
 

@@ -27,7 +27,7 @@ test("a promised watchdog is counting, out of reach of systemd, and kept until t
   };
   // The inventory is empty, as after the death of a monitor.
   const guarded = {
-    node: { machine: driver, command, commandsWaiting: 0, permitUntilMs: 0 },
+    node: { stateMachine: driver, command, commandsWaiting: 0, permitUntilMs: 0 },
     monitor: { inventory: () => [] },
     lease,
   };
@@ -59,7 +59,7 @@ test("the watchdog guards a machine with a resiliency period only while the node
     const level = { generation: 1, state: "online", effect: null, processId: 7 } as const;
     follower.tick(
       {
-        node: { machine: driver, command: () => 0, commandsWaiting: 0, permitUntilMs: 5_000 },
+        node: { stateMachine: driver, command: () => 0, commandsWaiting: 0, permitUntilMs: 5_000 },
         monitor: { inventory: () => running.map((id) => ({ ...level, resource: id })) },
         lease: { watchdog: null, watch: (order) => void (needed = order.isNeeded) },
       },

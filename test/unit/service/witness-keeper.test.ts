@@ -21,22 +21,22 @@ const MINUTE_MS = 60_000;
 interface Keeping {
   readonly keeper: WitnessKeeper;
   readonly driver: Driver;
-  readonly said: WitnessInput[];
-  readonly looks: ((answer: WitnessAnswer) => void)[];
+  readonly reported: WitnessInput[];
+  readonly checks: ((answer: WitnessAnswer) => void)[];
 }
 
 function keeping(properties: Record<string, number>, real?: Witness, driver = Driver.started(2)): Keeping {
   driver.do({ verb: "cluster.set", properties });
   driver.do({ verb: "quorum.set", witness: { kind: "fileShare", properties: { SharePath: "/srv/witness" } } });
-  const looks: ((answer: WitnessAnswer) => void)[] = [];
-  const said: WitnessInput[] = [];
-  const witness = { read: (done: (answer: WitnessAnswer) => void) => void looks.push(done) } as unknown as Witness;
+  const checks: ((answer: WitnessAnswer) => void)[] = [];
+  const output: WitnessInput[] = [];
+  const witness = { read: (done: (answer: WitnessAnswer) => void) => void checks.push(done) } as unknown as Witness;
   const replica = {
     status: { phase: "active", epoch: 1 },
     isOrderer: true,
     // What had a vote once is known by its id.
     get weights() {
-      return said.some(({ state }) => state === "online") ? [{ witness: { id: said[0]!.witness } }] : [];
+      return output.some(({ state }) => state === "online") ? [{ witness: { id: output[0]!.witness } }] : [];
     },
     lineage: 1,
   } as unknown as Replica<unknown>;
@@ -46,11 +46,11 @@ function keeping(properties: Record<string, number>, real?: Witness, driver = Dr
     () => driver.state,
     () => real ?? witness,
     (input) => {
-      said.push(input);
+      output.push(input);
       driver.step(input);
     },
   );
-  return { keeper, driver, said, looks };
+  return { keeper, driver, reported: output, checks };
 }
 
 const WORKS: WitnessAnswer = {
@@ -59,10 +59,10 @@ const WORKS: WitnessAnswer = {
 };
 
 /** Answers each probe between two times. */
-function play({ keeper, looks }: Keeping, fromMs: number, toMs: number, answer: () => WitnessAnswer): void {
+function run({ keeper, checks }: Keeping, fromMs: number, toMs: number, answer: () => WitnessAnswer): void {
   for (let nowMs = fromMs; nowMs < toMs; nowMs += 1_000) {
     keeper.tick(nowMs);
-    looks.shift()?.(answer());
+    checks.shift()?.(answer());
   }
 }
 
@@ -70,25 +70,25 @@ const GONE: WitnessAnswer = { kind: "unreachable", reason: "no route" };
 
 test("a witness votes again within seconds of its repair, however long it was away", () => {
   const watched = keeping({});
-  play(watched, 0, 60 * MINUTE_MS, () => GONE);
-  play(watched, 60 * MINUTE_MS, 60 * MINUTE_MS + 12_000, () => WORKS);
+  run(watched, 0, 60 * MINUTE_MS, () => GONE);
+  run(watched, 60 * MINUTE_MS, 60 * MINUTE_MS + 12_000, () => WORKS);
   assert.deepEqual(
-    watched.said.map(({ state, reason }) => `${state} ${reason}`),
+    watched.reported.map(({ state, reason }) => `${state} ${reason}`),
     ["failed no route", "online "],
   );
 });
 
 test("a witness that fails again within WitnessRestartInterval must answer three times in a row", () => {
   const watched = keeping({ WitnessRestartInterval: 10 });
-  const states = (): string[] => watched.said.map(({ state }) => state);
+  const states = (): string[] => watched.reported.map(({ state }) => state);
   let probes = 0;
-  play(watched, 0, 60 * MINUTE_MS, () => (probes++ % 2 === 0 ? WORKS : GONE));
+  run(watched, 0, 60 * MINUTE_MS, () => (probes++ % 2 === 0 ? WORKS : GONE));
   assert.deepEqual(states(), ["online", "failed", "online", "failed"]);
-  play(watched, 60 * MINUTE_MS, 60 * MINUTE_MS + 32_000, () => WORKS);
+  run(watched, 60 * MINUTE_MS, 60 * MINUTE_MS + 32_000, () => WORKS);
   assert.equal(states().at(-1), "online");
 
-  play(watched, 75 * MINUTE_MS, 76 * MINUTE_MS, () => GONE);
-  play(watched, 76 * MINUTE_MS, 76 * MINUTE_MS + 12_000, () => WORKS);
+  run(watched, 75 * MINUTE_MS, 76 * MINUTE_MS, () => GONE);
+  run(watched, 76 * MINUTE_MS, 76 * MINUTE_MS + 12_000, () => WORKS);
   assert.deepEqual(states().slice(-2), ["failed", "online"], "after the interval, one answer is enough");
 });
 
@@ -98,12 +98,12 @@ test("a share that is away for a moment and comes back as it was votes again by 
     const share = join(place, "share");
     mkdirSync(share);
     const witness = createRecordWitness(fileShareStore(share, "muster-x/witness-1"));
-    const { keeper, said } = keeping({}, witness);
+    const { keeper, reported: output } = keeping({}, witness);
     let nowMs = 0;
     const tickUntil = async (state: string): Promise<void> => {
       const limitMs = nowMs + MINUTE_MS;
-      while (said.at(-1)?.state !== state) {
-        assert.ok(nowMs < limitMs, `not ${state} within a minute: ${JSON.stringify(said.at(-1))}`);
+      while (output.at(-1)?.state !== state) {
+        assert.ok(nowMs < limitMs, `not ${state} within a minute: ${JSON.stringify(output.at(-1))}`);
         keeper.tick((nowMs += 1_000));
         await sleep(10);
       }
@@ -113,7 +113,7 @@ test("a share that is away for a moment and comes back as it was votes again by 
     // The empty place where it is mounted.
     mkdirSync(share);
     await tickUntil("failed");
-    assert.match(said.at(-1)!.reason, /votes again when they are back/);
+    assert.match(output.at(-1)!.reason, /votes again when they are back/);
     rmSync(share, { recursive: true });
     renameSync(join(place, "away"), share);
     await tickUntil("online");
@@ -123,41 +123,41 @@ test("a share that is away for a moment and comes back as it was votes again by 
 });
 
 test("a look that takes longer than QuorumArbitrationTimeMax counts as a failure, and its late answer does not", () => {
-  const { keeper, said, looks } = keeping({ QuorumArbitrationTimeMax: 3 });
+  const { keeper, reported: output, checks } = keeping({ QuorumArbitrationTimeMax: 3 });
   for (let nowMs = 0; nowMs <= 2_900; nowMs += 100) keeper.tick(nowMs);
-  assert.equal(said.length, 0);
+  assert.equal(output.length, 0);
   keeper.tick(3_100);
-  assert.match(said[0]?.reason ?? "", /\b3 s/);
-  looks[0]?.(WORKS);
+  assert.match(output[0]?.reason ?? "", /\b3 s/);
+  checks[0]?.(WORKS);
   keeper.tick(3_200);
-  assert.equal(said.length, 1);
+  assert.equal(output.length, 1);
 });
 
 test("a stall of the node does not count against the witness", () => {
-  const { keeper, said } = keeping({ QuorumArbitrationTimeMax: 3 });
+  const { keeper, reported: output } = keeping({ QuorumArbitrationTimeMax: 3 });
   keeper.tick(0);
   keeper.tick(MINUTE_MS);
-  assert.deepEqual(said, []);
+  assert.deepEqual(output, []);
 });
 
 test("the witness is asked as soon as all nodes use new keys, and its refusal is reported", () => {
-  const { keeper, driver, looks } = keeping({}, undefined, Driver.started(2, true));
+  const { keeper, driver, checks } = keeping({}, undefined, Driver.started(2, true));
   const record = (step: KeyStep): unknown => driver.do({ verb: "keys.record", step });
   keeper.tick(0);
-  looks[0]!(WORKS);
+  checks[0]!(WORKS);
   const id = "a".repeat(64);
   for (const node of [1, 2]) record({ kind: "identify", node, machine: String(node).repeat(64) });
   driver.do({ verb: "cluster.rotateKeys" });
   record({ kind: "propose", number: 1, id, generation: 1 });
   for (const phase of ["distributing", "switching"] as const) {
     keeper.tick(1);
-    assert.equal(looks.length, 1);
+    assert.equal(checks.length, 1);
     record({ kind: "advance", id, phase });
   }
   keeper.tick(2);
-  assert.equal(looks.length, 2);
-  looks[1]!({ kind: "unreachable", reason: "the witness daemon refused: another token" });
+  assert.equal(checks.length, 2);
+  checks[1]!({ kind: "unreachable", reason: "the witness daemon refused: another token" });
   keeper.tick(3);
-  assert.equal(looks.length, 2);
+  assert.equal(checks.length, 2);
   assert.match(JSON.stringify(describeHealth(driver.state, null).broken), /daemon refused: another token/);
 });

@@ -13,21 +13,21 @@ const SEEN: WitnessAnswer = {
 };
 const share = (id: string): WitnessRecord => ({ id, kind: "fileShare", properties: { SharePath: "/srv/witness" } });
 
-interface Looking {
+interface Watching {
   readonly sight: WitnessWatch;
-  readonly looks: ((answer: WitnessAnswer) => void)[];
+  readonly checks: ((answer: WitnessAnswer) => void)[];
   readonly notices: string[];
   watched: WitnessRecord | null;
   nowMs: number;
   tokenMs: number;
 }
 
-function looking(): Looking {
-  const looks: ((answer: WitnessAnswer) => void)[] = [];
+function watching(): Watching {
+  const checks: ((answer: WitnessAnswer) => void)[] = [];
   const notices: string[] = [];
-  const witness = { read: (done: (answer: WitnessAnswer) => void) => void looks.push(done) } as unknown as Witness;
-  const made: Looking = {
-    looks,
+  const witness = { read: (done: (answer: WitnessAnswer) => void) => void checks.push(done) } as unknown as Witness;
+  const made: Watching = {
+    checks,
     notices,
     watched: share("1.1"),
     nowMs: 0,
@@ -45,22 +45,22 @@ function looking(): Looking {
 }
 
 test("a share that is not mounted here is reported with advice, until it is mounted", () => {
-  const { sight, looks, notices } = looking();
+  const { sight, checks, notices } = watching();
   sight.tick(0);
-  looks[0]!({ kind: "missing" });
+  checks[0]!({ kind: "missing" });
   assert.match(sight.problem!, /\/srv\/witness/);
   sight.tick(MINUTE_MS - 1);
-  assert.equal(looks.length, 1);
+  assert.equal(checks.length, 1);
   sight.tick(MINUTE_MS);
-  looks[1]!(SEEN);
+  checks[1]!(SEEN);
   assert.equal(sight.problem, null);
   assert.equal(notices.length, 2);
 });
 
 test("one that this node cannot reach is reported with the reason", () => {
-  const { sight, looks } = looking();
+  const { sight, checks } = watching();
   sight.tick(0);
-  looks[0]!({ kind: "unreachable", reason: "no route to host" });
+  checks[0]!({ kind: "unreachable", reason: "no route to host" });
   assert.match(sight.problem!, /no route to host/);
 });
 
@@ -68,34 +68,34 @@ test(
   "one that does not answer is not asked again and again; its answer about a former configuration counts for " +
     "nothing",
   () => {
-    const made = looking();
-    const { sight, looks } = made;
+    const made = watching();
+    const { sight, checks } = made;
     sight.tick(0);
     sight.tick(10 * MINUTE_MS);
-    assert.equal(looks.length, 1);
+    assert.equal(checks.length, 1);
     made.watched = share("2.2");
     sight.tick(10 * MINUTE_MS + 1);
-    assert.equal(looks.length, 2);
-    looks[0]!({ kind: "missing" });
+    assert.equal(checks.length, 2);
+    checks[0]!({ kind: "missing" });
     assert.equal(sight.problem, null);
   },
 );
 
 test("without a witness to check, or when this node monitors it itself, there is no finding", () => {
-  const made = looking();
+  const made = watching();
   made.sight.tick(0);
-  made.looks[0]!({ kind: "missing" });
+  made.checks[0]!({ kind: "missing" });
   made.watched = null;
   made.sight.tick(1);
   assert.equal(made.sight.problem, null);
 });
 
 test("a witness that is repeatedly too slow for a claim is reported, with a detection time that is long enough", () => {
-  const made = looking();
+  const made = watching();
   const read = (minute: number, tookMs: number): void => {
     made.sight.tick((made.nowMs = minute * MINUTE_MS));
     made.nowMs += tookMs;
-    made.looks.at(-1)!(SEEN);
+    made.checks.at(-1)!(SEEN);
   };
   read(0, 50);
   read(1, 1_500);

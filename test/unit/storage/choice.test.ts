@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { commandToAdd } from "../../../src/client/disk-choice.ts";
 import type { DiskConsent, DiskContent, DisksOfNode, SeenDisk } from "../../../src/model/disks.ts";
-import { planFor } from "../../../src/storage/volume.ts";
-import type { Volume } from "../../../src/storage/volume.ts";
+import { planFor } from "../../../src/storage/file-system.ts";
+import type { Volume } from "../../../src/storage/file-system.ts";
 
 const OURS: DiskContent = { kind: "signature", type: "ext4", uuid: "aa" };
 const CONTENTS = {
@@ -38,30 +38,30 @@ function seenBy(...changes: readonly Partial<SeenDisk>[]): DisksOfNode[] {
 }
 
 test("disk add keeps a file system, and erases other data only with --force", () => {
-  const wish = { name: "data", disk: "/dev/sdb" };
-  assert.equal(commandToAdd(seenBy({ content: OURS }), wish).uuid, "aa");
-  assert.throws(() => commandToAdd(seenBy({ content: OURS }), { ...wish, fileSystem: "xfs" }), /--force/);
+  const request = { name: "data", disk: "/dev/sdb" };
+  assert.equal(commandToAdd(seenBy({ content: OURS }), request).uuid, "aa");
+  assert.throws(() => commandToAdd(seenBy({ content: OURS }), { ...request, fileSystem: "xfs" }), /--force/);
   for (const content of [CONTENTS.lvm, CONTENTS.unknown]) {
-    assert.throws(() => commandToAdd(seenBy({ content }), wish), /--force/);
-    assert.equal(commandToAdd(seenBy({ content }), { ...wish, force: true }).force, true);
+    assert.throws(() => commandToAdd(seenBy({ content }), request), /--force/);
+    assert.equal(commandToAdd(seenBy({ content }), { ...request, force: true }).force, true);
   }
 });
 
 test("disk add refuses a disk that the nodes do not agree on, even with --force", () => {
-  const wish = { name: "data", disk: "/dev/sdb", force: true };
-  assert.throws(() => commandToAdd(seenBy({}, { id: "naa.2" }), wish), /different disk on each node/);
-  assert.throws(() => commandToAdd(seenBy({}, { sizeBytes: 2e9 }), wish), /different sizes or contents/);
-  assert.throws(() => commandToAdd(seenBy({}, { problem: "/dev/sdb is in use" }), wish), /on n2, .* in use/);
+  const request = { name: "data", disk: "/dev/sdb", force: true };
+  assert.throws(() => commandToAdd(seenBy({}, { id: "naa.2" }), request), /different disk on each node/);
+  assert.throws(() => commandToAdd(seenBy({}, { sizeBytes: 2e9 }), request), /different sizes or contents/);
+  assert.throws(() => commandToAdd(seenBy({}, { problem: "/dev/sdb is in use" }), request), /on n2, .* in use/);
   const [one, two] = [{ initiators: ["iqn.one"] }, { initiators: ["iqn.two"] }];
-  assert.throws(() => commandToAdd(seenBy(one, two, one), wish), /n1 and n3 have the same iSCSI initiator name/);
-  assert.equal(commandToAdd(seenBy(one, two), wish).id, "naa.1");
+  assert.throws(() => commandToAdd(seenBy(one, two, one), request), /n1 and n3 have the same iSCSI initiator name/);
+  assert.equal(commandToAdd(seenBy(one, two), request).id, "naa.1");
 });
 
 test("a disk is also found by its name in /dev/mapper or /dev/disk", () => {
-  const wish = { name: "data", disk: "/dev/sdb" };
+  const request = { name: "data", disk: "/dev/sdb" };
   const nodes = seenBy({ links: ["/dev/mapper/mpatha"] });
-  assert.equal(commandToAdd(nodes, { ...wish, disk: "/dev/mapper/mpatha" }).id, commandToAdd(nodes, wish).id);
-  assert.throws(() => commandToAdd(nodes, { ...wish, disk: "/dev/mapper/mpathb" }), /no node has a disk/);
+  assert.equal(commandToAdd(nodes, { ...request, disk: "/dev/mapper/mpatha" }).id, commandToAdd(nodes, request).id);
+  assert.throws(() => commandToAdd(nodes, { ...request, disk: "/dev/mapper/mpathb" }), /no node has a disk/);
 });
 
 test("a name that the kernel has chosen is not accepted while a node does not answer", () => {

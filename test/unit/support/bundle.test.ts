@@ -64,7 +64,7 @@ test("what a node sent before it failed is kept, and the rest is listed", async 
 test("bad input and dry runs write nothing, and no file is replaced", async () => {
   const { directory, log } = newNode();
   const file = join(directory, "bundle.tar.gz");
-  const muster = (...words: string[]) => run(["support-bundle", "--directory", directory, ...words], createProgram);
+  const muster = (...args: string[]) => run(["support-bundle", "--directory", directory, ...args], createProgram);
   for (const option of ["--since", "--node", "--timeout"])
     await assert.rejects(muster(file, option, "wrong"), new RegExp(option));
   const line = [MUSTER, "support-bundle", "--directory", directory, file, "--dry-run"];

@@ -31,8 +31,8 @@ test("known secrets are removed in their encodings and pieces, however many ther
   const forms = [btoa(secret).replace(/=+$/, ""), Buffer.from(secret).toString("hex"), encodeURIComponent(secret)];
   for (const text of [secret, ...forms, "hunter2", "hunter3", "value-7", "value-777"])
     assert.equal(redaction.text(`1 ${text} 1`), "1 (set) 1");
-  assert.deepEqual(JSON.parse(redaction.json({ said: [`x ${secret}`], password: "other", tokenMs: 1 })), {
-    said: ["x (set)"],
+  assert.deepEqual(JSON.parse(redaction.json({ reported: [`x ${secret}`], password: "other", tokenMs: 1 })), {
+    reported: ["x (set)"],
     password: "(set)",
     tokenMs: 1,
   });

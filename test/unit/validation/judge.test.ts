@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { MachineFacts, Observed } from "../../../src/validation/rules/facts.ts";
+import type { HostFacts, Observed } from "../../../src/validation/rules/facts.ts";
 import { compare, judge } from "../../../src/validation/rules/judge.ts";
 import { proposedLinks } from "../../../src/validation/rules/links.ts";
-import { CLUSTER, machineOf, observed, PORTS, valuesOf } from "./observed.ts";
+import { CLUSTER, hostOf, observed, PORTS, valuesOf } from "./observed.ts";
 
 const { system, stateDirectory } = valuesOf(3);
 
@@ -25,9 +25,9 @@ const withSpareDisk = (outcome: "accepted" | "unknown"): Observed => {
 };
 const withVolume = (hasClients: boolean, guests: readonly string[]): Observed =>
   withCluster({ volumeNetworks: [{ volume: "data", server: "data volume server", network: "N", hasClients, guests }] });
-const withThird = (facts: Observed["machines"][number]["facts"], seen = observed()): Observed => ({
+const withThird = (facts: Observed["hosts"][number]["facts"], seen = observed()): Observed => ({
   ...seen,
-  machines: seen.machines.with(2, { name: "n3", facts }),
+  hosts: seen.hosts.with(2, { name: "n3", facts }),
 });
 const failover = (removedMs: number | null, on: string | null, onlineMs: number | null): Observed => ({
   ...observed(),
@@ -103,7 +103,7 @@ describe("the judge", () => {
   });
 
   test("reports every fact that could not be read, with the reason", () => {
-    const facts = machineOf("n3", valuesOf(3)).facts.value;
+    const facts = hostOf("n3", valuesOf(3)).facts.value;
     for (const key of Object.keys(facts).filter((one) => one !== "linkAddresses")) {
       const checks = judge(withThird({ value: { ...facts, [key]: { problem: "EACCES" } } }));
       assert.ok(
@@ -114,7 +114,7 @@ describe("the judge", () => {
   });
 
   test("survives facts of another shape", () => {
-    assert.ok(open(withThird({ value: {} as MachineFacts })).includes("packages notChecked"));
+    assert.ok(open(withThird({ value: {} as HostFacts })).includes("packages notChecked"));
   });
 
   test("removes control characters from the output of hosts", () => {
@@ -148,7 +148,7 @@ describe("the comparison with the previous report", () => {
 
 describe("links before there is a cluster", () => {
   const pair = (...addresses: string[]) =>
-    proposedLinks([machineOf("n1", valuesOf(1)), machineOf("n2", valuesOf(2, addresses))], PORTS).map(
+    proposedLinks([hostOf("n1", valuesOf(1)), hostOf("n2", valuesOf(2, addresses))], PORTS).map(
       (link) => link.addresses[1],
     );
 

@@ -1,11 +1,11 @@
-import type { ClusterFacts, MachineFacts, MachineValues, Observed, Path } from "../../../src/validation/rules/facts.ts";
+import type { ClusterFacts, HostFacts, HostValues, Observed, Path } from "../../../src/validation/rules/facts.ts";
 import { proposedLinks } from "../../../src/validation/rules/links.ts";
 
 export const PORTS = { tcp: [3343], udp: [3343], firstLink: 5405 };
 const GIB = 2 ** 30;
 
 /** The facts of a healthy machine with these addresses. */
-export function valuesOf(number: number, addresses = [`10.0.0.${number}`, `10.0.1.${number}`]): MachineValues {
+export function valuesOf(number: number, addresses = [`10.0.0.${number}`, `10.0.1.${number}`]): HostValues {
   const id = `id${number}`;
   return {
     system: {
@@ -42,8 +42,8 @@ export function valuesOf(number: number, addresses = [`10.0.0.${number}`, `10.0.
 }
 
 /** A machine that could find out all these values. */
-export function machineOf(name: string, values: MachineValues) {
-  const facts = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, { value }])) as MachineFacts;
+export function hostOf(name: string, values: HostValues) {
+  const facts = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, { value }])) as HostFacts;
   return { name, facts: { value: facts } };
 }
 
@@ -65,11 +65,9 @@ export const CLUSTER: ClusterFacts = {
 };
 
 /** A healthy cluster of three, except for the values of n3 and the paths to it. */
-export function observed(ofThird: Partial<MachineValues> = {}, toThird: Partial<Path> = {}): Observed {
-  const machines = [1, 2, 3].map((number) =>
-    machineOf(`n${number}`, { ...valuesOf(number), ...(number === 3 && ofThird) }),
-  );
-  const links = proposedLinks(machines, PORTS);
+export function observed(ofThird: Partial<HostValues> = {}, toThird: Partial<Path> = {}): Observed {
+  const hosts = [1, 2, 3].map((number) => hostOf(`n${number}`, { ...valuesOf(number), ...(number === 3 && ofThird) }));
+  const links = proposedLinks(hosts, PORTS);
   const pairs = [0, 1, 2].flatMap((from) => [0, 1, 2].filter((to) => to !== from).map((to) => [from, to] as const));
   const paths = links.flatMap(({ name, addresses }) =>
     pairs.map(([from, to]) => ({
@@ -83,5 +81,5 @@ export function observed(ofThird: Partial<MachineValues> = {}, toThird: Partial<
       ...(to === 2 && toThird),
     })),
   );
-  return { machines, links, paths, cluster: CLUSTER, failover: null };
+  return { hosts, links, paths, cluster: CLUSTER, failover: null };
 }

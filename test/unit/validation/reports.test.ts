@@ -16,8 +16,8 @@ after(() => rmSync(directory, { recursive: true }));
 
 function reportAt(wallMs: number, more: Partial<ValidationReport> = {}): ValidationReport {
   const checks = judge(observed({ pendingReboot: "a new kernel" }));
-  const machines = [{ name: "n1", description: null }];
-  const summary = { id: reportId(wallMs), cluster: "shop", startedAtWallMs: wallMs, durationMs: 1, machines };
+  const hosts = [{ name: "n1", description: null }];
+  const summary = { id: reportId(wallMs), cluster: "shop", startedAtWallMs: wallMs, durationMs: 1, machines: hosts };
   return {
     ...summary,
     counts: countOutcomes(checks),

@@ -44,9 +44,9 @@ export async function startObjectStore(): Promise<ObjectStore> {
   try {
     return await start(directory, children, stop);
   } catch (error) {
-    const words = ["radosgw", "ceph-mon", "ceph-osd"].map((name) => lastWords(join(directory, `${name}.out`))).join("");
+    const text = ["radosgw", "ceph-mon", "ceph-osd"].map((name) => lastOutput(join(directory, `${name}.out`))).join("");
     await stop();
-    throw new Error(`the object store did not start: ${String(error)}\n${words}`, { cause: error });
+    throw new Error(`the object store did not start: ${String(error)}\n${text}`, { cause: error });
   }
 }
 
@@ -63,19 +63,19 @@ async function start(directory: string, children: ChildProcess[], stop: () => Pr
     path("ceph.conf"),
     configuration({ directory, fsid, monitorPort: monitorPort!, port: port!, securePort: securePort! }),
   );
-  const run = (program: string, ...words: string[]): string => {
-    const { status, stdout, stderr } = spawnSync(program, ["--conf", path("ceph.conf"), ...words], {
+  const run = (program: string, ...args: string[]): string => {
+    const { status, stdout, stderr } = spawnSync(program, ["--conf", path("ceph.conf"), ...args], {
       encoding: "utf8",
       timeout: Math.max(1, deadlineMs - Date.now()),
     });
-    if (status !== 0) throw new Error(`${program} ${words.join(" ")}: ${stderr}`);
+    if (status !== 0) throw new Error(`${program} ${args.join(" ")}: ${stderr}`);
     return stdout;
   };
-  const serve = (program: string, ...words: string[]): void => {
+  const serve = (program: string, ...args: string[]): void => {
     const output = openSync(path(`${program}.out`), "a");
     // Killed whenever this process exits.
     children.push(
-      spawn("setpriv", ["--pdeathsig", "KILL", program, "--conf", path("ceph.conf"), "--foreground", ...words], {
+      spawn("setpriv", ["--pdeathsig", "KILL", program, "--conf", path("ceph.conf"), "--foreground", ...args], {
         stdio: ["ignore", output, output],
       }),
     );
@@ -185,7 +185,7 @@ function ended(child: ChildProcess): Promise<void> {
   });
 }
 
-function lastWords(path: string): string {
+function lastOutput(path: string): string {
   try {
     return readFileSync(path, "utf8").slice(-1_000);
   } catch {
@@ -193,7 +193,7 @@ function lastWords(path: string): string {
   }
 }
 
-function writeKeys(run: (program: string, ...words: string[]) => string, keyring: string): void {
+function writeKeys(run: (program: string, ...args: string[]) => string, keyring: string): void {
   run("ceph-authtool", keyring, "--create-keyring", "--gen-key", "--name", "mon.", "--cap", "mon", "allow *");
   for (const name of ["client.admin", "osd.0", "client.rgw"])
     run(

@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import type { UpdateTask } from "../../../src/model/update-tasks.ts";
-import { createUpdatedMachine } from "../../../src/updating/machine.ts";
+import { createUpdatedHost } from "../../../src/updating/host.ts";
 
 /** Simulates the service inside a test machine: one request for each connection to the socket that is its argument. */
 
@@ -11,7 +11,7 @@ export type Request =
   | { readonly call: "activity" | "pid" }
   | { readonly call: "startMark" | "restart"; readonly kind: "service" | "reboot" };
 
-const machine = createUpdatedMachine({
+const host = createUpdatedHost({
   directory: "/var/lib/muster/updating",
   nodeName: "n1",
   clusterId: "c1",
@@ -19,10 +19,10 @@ const machine = createUpdatedMachine({
 });
 
 function answer(request: Request): unknown {
-  if (request.call === "run") return machine.run(request.task, AbortSignal.timeout(request.waitMs ?? 600_000));
-  if ("kind" in request && request.call === "startMark") return machine.startMark(request.kind);
-  if ("kind" in request) return machine.restart(request.kind).catch((error: Error) => error.message);
-  return request.call === "pid" ? process.pid : machine.activity();
+  if (request.call === "run") return host.run(request.task, AbortSignal.timeout(request.waitMs ?? 600_000));
+  if ("kind" in request && request.call === "startMark") return host.startMark(request.kind);
+  if ("kind" in request) return host.restart(request.kind).catch((error: Error) => error.message);
+  return request.call === "pid" ? process.pid : host.activity();
 }
 
 rmSync(process.argv[2]!, { force: true });

@@ -1,20 +1,20 @@
-import { describeMachines, describeResources, describeVolumes } from "../../../core/index.ts";
+import { describeVms, describeResources, describeVolumes } from "../../../core/index.ts";
 import { PHYSICAL_DISK } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
-import { hardwareValues } from "../../../model/machine-plans.ts";
-import type { MachinePlan } from "../../../model/machine-plans.ts";
-import type { MachineSupport } from "../../../model/machine-requests.ts";
-import type { MachineSpec } from "../../../model/machines.ts";
 import { quoteWord } from "../../../model/quote.ts";
+import { hardwareValues } from "../../../model/vm-plans.ts";
+import type { VmPlan } from "../../../model/vm-plans.ts";
+import type { VmSupport } from "../../../model/vm-requests.ts";
+import type { VmSpec } from "../../../model/vms.ts";
 import { volumesNamedIn } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { orderOn, refused, tryOrderOn } from "./nodes.ts";
-import type { ValidMachine } from "./nodes.ts";
+import type { ValidVm } from "./nodes.ts";
 
-/** Checks that run before a machine is created or changed. All of them throw MusterError. */
+/** Checks that run before a VM is created or changed. All of them throw MusterError. */
 
 /** The capabilities of the nodes that have QEMU. */
-export async function supportOfNodes(work: Work): Promise<MachineSupport[]> {
+export async function supportOfNodes(work: Work): Promise<VmSupport[]> {
   const answers = await Promise.all(
     work.nodes.map(async (node) => ({ node, ...(await tryOrderOn(work, node, "support", {})) })),
   );
@@ -26,14 +26,14 @@ export async function supportOfNodes(work: Work): Promise<MachineSupport[]> {
 }
 
 /**
- * Asks every node whether it could run the machine once the plan's images exist.
+ * Asks every node whether it could run the VM once the plan's images exist.
  *
  * @param following paths that are not there yet, or only on the role's node
  * @param force one node is enough
  */
 export async function checkNodes(
   work: Work,
-  { spec, images }: MachinePlan,
+  { spec, images }: VmPlan,
   following: readonly string[],
   force = false,
 ): Promise<void> {
@@ -59,9 +59,9 @@ export async function checkNodes(
   for (const sentence of sentences) work.warn(sentence);
 }
 
-/** Two machines that write to one image destroy it. Shared disks go through iSCSI. */
-export function checkNotShared(work: Work, spec: MachineSpec): void {
-  for (const { name, hardware } of describeMachines(work.state)) {
+/** Two VMs that write to one image destroy it. Shared disks go through iSCSI. */
+export function checkNotShared(work: Work, spec: VmSpec): void {
+  for (const { name, hardware } of describeVms(work.state)) {
     if (hardware === null || hardware.uuid === spec.uuid) continue;
     const disk = spec.disks.find(({ source, kind, media }) =>
       hardware.disks.some((one) => one.source === source && kind !== "iscsi" && [media, one.media].includes("disk")),
@@ -77,8 +77,8 @@ export function clusterDisksOf(work: Work, role: string) {
   return describeResources(work.state).filter(({ group, type }) => group === role && type === PHYSICAL_DISK);
 }
 
-/** The node that can reach the machine's files: its owner, if it runs or has a cluster disk. */
-export function nodeWithFiles(work: Work, { name, state, ownerNode }: ValidMachine): string {
+/** The node that can reach the VM's files: its owner, if it runs or has a cluster disk. */
+export function nodeWithFiles(work: Work, { name, state, ownerNode }: ValidVm): string {
   const disks = clusterDisksOf(work, name);
   const offline = disks.find((disk) => disk.state !== "Online");
   if (offline !== undefined)

@@ -3,17 +3,6 @@ import { describeDisks } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
-import {
-  checkMachineName,
-  commonCpuModel,
-  commonMachineType,
-  hardwareValues,
-  planMachine,
-} from "../../../model/machine-plans.ts";
-import type { MachinePlan } from "../../../model/machine-plans.ts";
-import type { NewImage } from "../../../model/machine-requests.ts";
-import { rbdDiskOf, VIRTUAL_MACHINE } from "../../../model/machines.ts";
-import type { MachineDisk } from "../../../model/machines.ts";
 import { newRole } from "../../../model/new-role.ts";
 import type { NewRole } from "../../../model/new-role.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -21,42 +10,47 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import { GroupType } from "../../../model/states.ts";
+import { checkVmName, commonCpuModel, commonMachineType, hardwareValues, planVm } from "../../../model/vm-plans.ts";
+import type { VmPlan } from "../../../model/vm-plans.ts";
+import type { NewImage } from "../../../model/vm-requests.ts";
+import { rbdDiskOf, VIRTUAL_MACHINE } from "../../../model/vms.ts";
+import type { VmDisk } from "../../../model/vms.ts";
 import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, supportOfNodes } from "./checks.ts";
 import { newMac, orderOn, tryOrderOn } from "./nodes.ts";
 
-/** A machine to be, with its role. */
-export type Blueprint = MachinePlan & Pick<NewRole, "name" | "preferredOwners" | "disks" | "force">;
+/** A VM to be, with its role. */
+export type Blueprint = VmPlan & Pick<NewRole, "name" | "preferredOwners" | "disks" | "force">;
 
 /** Creates a virtual machine, and starts it if asked to. @throws MusterError, after removing whatever it had created */
-export async function createMachine(work: Work, wish: InputOf<"vm create">): Promise<ProcedureOutcome> {
-  const { name, volume, clusterDisk, path, preferredOwners, force } = wish;
-  checkMachineName(name);
+export async function createVm(work: Work, input: InputOf<"vm create">): Promise<ProcedureOutcome> {
+  const { name, volume, clusterDisk, path, preferredOwners, force } = input;
+  checkVmName(name);
   if ([volume, clusterDisk, path].filter((one) => one !== undefined).length > 1)
     throw invalid("volume", "give only one of --volume, --cluster-disk and --path");
   await work.refresh();
   const disks = clusterDisk === undefined ? [] : [availableDisk(work, clusterDisk)];
   const parent = volume === undefined ? (disks[0]?.mountPoint ?? path) : volumePath(checkVolumeName(volume, "volume"));
   const support = await supportOfNodes(work);
-  const plan = planMachine(wish, {
+  const plan = planVm(input, {
     uuid: randomUUID(),
-    machineType: commonMachineType(support, wish.machineType),
-    cpuModel: wish.cpuModel ?? commonCpuModel(support),
+    machineType: commonMachineType(support, input.machineType),
+    cpuModel: input.cpuModel ?? commonCpuModel(support),
     stateDirectory: directoryIn(parent, name),
     newMac: () => newMac(work),
   });
-  if (wish.image !== undefined && (wish.userData ?? wish.sshKeys?.[0]) === undefined)
+  if (input.image !== undefined && (input.userData ?? input.sshKeys?.[0]) === undefined)
     work.warn("Most cloud images allow no login without --ssh-key or --user-data.");
   await build(work, { ...plan, name, preferredOwners, disks, force });
   if (work.dryRun) return work.outcome(name);
-  if (wish.start !== true) return work.outcome(name, { next: [`To start it: muster vm start ${name}`] });
+  if (input.start !== true) return work.outcome(name, { next: [`To start it: muster vm start ${name}`] });
   work.remains(`The virtual machine was created, and is off. To start it: muster vm start ${name}`);
   const pending = await work.begin({ verb: "group.online", group: name });
   return work.outcome(name, { pending, next: [`To see its console: muster vm console ${name}`] });
 }
 
-/** The StateDirectory of a new machine. */
+/** The StateDirectory of a new VM. */
 export function directoryIn(parent: string | undefined, name: string): string | null {
   return parent === undefined ? null : `${parent.replace(/\/+$/, "")}/${name}`;
 }
@@ -78,7 +72,7 @@ export function imageStep({ disk, content }: NewImage): string {
 /**
  * Checks everything, then creates the role, the files and the resource: all of them or none.
  *
- * @param beforeResource runs when only the machine's resource is missing; a failure undoes the rest
+ * @param beforeResource runs when only the VM's resource is missing; a failure undoes the rest
  */
 export async function build(work: Work, plan: Blueprint, beforeResource?: () => Promise<void>): Promise<void> {
   const { name, spec, images, disks = [], preferredOwners } = plan;
@@ -140,12 +134,12 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
 }
 
 /** For the error of a procedure that could not remove the disks that it had created. */
-export function filesRemain(disks: readonly MachineDisk[]): string {
+export function filesRemain(disks: readonly VmDisk[]): string {
   return `Its new files may remain${disks.map(({ source }, at) => `${at === 0 ? ":" : ","} ${source}`).join("")}`;
 }
 
 /** Shell commands that remove new disks, and their directory if it is empty then. */
-export function removalCommands(disks: readonly MachineDisk[], directory: string | null): string[] {
+export function removalCommands(disks: readonly VmDisk[], directory: string | null): string[] {
   const files = disks.filter(({ kind }) => kind === "file").map(({ source }) => source);
   const images = disks.filter(({ kind }) => kind === "rbd").map(rbdDiskOf);
   return [

@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { describeResource, describeRole } from "../../../core/index.ts";
-import { whyLocked } from "../../../model/machines.ts";
 import type { ProcedurePlan } from "../../../model/operations.ts";
 import { quoteWord } from "../../../model/quote.ts";
+import { whyLocked } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
 import { refused } from "./nodes.ts";
-import type { ValidMachine } from "./nodes.ts";
+import type { ValidVm } from "./nodes.ts";
 
-/** Keeps a machine from starting or moving while its disks are changed. All of them throw MusterError. */
+/** Keeps a VM from starting or moving while its disks are changed. All of them throw MusterError. */
 
 export function refuseMoving(work: Work, name: string): void {
   const { movingTo, queuedMoveTo } = describeRole(work.state, name);
@@ -17,17 +17,12 @@ export function refuseMoving(work: Work, name: string): void {
 }
 
 /**
- * Runs `action` while no QEMU has the machine's disks open. The lock enters the log before the state is read, so a
+ * Runs `action` while no QEMU has the VM's disks open. The lock enters the log before the state is read, so a
  * start is either seen here or sees the lock. If this node dies meanwhile the lock stays: the disks may be half
- * changed, and the machine stays off until an administrator removes it.
+ * changed, and the VM stays off until an administrator removes it.
  */
-export async function whileStopped(
-  work: Work,
-  machine: ValidMachine,
-  plan: ProcedurePlan,
-  action: () => Promise<void>,
-) {
-  const { name, resource } = machine;
+export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan, action: () => Promise<void>) {
+  const { name, resource } = vm;
   const lock = `${work.here}-${randomBytes(4).toString("hex")}`;
   const check = (): void => {
     refuseMoving(work, name);
@@ -56,14 +51,9 @@ export async function whileStopped(
   }
 }
 
-/** Runs `action` while the running machine stays on its node. A failover is not held back. */
-export async function whileInPlace(
-  work: Work,
-  machine: ValidMachine,
-  plan: ProcedurePlan,
-  action: () => Promise<void>,
-) {
-  const { name: group, ownerNode } = machine;
+/** Runs `action` while the running VM stays on its node. A failover is not held back. */
+export async function whileInPlace(work: Work, vm: ValidVm, plan: ProcedurePlan, action: () => Promise<void>) {
+  const { name: group, ownerNode } = vm;
   refuseMoving(work, group);
   if (work.dryRun) return action();
   const wasLocked = describeRole(work.state, group).properties["LockedFromMoving"] === 1;

@@ -1,23 +1,23 @@
 import { invalid } from "../../../model/errors.ts";
-import type { MachineSnapshot, SnapshotAction } from "../../../model/machine-requests.ts";
-import type { MachineDisk } from "../../../model/machines.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { writeSize } from "../../../model/sizes.ts";
+import type { VmSnapshot, SnapshotAction } from "../../../model/vm-requests.ts";
+import type { VmDisk } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
 import { nodeWithFiles } from "./checks.ts";
 import { refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
-import type { ValidMachine } from "./nodes.ts";
+import type { ValidVm } from "./nodes.ts";
 
 /** Snapshots and resizing. All of them throw MusterError. */
 
-const isOwn = ({ media, kind }: MachineDisk): boolean => media === "disk" && kind !== "iscsi";
-const takesSnapshots = (disk: MachineDisk): boolean => isOwn(disk) && (disk.kind === "rbd" || disk.format === "qcow2");
-const namesOf = (disks: readonly MachineDisk[]): string => disks.map(({ name }) => name).join(", ");
+const isOwn = ({ media, kind }: VmDisk): boolean => media === "disk" && kind !== "iscsi";
+const takesSnapshots = (disk: VmDisk): boolean => isOwn(disk) && (disk.kind === "rbd" || disk.format === "qcow2");
+const namesOf = (disks: readonly VmDisk[]): string => disks.map(({ name }) => name).join(", ");
 
-function orderFor(work: Work, machine: ValidMachine, disks: readonly MachineDisk[]) {
-  const { name, resource, state, hardware, restartPending } = machine;
+function orderFor(work: Work, vm: ValidVm, disks: readonly VmDisk[]) {
+  const { name, resource, state, hardware, restartPending } = vm;
   refuseMoving(work, name);
   if (state !== "Online" && state !== "Offline" && state !== "Failed")
     throw refused(`'${name}' is starting or stopping. Try again when that is done`, `muster why ${quoteWord(name)}`);
@@ -30,41 +30,41 @@ function orderFor(work: Work, machine: ValidMachine, disks: readonly MachineDisk
 }
 
 /** Oldest first. */
-export async function listSnapshots(work: Work, name: string): Promise<readonly MachineSnapshot[]> {
-  const machine = await findVm(work, name);
-  const order = orderFor(work, machine, machine.hardware.disks.filter(takesSnapshots));
-  return orderOn(work, nodeWithFiles(work, machine), "snapshots", order);
+export async function listSnapshots(work: Work, name: string): Promise<readonly VmSnapshot[]> {
+  const vm = await findVm(work, name);
+  const order = orderFor(work, vm, vm.hardware.disks.filter(takesSnapshots));
+  return orderOn(work, nodeWithFiles(work, vm), "snapshots", order);
 }
 
-/** Creates, deletes or reverts to a snapshot of the machine's disks. Only a stopped machine can be reverted. */
+/** Creates, deletes or reverts to a snapshot of the VM's disks. Only a stopped VM can be reverted. */
 export async function changeSnapshot(
   work: Work,
-  machineName: string,
+  vmName: string,
   action: SnapshotAction,
   name: string,
 ): Promise<ProcedureOutcome> {
   // QEMU takes a number for the id of a snapshot.
   if (!/^[A-Za-z][\w.-]{0,62}$/.test(name))
     throw invalid("snapshot", "use up to 63 letters, digits, '_', '.' and '-', beginning with a letter");
-  const machine = await findVm(work, machineName);
-  const own = machine.hardware.disks.filter(isOwn);
+  const vm = await findVm(work, vmName);
+  const own = vm.hardware.disks.filter(isOwn);
   const raw = own.find((disk) => !takesSnapshots(disk));
   if (action === "create" && (raw !== undefined || own.length === 0))
     throw invalid(
       "disk",
       `snapshots need qcow2 files or RBD images, and ${raw ? `'${raw.name}' is a raw file` : "it has none"}`,
     );
-  const order = orderFor(work, machine, own.filter(takesSnapshots));
-  const node = nodeWithFiles(work, machine);
+  const order = orderFor(work, vm, own.filter(takesSnapshots));
+  const node = nodeWithFiles(work, vm);
   const verb = { create: "Create", revert: "Revert to", delete: "Delete" }[action];
-  const quoted = quoteWord(machine.name);
+  const quoted = quoteWord(vm.name);
   const plan = {
-    title: `${verb} the snapshot '${name}' of '${machine.name}'`,
+    title: `${verb} the snapshot '${name}' of '${vm.name}'`,
     // Only a revert that is half done leaves disks that the guest must not start from.
     recovery: action === "revert" ? `muster vm snapshot revert ${quoted} ${name}` : `muster vm snapshot list ${quoted}`,
     isCancellable: action === "create",
   };
-  await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, machine, plan, async () => {
+  await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, vm, plan, async () => {
     const found = (await orderOn(work, node, "snapshots", order)).find((one) => one.name === name);
     const see = `See: muster vm snapshot list ${quoted}`;
     if ((found === undefined) !== (action === "create"))
@@ -72,34 +72,34 @@ export async function changeSnapshot(
     const disks = order.disks.filter((disk) => found?.disks.includes(disk.name) ?? true);
     if (!work.dryRun) await orderOn(work, node, "snapshot", { ...order, disks, action, name });
     work.step(`${verb} the snapshot '${name}' of ${namesOf(disks)}`);
-    const left = machine.hardware.disks.filter((disk) => disk.media === "disk" && !disks.includes(disk));
+    const left = vm.hardware.disks.filter((disk) => disk.media === "disk" && !disks.includes(disk));
     if (action !== "delete" && left.length > 0) work.warn(`The snapshot does not include ${namesOf(left)}.`);
   });
-  return work.outcome(machine.name);
+  return work.outcome(vm.name);
 }
 
 /** Grows a disk. @param diskName absent = its only one */
 export async function resizeDisk(
   work: Work,
-  machineName: string,
+  vmName: string,
   sizeBytes: number,
   diskName?: string,
 ): Promise<ProcedureOutcome> {
-  const machine = await findVm(work, machineName);
-  const own = machine.hardware.disks.filter(isOwn);
+  const vm = await findVm(work, vmName);
+  const own = vm.hardware.disks.filter(isOwn);
   const disks = own.filter(({ name }) => name === (diskName ?? name));
   if (disks.length !== 1)
     throw invalid("disk", own.length === 0 ? "it has none that can grow" : `give one of ${namesOf(own)}`);
-  const order = { ...orderFor(work, machine, disks), sizeBytes, dryRun: work.dryRun };
-  const node = nodeWithFiles(work, machine);
+  const order = { ...orderFor(work, vm, disks), sizeBytes, dryRun: work.dryRun };
+  const node = nodeWithFiles(work, vm);
   const plan = {
-    title: `Grow ${namesOf(disks)} of '${machine.name}'`,
-    recovery: `muster vm resize ${quoteWord(machine.name)} --size ${writeSize(sizeBytes)} --disk ${namesOf(disks)}`,
+    title: `Grow ${namesOf(disks)} of '${vm.name}'`,
+    recovery: `muster vm resize ${quoteWord(vm.name)} --size ${writeSize(sizeBytes)} --disk ${namesOf(disks)}`,
   };
-  await (order.isRunning ? whileInPlace : whileStopped)(work, machine, plan, async () => {
+  await (order.isRunning ? whileInPlace : whileStopped)(work, vm, plan, async () => {
     await orderOn(work, node, "resize", order);
   });
   work.step(`Grow ${namesOf(disks)} to ${writeSize(sizeBytes)}`);
   work.warn("The guest must still grow its partitions and file systems.");
-  return work.outcome(machine.name);
+  return work.outcome(vm.name);
 }

@@ -1,17 +1,17 @@
 import type { vmProcedures } from "../../../model/procedures/vms.ts";
 import type { Handlers } from "../handlers.ts";
-import { changeMachine, deleteMachine } from "./change.ts";
-import { createMachine } from "./create.ts";
+import { changeVm, deleteVm } from "./change.ts";
+import { createVm } from "./create.ts";
 import { changeSnapshot, resizeDisk } from "./disks.ts";
-import { importMachine } from "./libvirt.ts";
+import { importVm } from "./libvirt.ts";
 
 export const vmHandlers: Handlers<keyof typeof vmProcedures> = {
-  "vm create": createMachine,
-  "vm import": importMachine,
-  "vm set": changeMachine,
+  "vm create": createVm,
+  "vm import": importVm,
+  "vm set": changeVm,
   "vm resize": (work, { group, sizeBytes, disk }) => resizeDisk(work, group, sizeBytes, disk),
   "vm snapshot create": (work, { group, snapshot }) => changeSnapshot(work, group, "create", snapshot),
   "vm snapshot revert": (work, { group, snapshot }) => changeSnapshot(work, group, "revert", snapshot),
   "vm snapshot delete": (work, { group, snapshot }) => changeSnapshot(work, group, "delete", snapshot),
-  "vm delete": (work, { group, deleteFiles }) => deleteMachine(work, group, deleteFiles === true),
+  "vm delete": (work, { group, deleteFiles }) => deleteVm(work, group, deleteFiles === true),
 };

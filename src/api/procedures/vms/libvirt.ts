@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { invalid } from "../../../model/errors.ts";
-import { checkMachineName, commonCpuModel, commonMachineType } from "../../../model/machine-plans.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
+import { checkVmName, commonCpuModel, commonMachineType } from "../../../model/vm-plans.ts";
 import { volumePath, volumesNamedIn } from "../../../model/volumes.ts";
 import { writeDomain } from "../../../qemu/libvirt-export.ts";
 import { readDomain } from "../../../qemu/libvirt-import.ts";
@@ -13,19 +13,19 @@ import { build, directoryIn } from "./create.ts";
 import { findVm, newMac, orderOn } from "./nodes.ts";
 
 /**
- * Makes a machine of a libvirt domain. Its disks stay where they are, and it stays off. Every node must answer: one
+ * Makes a VM of a libvirt domain. Its disks stay where they are, and it stays off. Every node must answer: one
  * that is down would start the domain at its next boot.
  *
  * @throws MusterError
  */
-export async function importMachine(work: Work, wish: InputOf<"vm import">): Promise<ProcedureOutcome> {
+export async function importVm(work: Work, input: InputOf<"vm import">): Promise<ProcedureOutcome> {
   await work.refresh();
   const {
     name: domain,
     spec: read,
     notCarried,
-  } = readDomain(wish.xml, { uuid: randomUUID(), newMac: () => newMac(work) });
-  const name = checkMachineName(wish.name ?? domain);
+  } = readDomain(input.xml, { uuid: randomUUID(), newMac: () => newMac(work) });
+  const name = checkVmName(input.name ?? domain);
   const leave = (node: string, dryRun: boolean) => orderOn(work, node, "leaveLibvirt", { domain, dryRun });
   await Promise.all(work.nodes.map((node) => leave(node, true)));
   const support = await supportOfNodes(work);
@@ -33,13 +33,13 @@ export async function importMachine(work: Work, wish: InputOf<"vm import">): Pro
   const spec = {
     ...read,
     machineType: commonMachineType(support, read.machineType),
-    cpuModel: wish.cpuModel ?? (read.cpuModel || commonCpuModel(support)),
-    stateDirectory: directoryIn(wish.path ?? (volume && volumePath(volume)), `${name}.state`),
+    cpuModel: input.cpuModel ?? (read.cpuModel || commonCpuModel(support)),
+    stateDirectory: directoryIn(input.path ?? (volume && volumePath(volume)), `${name}.state`),
   };
   if (spec.firmware === "uefi" && spec.stateDirectory === null)
     throw invalid("path", "the UEFI variables need a directory on shared storage");
   for (const sentence of notCarried) work.warn(sentence);
-  await build(work, { name, spec, images: [], force: wish.force }, async () => {
+  await build(work, { name, spec, images: [], force: input.force }, async () => {
     for (const node of work.nodes) for (const step of await leave(node, work.dryRun)) work.step(`${step} on ${node}`);
   });
   work.warn(
@@ -48,8 +48,8 @@ export async function importMachine(work: Work, wish: InputOf<"vm import">): Pro
   return work.outcome(name, { next: work.dryRun ? [] : [`To start it: muster vm start ${name}`] });
 }
 
-/** The machine's hardware as libvirt's domain XML. @throws MusterError */
-export async function exportMachine(work: Work, name: string): Promise<string> {
-  const machine = await findVm(work, name);
-  return writeDomain(machine.name, machine.hardware);
+/** The VM's hardware as libvirt's domain XML. @throws MusterError */
+export async function exportVm(work: Work, name: string): Promise<string> {
+  const vm = await findVm(work, name);
+  return writeDomain(vm.name, vm.hardware);
 }

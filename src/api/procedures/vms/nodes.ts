@@ -1,33 +1,28 @@
 import { randomBytes } from "node:crypto";
-import { describeMachine, describeMachines } from "../../../core/index.ts";
+import { describeVm, describeVms } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
-import { CANCELLED, LONG_ORDERS } from "../../../model/machine-requests.ts";
-import type { MachineAnswer, MachineOrder, MachineOrderName } from "../../../model/machine-requests.ts";
-import type { MachineResult, MachineView } from "../../../model/machine-requests.ts";
-import type { MachineSpec } from "../../../model/machines.ts";
 import { quoteWord } from "../../../model/quote.ts";
+import { CANCELLED, LONG_ORDERS } from "../../../model/vm-requests.ts";
+import type { VmAnswer, VmOrder, VmOrderName } from "../../../model/vm-requests.ts";
+import type { VmResult, VmView } from "../../../model/vm-requests.ts";
+import type { VmSpec } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
 
 /** What all procedures of virtual machines share: finding one, and giving orders about it to a node. */
 
-/** A machine whose properties are valid. */
-export type ValidMachine = MachineView & { readonly hardware: MachineSpec };
+/** A VM whose properties are valid. */
+export type ValidVm = VmView & { readonly hardware: VmSpec };
 
 /** The virtual machine as it is now. @throws MusterError if there is none, or its properties are invalid */
-export async function findVm(work: Work, name: string): Promise<ValidMachine> {
+export async function findVm(work: Work, name: string): Promise<ValidVm> {
   await work.refresh();
-  const { hardware, ...view } = describeMachine(work.state, name);
+  const { hardware, ...view } = describeVm(work.state, name);
   if (hardware === null) throw invalid(view.resource, view.problem!);
   return { ...view, hardware };
 }
 
 /** @returns null if the node does not answer */
-export function tryOrderOn<Name extends MachineOrderName>(
-  work: Work,
-  node: string,
-  name: Name,
-  order: MachineOrder<Name>,
-) {
+export function tryOrderOn<Name extends VmOrderName>(work: Work, node: string, name: Name, order: VmOrder<Name>) {
   const { rpc } = work.facade;
   const isLong = LONG_ORDERS.includes(name);
   const isJob = isLong && !work.dryRun && work.hasOperations;
@@ -35,16 +30,16 @@ export function tryOrderOn<Name extends MachineOrderName>(
     isJob
       ? work.job({ name, order }, (request) => rpc.ask(node, "vmJob", request))
       : rpc.ask(node, isLong ? "machineChange" : "machineQuery", { name, order })
-  ) as Promise<MachineAnswer<Name> | null>;
+  ) as Promise<VmAnswer<Name> | null>;
 }
 
 /** @throws MusterError MUSTER_MACHINE_REFUSED with the node's reason */
-export async function orderOn<Name extends MachineOrderName>(
+export async function orderOn<Name extends VmOrderName>(
   work: Work,
   node: string,
   name: Name,
-  order: MachineOrder<Name>,
-): Promise<MachineResult<Name>> {
+  order: VmOrder<Name>,
+): Promise<VmResult<Name>> {
   const answer = await tryOrderOn(work, node, name, order);
   if (answer === null) throw refused(`${node} does not answer`, `muster why ${quoteWord(node)}`);
   if ("result" in answer) return answer.result;
@@ -54,7 +49,7 @@ export async function orderOn<Name extends MachineOrderName>(
 
 /** A locally administered address in QEMU's range that no virtual machine of the cluster has. */
 export function newMac(work: Work): string {
-  const taken = describeMachines(work.state).flatMap(({ hardware }) => hardware?.networks.map(({ mac }) => mac) ?? []);
+  const taken = describeVms(work.state).flatMap(({ hardware }) => hardware?.networks.map(({ mac }) => mac) ?? []);
   for (;;) {
     const mac = `52:54:00${randomBytes(3).toString("hex").replaceAll(/../g, ":$&")}`;
     if (!taken.includes(mac)) return mac;

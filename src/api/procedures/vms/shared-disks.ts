@@ -1,11 +1,11 @@
 import { describeIscsiTargets } from "../../../core/index.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { IscsiTargetView } from "../../../model/iscsi.ts";
-import { initiatorOf, ISCSI_PREFIX } from "../../../model/machines.ts";
-import type { MachineDisk, MachineSpec } from "../../../model/machines.ts";
 import { quoteWord } from "../../../model/quote.ts";
+import { initiatorOf, ISCSI_PREFIX } from "../../../model/vms.ts";
+import type { VmDisk, VmSpec } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
-import type { ValidMachine } from "./nodes.ts";
+import type { ValidVm } from "./nodes.ts";
 
 /** Disks that the guests of a guest cluster share through an iSCSI target. All of them throw MusterError. */
 
@@ -26,14 +26,14 @@ export function sharedDiskUrl(work: Work, wanted: string): string {
 }
 
 /** Muster's own targets that serve one of the disks. */
-function targetsOf(work: Work, disks: readonly MachineDisk[]): IscsiTargetView[] {
+function targetsOf(work: Work, disks: readonly VmDisk[]): IscsiTargetView[] {
   return describeIscsiTargets(work.state).filter(({ iqn }) =>
     disks.some(({ kind, source }) => kind === "iscsi" && source.includes(`/${iqn}/`)),
   );
 }
 
-/** Lets the machine log in to the targets of these disks. */
-export async function permit(work: Work, { uuid }: MachineSpec, disks: readonly MachineDisk[]): Promise<void> {
+/** Lets the VM log in to the targets of these disks. */
+export async function permit(work: Work, { uuid }: VmSpec, disks: readonly VmDisk[]): Promise<void> {
   const initiator = initiatorOf(uuid);
   const targets = targetsOf(work, disks);
   for (const { role, name } of targets.filter(({ initiators }) => !initiators.includes(initiator))) {
@@ -45,8 +45,8 @@ export async function permit(work: Work, { uuid }: MachineSpec, disks: readonly 
   work.warn("A machine with a shared disk moves only by a restart: its reservations would not survive a migration.");
 }
 
-/** Takes the machine's access from the targets of which it keeps no disk, unless it still runs with them. */
-export async function withdraw(work: Work, { hardware, state }: ValidMachine, kept: readonly MachineDisk[]) {
+/** Takes the VM's access from the targets of which it keeps no disk, unless it still runs with them. */
+export async function withdraw(work: Work, { hardware, state }: ValidVm, kept: readonly VmDisk[]) {
   const initiator = initiatorOf(hardware.uuid);
   const needed = targetsOf(work, kept).map(({ iqn }) => iqn);
   for (const { role, name, iqn, initiators } of targetsOf(work, hardware.disks)) {

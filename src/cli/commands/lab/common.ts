@@ -2,7 +2,7 @@ import type { Command as Program } from "commander";
 import type { LabDisk } from "../../../lab/kernel/storage.ts";
 import type { Lab, LabHost } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
-import { json, table, talk } from "../../output.ts";
+import { json, table, printNote } from "../../output.ts";
 
 /** Helpers shared by the lab commands. */
 
@@ -41,12 +41,12 @@ export async function open(options: LabCommandOptions): Promise<Lab> {
 export async function change(
   options: LabCommandOptions,
   action: (lab: Lab) => Promise<void>,
-  said: string,
+  doneMessage: string,
 ): Promise<void> {
   const found = await open(options);
   await action(found);
   if (options.json) json(await viewOf(found));
-  else talk(said);
+  else printNote(doneMessage);
 }
 
 export async function viewOf(lab: Lab): Promise<StatusView> {

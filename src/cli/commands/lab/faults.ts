@@ -3,7 +3,7 @@ import type { Command as Program } from "commander";
 import type { Lab, PauseOptions } from "../../../lab/lab.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { timeIn } from "../../../model/option-values.ts";
-import { json, list, talk } from "../../output.ts";
+import { json, list, printNote } from "../../output.ts";
 import { change, common, numberOf, open, scaled } from "./common.ts";
 import type { LabCommandOptions } from "./common.ts";
 
@@ -95,7 +95,8 @@ export function powerCommands(lab: Program): void {
     lab,
     "pause",
     "freeze all processes of hosts",
-    (found, hosts, { machine, clockRuns }) => inTurn(hosts, (host) => found.pause(host, { machine, clockRuns })),
+    (found, hosts, { machine: isWholeHost, clockRuns }) =>
+      inTurn(hosts, (host) => found.pause(host, { machine: isWholeHost, clockRuns })),
     "paused",
   )
     .option(
@@ -131,7 +132,10 @@ export function powerCommands(lab: Program): void {
     .action(async (host: string, text: string, options: LabCommandOptions & { readonly signal: string }) => {
       const processIds = await (await open(options)).kill(host, text, signalOf(options.signal));
       if (options.json) json({ host, processIds });
-      else talk(`SIG${options.signal.replace(/^SIG/i, "").toUpperCase()} was sent to ${list(processIds.map(String))}.`);
+      else
+        printNote(
+          `SIG${options.signal.replace(/^SIG/i, "").toUpperCase()} was sent to ${list(processIds.map(String))}.`,
+        );
     });
 }
 

@@ -6,7 +6,7 @@ import type { LabHost } from "../../../lab/lab.ts";
 import { invalid } from "../../../model/errors.ts";
 import { PROFILES } from "../../../model/heartbeat.ts";
 import { formCluster } from "../../lab-cluster.ts";
-import { data, json, table, talk } from "../../output.ts";
+import { data, json, table, printNote } from "../../output.ts";
 import { common, open, scaled, statusText, viewOf, whole } from "./common.ts";
 import type { LabCommandOptions } from "./common.ts";
 import { cableCommands, diskCommands, powerCommands } from "./faults.ts";
@@ -45,7 +45,7 @@ export function labCommands(program: Program): void {
   common(lab.command("down").description("stop and delete a lab")).action(async (options: LabCommandOptions) => {
     await (await open(options)).down();
     if (options.json) json({ name: options.name, down: true });
-    else talk(`The lab '${options.name}' is gone.`);
+    else printNote(`The lab '${options.name}' is gone.`);
   });
 
   listCommand(lab);
@@ -67,8 +67,8 @@ export function labCommands(program: Program): void {
     .argument("<command...>", "the program, after --")
     .description("run a program in a host, and return its exit code")
     .option("--name <name>", "the lab", "lab")
-    .action(async (host: string, words: string[], options: LabCommandOptions) =>
-      inside((await open(options)).host(host), words),
+    .action(async (host: string, args: string[], options: LabCommandOptions) =>
+      inside((await open(options)).host(host), args),
     );
 
   lab
@@ -132,7 +132,7 @@ function listCommand(lab: Program): void {
         createdAtMs: found.createdAtMs,
       }));
       if (options.json) json(labs);
-      else if (labs.length === 0) talk("There is no lab on this machine.");
+      else if (labs.length === 0) printNote("There is no lab on this machine.");
       else
         data(
           table(
@@ -169,7 +169,7 @@ async function up(options: UpOptions): Promise<void> {
     hasDomain: options.domain === true,
     kernel,
   });
-  if (obstacle !== null) talk(`The hosts run without systemd, so roles cannot use --unit: ${obstacle}.`);
+  if (obstacle !== null) printNote(`The hosts run without systemd, so roles cannot use --unit: ${obstacle}.`);
   try {
     if (options.cluster) await formCluster(made, options.profile ?? (kernel === undefined ? "standard" : "slow"));
   } catch (error) {
@@ -183,7 +183,7 @@ async function up(options: UpOptions): Promise<void> {
   }
   const name = made.name === "lab" ? "" : ` --name ${made.name}`;
   data(statusText(view));
-  talk(
+  printNote(
     `\nTry:\n  muster lab shell ${made.hosts[0]!.name}${name}\n  muster lab cut ${made.hosts[0]!.name}${name}\n  ` +
       `muster lab down${name}`,
   );
@@ -194,13 +194,18 @@ function kernelOf({ kernel, storage, disks }: UpOptions): KernelOptions | undefi
   if (disks !== undefined && !hasDisks) throw invalid("--disks", "it needs --storage iscsi or drbd");
   if (kernel !== true) return undefined;
   const sizes = hasDisks ? (disks ?? "1G").split(",") : [];
-  return { storage, disks: sizes.map((size) => scaled("--disks", size.trim(), SIZE)), needsGate: true, progress: talk };
+  return {
+    storage,
+    disks: sizes.map((size) => scaled("--disks", size.trim(), SIZE)),
+    needsGate: true,
+    progress: printNote,
+  };
 }
 
 /** Runs with this terminal until the program exits; its exit code becomes this command's. */
-async function inside(host: LabHost, words: readonly string[]): Promise<void> {
-  const child = host.spawn(words, { stdio: "inherit" });
-  if (host.isPaused) talk(`The host '${host.name}' is paused: the program starts when it is resumed.`);
+async function inside(host: LabHost, args: readonly string[]): Promise<void> {
+  const child = host.spawn(args, { stdio: "inherit" });
+  if (host.isPaused) printNote(`The host '${host.name}' is paused: the program starts when it is resumed.`);
   // The terminal sends its signals to the program as well; this command must outlive it.
   process.on("SIGINT", () => {});
   for (const signal of ["SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));

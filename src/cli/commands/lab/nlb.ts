@@ -9,7 +9,7 @@ import { MusterError } from "../../../model/errors.ts";
 import { HEARTBEAT_PROFILES } from "../../../nlb/core/parameters.ts";
 import type { NlbStatus } from "../../../nlb/host/facade.ts";
 import { programPath } from "../../../platform/programs.ts";
-import { data, json, talk } from "../../output.ts";
+import { data, json, printNote } from "../../output.ts";
 import { statusText } from "../nlb/texts.ts";
 
 /** `muster lab nlb`: hosts that balance, a web server on each, and a client that asks them. */
@@ -26,7 +26,7 @@ interface LabNlbOptions {
 
 const COMMAND_LIMIT_MS = 60_000;
 const AGREE_LIMIT_MS = 20_000;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 const WEB_PORT = "80";
 /** Hosts of a lab are numbered from below, the client is .250. */
 const ADDRESS_LAST = 200;
@@ -99,7 +99,7 @@ async function form(lab: Lab, { mode, profile }: LabNlbOptions): Promise<readonl
     web.unref();
   }
   const [first, ...others] = lab.hosts;
-  talk(`Forming a balancing cluster of ${lab.hosts.length} host${lab.hosts.length === 1 ? "" : "s"}…`);
+  printNote(`Forming a balancing cluster of ${lab.hosts.length} host${lab.hosts.length === 1 ? "" : "s"}…`);
   await nlb(
     first!,
     "create",
@@ -120,19 +120,19 @@ async function form(lab: Lab, { mode, profile }: LabNlbOptions): Promise<readonl
   for (const host of others) {
     const token = (await nlb(first!, "token")).trim();
     await nlb(host, "join", token, "--adapter", host.addresses[0]!.device, "--name", host.name);
-    talk(`${host.name} has joined.`);
+    printNote(`${host.name} has joined.`);
   }
   return addresses;
 }
 
 /** @throws MusterError with the command's error output */
-async function nlb(host: LabHost, ...words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await host.run([`/etc/muster/${WRAPPER}`, ...words], {
+async function nlb(host: LabHost, ...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await host.run([`/etc/muster/${WRAPPER}`, ...args], {
     timeoutMs: COMMAND_LIMIT_MS,
   });
   if (code !== 0)
     throw new MusterError("MUSTER_INTERNAL", {
-      problem: `on ${host.name}, muster nlb ${words[0]} failed: ${stderr.trim()}`,
+      problem: `on ${host.name}, muster nlb ${args[0]} failed: ${stderr.trim()}`,
     });
   return stdout;
 }
@@ -145,7 +145,7 @@ async function agreed(lab: Lab): Promise<NlbStatus> {
     if (status.isConverged && status.hosts.filter(({ isMember }) => isMember).length === lab.hosts.length)
       return status;
     if (performance.now() > deadlineMs) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs: AGREE_LIMIT_MS });
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
 }
 
@@ -153,8 +153,8 @@ function show(lab: Lab, addresses: readonly string[], status: NlbStatus): void {
   const name = lab.name === "lab" ? "" : ` --name ${lab.name}`;
   const last = lab.hosts.at(-1)!.name;
   data(statusText(status));
-  const on = (host: string, words: string): string => `  muster lab run ${host}${name} -- ${words}`;
-  const nlbOn = (words: string): string => on(lab.hosts[0]!.name, `/etc/muster/${WRAPPER} ${words}`);
+  const on = (host: string, text: string): string => `  muster lab run ${host}${name} -- ${text}`;
+  const nlbOn = (text: string): string => on(lab.hosts[0]!.name, `/etc/muster/${WRAPPER} ${text}`);
   const lines = [
     ...addresses.map((address) => on(lab.client.name, `node /etc/muster/${ASK} ${address}`)),
     nlbOn("status"),
@@ -166,5 +166,5 @@ function show(lab: Lab, addresses: readonly string[], status: NlbStatus): void {
     `  muster lab heal ${last}${name}`,
     `  muster lab down${name}`,
   ];
-  talk(`\nTry:\n${lines.join("\n")}`);
+  printNote(`\nTry:\n${lines.join("\n")}`);
 }

@@ -39,8 +39,8 @@ export function addressCommands(nlb: Program): void {
       .command("add")
       .argument("<address...>", "ADDRESS, or ADDRESS/LENGTH")
       .description("add addresses on all hosts; rules for all addresses apply to them"),
-  ).action((words: readonly string[], options: NlbChangeOptions) => {
-    const addresses = listOf(words).map(plainAddress);
+  ).action((args: readonly string[], options: NlbChangeOptions) => {
+    const addresses = listOf(args).map(plainAddress);
     const changes = addresses.map((one) => [one, { kind: "addAddress", address: one }] as const);
     return changeCluster(options, changes, `Added: ${list(addresses)}.`);
   });
@@ -49,8 +49,8 @@ export function addressCommands(nlb: Program): void {
       .command("remove")
       .argument("<address...>", "additional ones")
       .description("remove addresses from all hosts; connections to them are dropped"),
-  ).action((words: readonly string[], options: NlbChangeOptions) => {
-    const addresses = listOf(words).map(plainAddress);
+  ).action((args: readonly string[], options: NlbChangeOptions) => {
+    const addresses = listOf(args).map(plainAddress);
     const changes = addresses.map((one) => [one, { kind: "removeAddress", address: one }] as const);
     return changeCluster(options, changes, `Removed: ${list(addresses)}.`);
   });

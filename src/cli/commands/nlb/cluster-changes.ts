@@ -1,6 +1,6 @@
 import type { ClusterChange, ClusterChangeOutcome } from "../../../nlb/host/facade.ts";
 import { print } from "../../common.ts";
-import { talk } from "../../output.ts";
+import { printNote } from "../../output.ts";
 import { send } from "./common.ts";
 import type { NlbChangeOptions } from "./common.ts";
 import { outcomeText } from "./rule-texts.ts";
@@ -14,7 +14,7 @@ import { outcomeText } from "./rule-texts.ts";
 export async function changeCluster(
   options: NlbChangeOptions,
   changes: readonly (readonly [name: string, change: ClusterChange])[],
-  said: string,
+  doneMessage: string,
 ): Promise<void> {
   const outcomes = await sendChanges(
     options,
@@ -26,7 +26,7 @@ export async function changeCluster(
     () => outcomes.map(outcomeText).join("\n\n"),
     () => changes.map(([name]) => name),
   );
-  talk(options.dryRun === true ? "Nothing was changed." : said);
+  printNote(options.dryRun === true ? "Nothing was changed." : doneMessage);
 }
 
 /** Names the hosts that could not be updated. */
@@ -41,7 +41,9 @@ export async function sendChanges(
   for (const change of changes) outcomes.push(await send<ClusterChangeOutcome>(options, "POST", "changes", change));
   for (const { host, problem } of outcomes.at(-1)?.hosts ?? [])
     if (problem !== null)
-      talk(`Not on host ${host}: ${problem}. It cannot serve until it has the change: muster nlb host sync ${host}`);
+      printNote(
+        `Not on host ${host}: ${problem}. It cannot serve until it has the change: muster nlb host sync ${host}`,
+      );
   return outcomes;
 }
 

@@ -36,8 +36,8 @@ export function changesNlb(command: Program): Program {
 }
 
 /** Help shows them below those of the command itself. */
-export function common(flags: string, words: string): Option {
-  return new Option(flags, words).helpGroup("Common options:");
+export function common(flags: string, text: string): Option {
+  return new Option(flags, text).helpGroup("Common options:");
 }
 
 export async function ask<Answer>(options: NlbOptions, path: string, query: Query = {}): Promise<Answer> {

@@ -6,12 +6,12 @@ import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { HostState } from "../../../nlb/core/states.ts";
 import type { CommandForecast, CommandRequest, HostOutcome, NlbStatus } from "../../../nlb/host/facade.ts";
 import { balancedHost } from "../../../nlb/host/files.ts";
-import { HOST_STATE_WORDS } from "../../../nlb/host/health.ts";
+import { HOST_STATE_LABELS } from "../../../nlb/host/health.ts";
 import { refusalOf, resultText } from "../../../nlb/host/refusals.ts";
 import { print, timeoutMs, until } from "../../common.ts";
-import { showMachinePlan } from "../../machine-plan.ts";
-import { data, json, table, talk } from "../../output.ts";
-import { requireRoot } from "../../own-machine.ts";
+import { showHostPlan } from "../../host-plan.ts";
+import { requireRoot } from "../../local-host.ts";
+import { data, json, table, printNote } from "../../output.ts";
 import { ask, changesNlb, common, hostOf, isHost, nameOf, ruleOf, send } from "./common.ts";
 import type { NlbChangeOptions } from "./common.ts";
 import { forecastText } from "./outcomes.ts";
@@ -32,7 +32,7 @@ interface RuleControlOptions extends NlbChangeOptions {
 interface HostVerb {
   readonly name: string;
   readonly verb: CommandRequest["verb"];
-  readonly words: string;
+  readonly description: string;
   /** Whether a host in this state has done it. */
   readonly isDone: (state: HostState) => boolean;
 }
@@ -41,35 +41,35 @@ const HOST_VERBS: readonly HostVerb[] = [
   {
     name: "start",
     verb: "start",
-    words: "serve clients, cancel a drain, and start this host's process if needed",
+    description: "serve clients, cancel a drain, and start this host's process if needed",
     isDone: (state) => state === "converged" || state === "default",
   },
   {
     name: "stop",
     verb: "stop",
-    words: "stop serving clients, and drop open connections",
+    description: "stop serving clients, and drop open connections",
     isDone: (state) => state === "stopped",
   },
   {
     name: "drain",
     verb: "drainstop",
-    words: "accept no new connections, and stop when the last one closes",
+    description: "accept no new connections, and stop when the last one closes",
     isDone: (state) => state === "stopped",
   },
   {
     name: "suspend",
     verb: "suspend",
-    words: "stop, and accept no command but resume",
+    description: "stop, and accept no command but resume",
     isDone: (state) => state === "suspended",
   },
   {
     name: "resume",
     verb: "resume",
-    words: "lift a suspension; the host stays stopped",
+    description: "lift a suspension; the host stays stopped",
     isDone: (state) => state !== "suspended",
   },
 ];
-const RULE_VERBS: readonly (readonly [verb: CommandRequest["verb"], words: string])[] = [
+const RULE_VERBS: readonly (readonly [verb: CommandRequest["verb"], phrase: string])[] = [
   ["enable", "serve clients of a rule"],
   ["disable", "stop serving a rule, and drop its open connections"],
   ["drain", "take no new connections of a rule"],
@@ -85,7 +85,7 @@ export function hostControlCommands(host: Program): void {
       host
         .command(verb.name)
         .argument("[host...]", "IDs or names; default: this host")
-        .description(verb.words)
+        .description(verb.description)
         .option("--all", "all hosts that can be reached"),
     )
       .addOption(common("--timeout <time>", "maximum time to wait: 30s, 5m").default(WAIT_DEFAULT))
@@ -99,12 +99,12 @@ export function hostControlCommands(host: Program): void {
 
 /** `nlb rule enable`, `disable` and `drain`. */
 export function ruleControlCommands(rule: Program): void {
-  for (const [verb, words] of RULE_VERBS) {
+  for (const [verb, phrase] of RULE_VERBS) {
     const command = changesNlb(
       rule
         .command(verb)
         .argument("[rule...]", "keys, or ports that they cover; default: all rules")
-        .description(words)
+        .description(phrase)
         .option("--host <hosts>", "on these hosts: IDs or names, comma-separated; default: this host", collect)
         .option("--all-hosts", "on all hosts that can be reached"),
     );
@@ -119,8 +119,8 @@ export function collect(text: string, former: readonly string[] = []): readonly 
   return [...former, text];
 }
 
-async function controlHosts(verb: HostVerb, words: readonly string[], options: HostControlOptions): Promise<void> {
-  const names = listOf(words);
+async function controlHosts(verb: HostVerb, phrase: readonly string[], options: HostControlOptions): Promise<void> {
+  const names = listOf(phrase);
   if (verb.name === "start" && !(await hasProcess(names, options))) return;
   const status = await ask<NlbStatus>(options, "status");
   const hosts = options.all === true ? "all" : names.length === 0 ? null : idsOf(names, status);
@@ -131,7 +131,7 @@ async function controlHosts(verb: HostVerb, words: readonly string[], options: H
   const outcomes = await send<readonly HostOutcome[]>(options, "POST", "command", request);
   printOutcomes(options, outcomes, outcomes, status);
   throwRefusal(request, outcomes);
-  if (options.wait === false) return talk("The hosts accepted the command.");
+  if (options.wait === false) return printNote("The hosts accepted the command.");
   for (const { host } of outcomes) await settle(verb, host, options, limitMs);
 }
 
@@ -146,7 +146,7 @@ async function hasProcess(names: readonly string[], options: HostControlOptions)
   if (!isMeant || (await isHostRunning(options.directory))) return true;
   if (options.dryRun === true) {
     const steps = [`The process of host ${host.id} would be started, and the host would take its share.`];
-    showMachinePlan({ facts: { host: host.id, runs: false }, steps }, options);
+    showHostPlan({ facts: { host: host.id, runs: false }, steps }, options);
     return false;
   }
   requireRoot("Starting a host");
@@ -155,30 +155,30 @@ async function hasProcess(names: readonly string[], options: HostControlOptions)
 }
 
 async function settle(verb: HostVerb, id: number, options: HostControlOptions, limitMs: number): Promise<void> {
-  const look = async () => (await ask<NlbStatus>(options, "status")).hosts.find((host) => host.id === id);
+  const check = async () => (await ask<NlbStatus>(options, "status")).hosts.find((host) => host.id === id);
   try {
     const host = await until(
-      look,
+      check,
       (one) => one !== undefined && one.state !== "notHeard" && verb.isDone(one.state),
       limitMs,
     );
-    talk(`Host ${nameOf(host!)} is ${HOST_STATE_WORDS[host!.state].toLowerCase()}.`);
+    printNote(`Host ${nameOf(host!)} is ${HOST_STATE_LABELS[host!.state].toLowerCase()}.`);
   } catch (error) {
     if (MusterError.from(error).code !== "MUSTER_TIMEOUT") throw error;
-    const host = await look();
-    const [state, reason] = [HOST_STATE_WORDS[host?.state ?? "notHeard"].toLowerCase(), host?.why?.text ?? ""];
+    const host = await check();
+    const [state, reason] = [HOST_STATE_LABELS[host?.state ?? "notHeard"].toLowerCase(), host?.why?.text ?? ""];
     throw new MusterError("MUSTER_NLB_STILL", { host: id, state, reason }, { cause: error });
   }
 }
 
 async function controlRules(
   verb: CommandRequest["verb"],
-  words: readonly string[],
+  phrase: readonly string[],
   options: RuleControlOptions,
 ): Promise<void> {
   const status = await ask<NlbStatus>(options, "status");
   const { rules } = status.cluster;
-  const keys = words.length === 0 ? [null] : listOf(words).map((text) => ruleKey(ruleOf(text, rules)));
+  const keys = phrase.length === 0 ? [null] : listOf(phrase).map((text) => ruleKey(ruleOf(text, rules)));
   const hosts =
     options.allHosts === true ? "all" : options.host === undefined ? null : idsOf(listOf(options.host), status);
   const requests = keys.map((rule): CommandRequest => ({ verb, rule, hosts, deadlineMs: deadlineOf(options) }));
@@ -234,6 +234,6 @@ async function foresee(
   for (const request of requests) forecasts.push(await send<CommandForecast>(options, "POST", "command", request));
   if (options.json === true) json(forecasts.length === 1 ? forecasts[0] : forecasts);
   else data(forecasts.map((forecast) => forecastText(forecast, status)).join("\n\n"));
-  talk("Nothing was changed.");
+  printNote("Nothing was changed.");
   forecasts.forEach(({ hosts }, at) => throwRefusal(requests[at]!, hosts));
 }

@@ -3,8 +3,8 @@ import { removeHost } from "../../../host/balanced-host.ts";
 import { MusterError } from "../../../model/errors.ts";
 import { virtualAddresses } from "../../../nlb/core/parameters.ts";
 import type { Dismissal, NlbStatus } from "../../../nlb/host/facade.ts";
-import { data, json, list, talk } from "../../output.ts";
-import { requireRoot } from "../../own-machine.ts";
+import { requireRoot } from "../../local-host.ts";
+import { data, json, list, printNote } from "../../output.ts";
 import { ask, changesNlb, send } from "./common.ts";
 import type { NlbChangeOptions } from "./common.ts";
 
@@ -42,26 +42,26 @@ async function destroy(options: DestroyOptions): Promise<void> {
         `Hosts that would leave: ${list([...outcome.hosts.map(({ host }) => String(host)), `${self} (this one)`])}.\n` +
           `Addresses that no host would serve: ${list(addresses)}.`,
       );
-    sayUnreached(outcome, status);
-    return talk("Nothing was changed.");
+    printUnreached(outcome, status);
+    return printNote("Nothing was changed.");
   }
-  await removeHost(options.directory, talk);
+  await removeHost(options.directory, printNote);
   if (options.json) json({ cluster: cluster.name, self, ...outcome });
-  talk(`Load balancing cluster ${cluster.name} was deleted.`);
-  sayUnreached(outcome, status);
+  printNote(`Load balancing cluster ${cluster.name} was deleted.`);
+  printUnreached(outcome, status);
 }
 
-function sayUnreached({ hosts, silent }: Dismissal, status: NlbStatus): void {
+function printUnreached({ hosts, silent }: Dismissal, status: NlbStatus): void {
   const nameOf = (host: number): string => status.hosts.find(({ id }) => id === host)?.name ?? "";
   const failed = hosts.flatMap(({ host, problem }) =>
     problem === null ? [] : [`host ${host} ${nameOf(host)} (${problem})`],
   );
   if (failed.length > 0)
-    talk(
+    printNote(
       `These hosts could not be reached, and continue. On each of them, run 'muster nlb host remove': ${list(failed)}`,
     );
   if (silent.length > 0)
-    talk(
+    printNote(
       "These hosts were heard earlier. On each that is still a host, run 'muster nlb host remove': " +
         list(silent.map(({ host, name }) => `host ${host} ${name}`)),
     );

@@ -8,7 +8,7 @@ import type { NlbStatus } from "../../../nlb/host/facade.ts";
 import type { BalancedHost } from "../../../nlb/host/files.ts";
 import { writeWhole } from "../../../platform/whole-file.ts";
 import { readYaml, writeYaml } from "../../cluster-yaml.ts";
-import { data, json, talk } from "../../output.ts";
+import { data, json, printNote } from "../../output.ts";
 import { readInput } from "../cluster-document.ts";
 import { sendChanges } from "./cluster-changes.ts";
 import { ask, asksNlb, changesNlb, hostQuery, send } from "./common.ts";
@@ -38,7 +38,7 @@ interface Now {
 }
 
 /** Unreachable hosts can be neither read nor changed. */
-async function look(options: NlbOptions): Promise<Now> {
+async function check(options: NlbOptions): Promise<Now> {
   const status = await ask<NlbStatus>(options, "status");
   const heard = status.hosts.filter(({ state }) => state !== "notHeard");
   const answers = heard.map(({ id }) => ask<BalancedHost>(options, "configuration", hostQuery(id, status)));
@@ -46,25 +46,25 @@ async function look(options: NlbOptions): Promise<Now> {
 }
 
 async function exportTo(file: string | undefined, options: NlbOptions): Promise<void> {
-  const { status, hosts } = await look(options);
+  const { status, hosts } = await check(options);
   const document = documentOf(status.cluster, hosts);
   if (options.json === true) return json(document);
   const text = writeYaml(document, file !== undefined && existsSync(file) ? readFileSync(file, "utf8") : null);
   if (file === undefined) return data(text);
   writeWhole(file, text);
-  talk(`Wrote ${file}. To see later what has changed since: muster nlb diff ${file}`);
+  printNote(`Wrote ${file}. To see later what has changed since: muster nlb diff ${file}`);
 }
 
 async function diff(file: string, options: NlbOptions): Promise<void> {
   const wanted = readYaml<NlbDocument>(readInput(file));
-  const { status, hosts } = await look(options);
+  const { status, hosts } = await check(options);
   checkHosts(wanted, { status, hosts });
   const then = hosts.map((host) => ({ ...host, rules: rulesThen(wanted, status, host) }));
   const found = differences(documentOf(status.cluster, hosts), documentOf(clusterOf(wanted, status.cluster), then));
   if (options.json === true) json(found);
   else for (const line of found) data(line);
   if (found.length > 0) process.exitCode = DIFFERS_EXIT_CODE;
-  else talk("The cluster matches the file.");
+  else printNote("The cluster matches the file.");
 }
 
 /** The settings of a host must not be dropped in silence. */
@@ -72,7 +72,7 @@ function checkHosts(wanted: NlbDocument, { status, hosts }: Now): void {
   refuseUnknownHosts(wanted, [...new Set([...hosts, ...status.hosts].flatMap(({ name }) => name ?? []))]);
   for (const { name, state } of status.hosts)
     if (state === "notHeard" && wanted.hosts?.[name ?? ""] !== undefined)
-      talk(`Host ${name} is not responding, so its settings are left out. Repeat the command when it is back.`);
+      printNote(`Host ${name} is not responding, so its settings are left out. Repeat the command when it is back.`);
 }
 
 function rulesThen(
@@ -85,7 +85,7 @@ function rulesThen(
 
 async function apply(file: string, options: NlbChangeOptions): Promise<void> {
   const wanted = readYaml<NlbDocument>(readInput(file));
-  const { status, hosts } = await look(options);
+  const { status, hosts } = await check(options);
   checkHosts(wanted, { status, hosts });
   const cluster = clusterOf(wanted, status.cluster);
   const { primaryAddress: _stays, ...values } = cluster;
@@ -105,8 +105,8 @@ async function apply(file: string, options: NlbChangeOptions): Promise<void> {
   const names = changed.map(({ name }) => name);
   if (options.json === true) json({ changes: outcomes, hosts: names });
   else for (const outcome of outcomes) data(outcomeText(outcome));
-  if (names.length > 0) talk(`Weights or priorities of: ${names.join(", ")}.`);
+  if (names.length > 0) printNote(`Weights or priorities of: ${names.join(", ")}.`);
   const isDone = outcomes.length === 0 && names.length === 0;
   const done = options.dryRun === true ? "Nothing was changed." : "Done. Check the result: muster nlb status";
-  talk(isDone ? "The cluster matches the file." : done);
+  printNote(isDone ? "The cluster matches the file." : done);
 }

@@ -5,7 +5,7 @@ import { virtualAddresses } from "../../../nlb/core/parameters.ts";
 import type { ClusterParameters } from "../../../nlb/core/parameters.ts";
 import type { NlbStatus } from "../../../nlb/host/facade.ts";
 import { balancedHost } from "../../../nlb/host/files.ts";
-import type { MachinePlan } from "../../machine-plan.ts";
+import type { HostPlan } from "../../host-plan.ts";
 import { list } from "../../output.ts";
 import { ask } from "./common.ts";
 
@@ -17,7 +17,7 @@ export function planCreate(
   given: ClusterParameters,
   ports: Ports,
   { start }: { readonly start: boolean },
-): MachinePlan {
+): HostPlan {
   const {
     file: { cluster, host: own },
     addresses,
@@ -36,7 +36,7 @@ export function planCreate(
 }
 
 /** @throws MusterError as joining would, up to where the token is used */
-export async function planJoin(host: NewHost, token: string, start: boolean): Promise<MachinePlan> {
+export async function planJoin(host: NewHost, token: string, start: boolean): Promise<HostPlan> {
   const { cluster, address, addresses } = await checkBalancingJoin(host, token);
   const which = host.id === null ? "the host with the first ID that is free" : `host ${host.id}`;
   return {
@@ -63,7 +63,7 @@ export async function planJoin(host: NewHost, token: string, start: boolean): Pr
 }
 
 /** @throws MusterError MUSTER_NLB_NO_HOST */
-export async function planRemove(directory: string): Promise<MachinePlan> {
+export async function planRemove(directory: string): Promise<HostPlan> {
   const { cluster, host } = balancedHost(directory);
   const runs = await isHostRunning(directory);
   const serving = runs ? await servingOf(directory) : { others: null, open: null, problem: null };

@@ -9,7 +9,7 @@ import type { HostParameters } from "../../../nlb/core/parameters.ts";
 import type { HostView, NlbStatus } from "../../../nlb/host/facade.ts";
 import type { BalancedHost } from "../../../nlb/host/files.ts";
 import { print } from "../../common.ts";
-import { list, table, talk } from "../../output.ts";
+import { list, table, printNote } from "../../output.ts";
 import { ask, asksNlb, changesNlb, hostOf, hostQuery, nameOf, send } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
 import { hostText, hostsTable } from "./texts.ts";
@@ -25,7 +25,7 @@ interface HostSetOptions extends NlbChangeOptions {
 
 const ENGINES = ["auto", "nftables", "xdp"] as const;
 const INITIAL_STATES = ["started", "stopped", "suspended"] as const;
-const HOST_WORDS = "ID or name; default: this host";
+const HOST_HELP = "ID or name; default: this host";
 
 /** `nlb host list`, `show`, `set` and `sync`: any host can be asked about any other. */
 export function hostCommands(host: Program): void {
@@ -36,7 +36,7 @@ export function hostCommands(host: Program): void {
       .argument("[host...]", "IDs or names; default: this host")
       .description("show the state and parameters of hosts"),
   ).action(showHosts);
-  changesNlb(host.command("set").argument("[host]", HOST_WORDS).description("change the parameters of a host"))
+  changesNlb(host.command("set").argument("[host]", HOST_HELP).description("change the parameters of a host"))
     .option("--id <number>", "1 to 64; the host with the lowest ID is the default host")
     .option("--name <name>", "its name")
     .option(
@@ -51,7 +51,7 @@ export function hostCommands(host: Program): void {
   changesNlb(
     host
       .command("sync")
-      .argument("[host]", HOST_WORDS)
+      .argument("[host]", HOST_HELP)
       .description("copy the parameters of the cluster to a host that differs"),
   )
     .option("--from <host>", "ID or name; default: a host that serves")
@@ -78,9 +78,9 @@ async function listHosts(options: NlbOptions): Promise<void> {
   );
 }
 
-async function showHosts(words: readonly string[], options: NlbOptions): Promise<void> {
+async function showHosts(args: readonly string[], options: NlbOptions): Promise<void> {
   const status = await ask<NlbStatus>(options, "status");
-  const wanted = words.length === 0 ? [String(status.self)] : listOf(words);
+  const wanted = args.length === 0 ? [String(status.self)] : listOf(args);
   const found: (HostView & Pick<BalancedHost, "adapter" | "engine"> & { readonly parameters: HostParameters })[] = [];
   for (const text of wanted) {
     const view = hostOf(text, status);
@@ -116,8 +116,8 @@ async function setHost(text: string | undefined, options: HostSetOptions): Promi
     () => hostText(after),
     () => [after.name],
   );
-  talk(options.dryRun === true ? "Nothing was changed." : `The parameters of host ${after.name} were changed.`);
-  if (options.json !== true) for (const line of differences(before, after)) talk(`  ${line}`);
+  printNote(options.dryRun === true ? "Nothing was changed." : `The parameters of host ${after.name} were changed.`);
+  if (options.json !== true) for (const line of differences(before, after)) printNote(`  ${line}`);
 }
 
 /**
@@ -125,10 +125,10 @@ async function setHost(text: string | undefined, options: HostSetOptions): Promi
  * not an address
  */
 export function dedicatedAfter(before: readonly string[], text: string): readonly string[] {
-  const words = text.toLowerCase() === "none" ? [] : listOf([text]);
-  const isRelative = words.length > 0 && words.every((word) => /^[+-]/.test(word));
-  if (!isRelative) return words.map(plainAddress);
-  return words.reduce<readonly string[]>((addresses, word) => {
+  const args = text.toLowerCase() === "none" ? [] : listOf([text]);
+  const isRelative = args.length > 0 && args.every((word) => /^[+-]/.test(word));
+  if (!isRelative) return args.map(plainAddress);
+  return args.reduce<readonly string[]>((addresses, word) => {
     const address = plainAddress(word.slice(1));
     if (word.startsWith("+")) return [...addresses, address];
     if (!addresses.includes(address))
@@ -171,7 +171,7 @@ async function syncHost(
           ),
     () => [nameOf(host)],
   );
-  talk(
+  printNote(
     options.dryRun === true ? "Nothing was changed." : `Host ${host.id} has the parameters of host ${outcome.from}.`,
   );
 }

@@ -5,17 +5,17 @@ import { destroyCommand } from "./destroy.ts";
 import { nlbDocumentCommands } from "./document.ts";
 import { hostCommands } from "./hosts.ts";
 import { nlbListingCommands } from "./listings.ts";
-import { nlbLookingCommands } from "./looking.ts";
 import { memberCommands } from "./members.ts";
 import { otherHostCommands } from "./others.ts";
 import { processCommands } from "./process.ts";
+import { nlbQueryCommands } from "./queries.ts";
 import { ruleCommands } from "./rules.ts";
 import { setCommand } from "./settings.ts";
 
 /** `muster nlb …`: network load balancing, which needs no failover cluster. */
 export function nlbCommands(program: Program): void {
   const nlb = program.command("nlb").description("network load balancing: hosts that share virtual addresses");
-  nlbLookingCommands(nlb);
+  nlbQueryCommands(nlb);
   memberCommands(nlb);
   setCommand(nlb);
   nlbDocumentCommands(nlb);

@@ -4,7 +4,7 @@ import { wholeNumber } from "../../../model/option-values.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { AffinityList, HostConnections, NlbStatus, StayingClient } from "../../../nlb/host/facade.ts";
 import { print } from "../../common.ts";
-import { table, talk } from "../../output.ts";
+import { table, printNote } from "../../output.ts";
 import { ask, asksNlb, hostOf, hostQuery, ruleOf } from "./common.ts";
 import type { NlbOptions } from "./common.ts";
 
@@ -42,7 +42,7 @@ async function connections(options: ConnectionOptions): Promise<void> {
   const limit = options.list === true ? limitOf(options) : 0;
   const found = await ask<readonly HostConnections[]>(options, "connections", { limit: String(limit), rule });
   print(options, found, () => (options.list === true ? listText(found) : countsText(found, rule)));
-  for (const { host, problem } of found) if (problem !== null) talk(`Host ${host} could not be asked: ${problem}`);
+  for (const { host, problem } of found) if (problem !== null) printNote(`Host ${host} could not be asked: ${problem}`);
 }
 
 async function clients(options: LimitedOptions & { readonly host?: string }): Promise<void> {

@@ -10,14 +10,14 @@ import type { ClusterParameters } from "../../../nlb/core/parameters.ts";
 import { NLB_API_PORT, NLB_HEARTBEAT_PORT } from "../../../nlb/host/files.ts";
 import type { BalancedHost } from "../../../nlb/host/files.ts";
 import { print } from "../../common.ts";
-import { showMachinePlan } from "../../machine-plan.ts";
-import { talk } from "../../output.ts";
-import { requireRoot } from "../../own-machine.ts";
+import { showHostPlan } from "../../host-plan.ts";
+import { requireRoot } from "../../local-host.ts";
+import { printNote } from "../../output.ts";
 import { readSecret } from "../../secrets.ts";
 import { asksNlb, changesNlb, send } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
 import { planCreate, planJoin } from "./host-plans.ts";
-import { MODE_WORDS, modeOf } from "./settings.ts";
+import { MODE_HELP, modeOf } from "./settings.ts";
 
 /** Options for a machine that becomes a host. */
 export interface NewHostOptions extends NlbChangeOptions {
@@ -56,7 +56,7 @@ export function memberCommands(nlb: Program): void {
       "virtual addresses, ADDRESS/LENGTH; the first one identifies the cluster",
     )
     .option("--full-name <name>", "full Internet name of the cluster", "cluster.local")
-    .option("--mode <mode>", `${MODE_WORDS} (as Windows does it)`, "unicast")
+    .option("--mode <mode>", `${MODE_HELP} (as Windows does it)`, "unicast")
     .option("--profile <profile>", "default: heartbeats every 100 ms; classic: every second, as in Windows", "default")
     .option("--no-rules", "without the rule that shares everything between all hosts")
     .action(create);
@@ -71,7 +71,7 @@ export function memberCommands(nlb: Program): void {
     .action(async (options: NlbOptions & { readonly valid: string }) => {
       const issued = await issueToken(options, options.valid);
       print(options, issued, () => issued.token);
-      talk(
+      printNote(
         `Valid once, until ${new Date(issued.expiresAtWallMs).toISOString()}. On the machine that joins, run: ` +
           "muster nlb join TOKEN --adapter NAME",
       );
@@ -97,11 +97,11 @@ async function create(options: CreateOptions): Promise<void> {
   const cluster = newCluster(options);
   const host = newHostOf(options);
   const ports = { apiPort: NLB_API_PORT, heartbeatPort: NLB_HEARTBEAT_PORT };
-  if (options.dryRun === true) return showMachinePlan(planCreate(host, cluster, ports, options), options);
+  if (options.dryRun === true) return showHostPlan(planCreate(host, cluster, ports, options), options);
   const file = await createBalancingCluster(host, cluster, ports);
   await begin(file, options);
   const { name, primaryAddress } = file.cluster;
-  talk(
+  printNote(
     `Load balancing cluster ${name} was created at ${primaryAddress}. This machine is host ${file.host.id}.` +
       `${options.start ? "" : TO_START}\n` +
       "To add a host, run here: muster nlb token. Then on the other machine: muster nlb join TOKEN --adapter NAME",
@@ -112,10 +112,10 @@ async function join(word: string, options: NewHostOptions): Promise<void> {
   requireRoot("Joining a load balancing cluster");
   const token = word === "-" ? readSecret("-", "token") : word;
   const host = newHostOf(options);
-  if (options.dryRun === true) return showMachinePlan(await planJoin(host, token, options.start), options);
+  if (options.dryRun === true) return showHostPlan(await planJoin(host, token, options.start), options);
   const file = await joinBalancingCluster(host, token);
   await begin(file, options);
-  talk(
+  printNote(
     `This machine is host ${file.host.id} of load balancing cluster ${file.cluster.name}.` +
       (options.start ? " It takes its share within about a second." : TO_START),
   );

@@ -4,11 +4,11 @@ import { MusterError } from "../../../model/errors.ts";
 import { listOf } from "../../../model/option-values.ts";
 import type { Dismissal, HostOutcome, NlbStatus } from "../../../nlb/host/facade.ts";
 import { balancedHost } from "../../../nlb/host/files.ts";
-import { showMachinePlan } from "../../machine-plan.ts";
-import { json, list, talk } from "../../output.ts";
+import { showHostPlan } from "../../host-plan.ts";
+import { requireRoot } from "../../local-host.ts";
+import { json, list, printNote } from "../../output.ts";
 import { joinOverSsh, reaching, sshArguments } from "../../over-ssh.ts";
 import type { SshOptions } from "../../over-ssh.ts";
-import { requireRoot } from "../../own-machine.ts";
 import { ask, changesNlb, hostOf, isHost, nameOf, send } from "./common.ts";
 import type { NlbChangeOptions } from "./common.ts";
 import { planRemove } from "./host-plans.ts";
@@ -35,32 +35,32 @@ export function otherHostCommands(host: Program): void {
   ).action(removeHosts);
 }
 
-async function addHosts(machines: readonly string[], options: NewHostOptions & SshOptions): Promise<void> {
-  if (machines.length > 1 && (options.id ?? options.name ?? options.dedicated) !== undefined)
+async function addHosts(hosts: readonly string[], options: NewHostOptions & SshOptions): Promise<void> {
+  if (hosts.length > 1 && (options.id ?? options.name ?? options.dedicated) !== undefined)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
       field: "--id, --name and --dedicated",
       problem: "they are for one machine",
     });
   const { cluster } = await ask<NlbStatus>(options, "status");
-  const words = joinWords(options);
+  const args = joinArgs(options);
   if (options.dryRun === true) {
-    const [machine = ""] = machines;
-    const line = sshArguments(machine, words, {}).slice(2).join(" ");
+    const [host = ""] = hosts;
+    const line = sshArguments(host, args, {}).slice(2).join(" ");
     const plan = {
-      facts: { cluster: cluster.name, machine, machines, ssh: sshArguments(machine, words, options) },
-      steps: machines.map((one) => `A token would be created, and ${one} would run this over ssh: ${line}`),
+      facts: { cluster: cluster.name, machine: host, machines: hosts, ssh: sshArguments(host, args, options) },
+      steps: hosts.map((one) => `A token would be created, and ${one} would run this over ssh: ${line}`),
       notes: [`The machine checks the rest when it joins. On it: ${BY_HAND} --dry-run`],
     };
-    return showMachinePlan(plan, options);
+    return showHostPlan(plan, options);
   }
-  for (const machine of machines) {
+  for (const host of hosts) {
     const { token } = await issueToken(options);
-    joinOverSsh({ host: machine, token, words, byHand: BY_HAND }, options);
+    joinOverSsh({ host, token, args, byHand: BY_HAND }, options);
   }
 }
 
 /** Arguments for the join command on the remote machine. */
-function joinWords({ adapter, id, name, dedicated, start }: NewHostOptions): string[] {
+function joinArgs({ adapter, id, name, dedicated, start }: NewHostOptions): string[] {
   const option = (word: string, value: string | undefined): string[] => (value === undefined ? [] : [word, value]);
   return [
     "nlb",
@@ -76,8 +76,8 @@ function joinWords({ adapter, id, name, dedicated, start }: NewHostOptions): str
 }
 
 /** This host last: the others are contacted through it. */
-async function removeHosts(words: readonly string[], options: NlbChangeOptions): Promise<void> {
-  const names = listOf(words);
+async function removeHosts(args: readonly string[], options: NlbChangeOptions): Promise<void> {
+  const names = listOf(args);
   const { host: own, cluster } = balancedHost(options.directory);
   const others = names.filter((name) => !isHost(name, own));
   const outcomes = others.length === 0 ? [] : await dismiss(others, options);
@@ -86,8 +86,8 @@ async function removeHosts(words: readonly string[], options: NlbChangeOptions):
     return throwSilent(outcomes);
   }
   requireRoot("Removing this host");
-  if (options.dryRun === true) return showMachinePlan(await planRemove(options.directory), options);
-  const ran = await removeHost(options.directory, talk);
+  if (options.dryRun === true) return showHostPlan(await planRemove(options.directory), options);
+  const ran = await removeHost(options.directory, printNote);
   if (options.json === true)
     json({
       removed: true,
@@ -96,7 +96,7 @@ async function removeHosts(words: readonly string[], options: NlbChangeOptions):
       cluster: cluster.name,
       ...(outcomes.length === 0 ? {} : { others: outcomes }),
     });
-  talk("This machine is no longer a host of a load balancing cluster. The others share what it served.");
+  printNote("This machine is no longer a host of a load balancing cluster. The others share what it served.");
   throwSilent(outcomes);
 }
 
@@ -106,11 +106,11 @@ async function dismiss(names: readonly string[], options: NlbChangeOptions): Pro
   const { hosts, silent } = await send<Dismissal>(options, "POST", "dismissal", { hosts: views.map(({ id }) => id) });
   const removed = views.filter(({ id }) => hosts.some((one) => one.host === id && one.problem === null));
   if (removed.length > 0)
-    talk(`${options.dryRun === true ? "Would be removed" : "Removed"}: ${list(removed.map(nameOf))}.`);
+    printNote(`${options.dryRun === true ? "Would be removed" : "Removed"}: ${list(removed.map(nameOf))}.`);
   if (silent.length > 0) {
     const names = list(silent.map(({ name }) => name));
     const what = options.dryRun === true ? "Would no longer be listed" : "No longer listed";
-    talk(`${what}: ${names}. A machine that comes back is still a host until it runs: muster nlb host remove`);
+    printNote(`${what}: ${names}. A machine that comes back is still a host until it runs: muster nlb host remove`);
   }
   return hosts;
 }

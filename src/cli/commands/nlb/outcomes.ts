@@ -1,5 +1,5 @@
 import type { CommandForecast, NlbStatus } from "../../../nlb/host/facade.ts";
-import { HOST_STATE_WORDS } from "../../../nlb/host/health.ts";
+import { HOST_STATE_LABELS } from "../../../nlb/host/health.ts";
 import { resultText } from "../../../nlb/host/refusals.ts";
 import { table } from "../../output.ts";
 
@@ -8,7 +8,7 @@ import { table } from "../../output.ts";
 export function forecastText({ hosts, rules, defaultHost }: CommandForecast, status: NlbStatus): string {
   const answers = hosts.map((outcome) => [
     String(outcome.host),
-    HOST_STATE_WORDS[status.hosts.find(({ id }) => id === outcome.host)?.state ?? "notHeard"],
+    HOST_STATE_LABELS[status.hosts.find(({ id }) => id === outcome.host)?.state ?? "notHeard"],
     resultText(outcome),
   ]);
   const shares = rules.flatMap(({ key, of, shares: all }) =>

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { runHost, startHost, stopHost } from "../../../host/balanced-host.ts";
 import { balancedHost } from "../../../nlb/host/files.ts";
-import { json, talk } from "../../output.ts";
+import { json, printNote } from "../../output.ts";
 import { asksNlb } from "./common.ts";
 import type { NlbOptions } from "./common.ts";
 
@@ -11,13 +11,13 @@ export function processCommands(nlb: Program): void {
   asksNlb(service.command("start").description("start it")).action(async (options: NlbOptions) => {
     await startHost(options.directory);
     if (options.json) json({ host: balancedHost(options.directory).host.id, started: true });
-    else talk("It is running.");
+    else printNote("It is running.");
   });
   asksNlb(service.command("stop").description("stop it; the others take over its share at once")).action(
     async (options: NlbOptions) => {
       const ran = await stopHost(options.directory);
       if (options.json) json({ stopped: true, ran });
-      else talk(ran ? "It has stopped." : "It was not running.");
+      else printNote(ran ? "It has stopped." : "It was not running.");
     },
   );
   asksNlb(

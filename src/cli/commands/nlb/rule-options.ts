@@ -1,12 +1,12 @@
 import type { Command as Program } from "commander";
-import { EVERY_DEFAULT } from "../../../nlb/core/rule-words.ts";
-import type { RuleWords } from "../../../nlb/core/rule-words.ts";
+import { EVERY_DEFAULT } from "../../../nlb/core/rule-syntax.ts";
+import type { RuleText } from "../../../nlb/core/rule-syntax.ts";
 import type { NlbChangeOptions } from "./common.ts";
 import { collect } from "./control.ts";
 
 /** The command-line options of a port rule. */
 
-export interface RuleOptions extends NlbChangeOptions, RuleWords {
+export interface RuleOptions extends NlbChangeOptions, RuleText {
   readonly host?: readonly string[];
 }
 

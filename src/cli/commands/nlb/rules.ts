@@ -3,10 +3,10 @@ import { MusterError } from "../../../model/errors.ts";
 import { listOf } from "../../../model/option-values.ts";
 import type { HostId, HostParameters, HostRule } from "../../../nlb/core/parameters.ts";
 import { DEFAULT_RULE, ruleKey } from "../../../nlb/core/parameters.ts";
-import { fieldsOf, ownOf } from "../../../nlb/core/rule-words.ts";
+import { fieldsOf, ownOf } from "../../../nlb/core/rule-syntax.ts";
 import type { NlbStatus } from "../../../nlb/host/facade.ts";
 import { print } from "../../common.ts";
-import { talk } from "../../output.ts";
+import { printNote } from "../../output.ts";
 import { changeCluster, oneOrAll, sendChanges } from "./cluster-changes.ts";
 import { ask, asksNlb, changesNlb, hostOf, hostQuery, ruleOf, send } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
@@ -14,7 +14,7 @@ import { ruleFields } from "./rule-options.ts";
 import type { RuleOptions } from "./rule-options.ts";
 import { outcomeText, ruleDetails, rulesTable } from "./rule-texts.ts";
 
-const RULES_WORDS = "keys, or ports that they cover";
+const RULES_HELP = "keys, or ports that they cover";
 
 /** Port rules are equal on all hosts. Weight and priority belong to one host. */
 export function ruleCommands(rule: Program): void {
@@ -32,20 +32,20 @@ export function ruleCommands(rule: Program): void {
   asksNlb(
     rule
       .command("show")
-      .argument("<rule...>", RULES_WORDS)
+      .argument("<rule...>", RULES_HELP)
       .description("show rules, with weights and shares of the hosts"),
   ).action(showRules);
   ruleFields(changesNlb(rule.command("create").description("create a rule on all hosts"))).action(createRule);
   ruleFields(
-    changesNlb(rule.command("set").argument("<rule...>", RULES_WORDS).description("change rules, on all hosts")),
+    changesNlb(rule.command("set").argument("<rule...>", RULES_HELP).description("change rules, on all hosts")),
   ).action(setRules);
   changesNlb(
     rule
       .command("delete")
-      .argument("<rule...>", RULES_WORDS)
+      .argument("<rule...>", RULES_HELP)
       .description("delete rules, on all hosts; the default host takes what they covered"),
-  ).action(async (words: readonly string[], options: NlbChangeOptions) => {
-    const keys = keysOf(words, await ask<NlbStatus>(options, "status"));
+  ).action(async (args: readonly string[], options: NlbChangeOptions) => {
+    const keys = keysOf(args, await ask<NlbStatus>(options, "status"));
     await changeCluster(
       options,
       keys.map((key) => [key, { kind: "deleteRule", rule: key }]),
@@ -54,9 +54,9 @@ export function ruleCommands(rule: Program): void {
   });
 }
 
-async function showRules(words: readonly string[], options: NlbOptions): Promise<void> {
+async function showRules(args: readonly string[], options: NlbOptions): Promise<void> {
   const status = await ask<NlbStatus>(options, "status");
-  const found = keysOf(words, status).map((key) => status.rules.find((one) => one.key === key)!);
+  const found = keysOf(args, status).map((key) => status.rules.find((one) => one.key === key)!);
   print(
     options,
     oneOrAll(found),
@@ -79,9 +79,9 @@ async function createRule(options: RuleOptions): Promise<void> {
 }
 
 /** Applies the cluster-wide settings first, then those of each host. */
-async function setRules(words: readonly string[], options: RuleOptions): Promise<void> {
+async function setRules(args: readonly string[], options: RuleOptions): Promise<void> {
   const status = await ask<NlbStatus>(options, "status");
-  const rules = listOf(words).map((text) => ruleOf(text, status.cluster.rules));
+  const rules = listOf(args).map((text) => ruleOf(text, status.cluster.rules));
   const values = fieldsOf(options);
   const own = ownOf(options);
   const hosts = hostsOf(options, own, status);
@@ -101,7 +101,7 @@ async function setRules(words: readonly string[], options: RuleOptions): Promise
       [...outcomes.map(outcomeText), ...changed.flatMap((host) => keys.map((key) => ownText(key, host)))].join("\n"),
     () => keys,
   );
-  talk(options.dryRun === true ? "Nothing was changed." : `Changed: ${quoted(keys)}.`);
+  printNote(options.dryRun === true ? "Nothing was changed." : `Changed: ${quoted(keys)}.`);
 }
 
 /** Hosts whose weight or priority is meant; none when neither is given. @throws MusterError */
@@ -132,8 +132,8 @@ function ownText(key: string, { name, rules }: HostParameters): string {
   return `'${key}' on ${name}: weight ${weight ?? "equal"}, priority ${handlingPriority}`;
 }
 
-function keysOf(words: readonly string[], { cluster }: NlbStatus): readonly string[] {
-  return listOf(words).map((text) => ruleKey(ruleOf(text, cluster.rules)));
+function keysOf(args: readonly string[], { cluster }: NlbStatus): readonly string[] {
+  return listOf(args).map((text) => ruleKey(ruleOf(text, cluster.rules)));
 }
 
 function quoted(keys: readonly string[]): string {

@@ -15,7 +15,7 @@ interface SetOptions extends NlbChangeOptions {
 }
 
 const MODES: readonly OperationMode[] = ["unicast", "multicast", "igmpMulticast", "windowsUnicast"];
-export const MODE_WORDS = MODES.join(", ");
+export const MODE_HELP = MODES.join(", ");
 
 /** @throws MusterError that names the modes */
 export function modeOf(text: string): OperationMode {
@@ -26,7 +26,7 @@ export function modeOf(text: string): OperationMode {
 export function setCommand(nlb: Program): void {
   changesNlb(nlb.command("set").description("change the parameters of the cluster, on all hosts"))
     .option("--full-name <name>", "full Internet name")
-    .option("--mode <mode>", `${MODE_WORDS}; connections break when it changes`)
+    .option("--mode <mode>", `${MODE_HELP}; connections break when it changes`)
     .option("--address <addresses...>", "all additional virtual addresses, comma-separated")
     .option("--period <time>", "from one heartbeat to the next: 100ms, 1s")
     .option("--tolerance <count>", "missing heartbeats before a host counts as lost")

@@ -2,8 +2,8 @@ import { duration } from "../../../model/durations.ts";
 import type { HealthLine } from "../../../model/health.ts";
 import type { ClusterParameters, HostParameters } from "../../../nlb/core/parameters.ts";
 import type { HostView, NlbEvent, NlbStatus } from "../../../nlb/host/facade.ts";
-import { HOST_STATE_WORDS, isServing, nlbHealth } from "../../../nlb/host/health.ts";
-import { healthPart, LEVEL_WORDS, nextHelp } from "../../health.ts";
+import { HOST_STATE_LABELS, isServing, nlbHealth } from "../../../nlb/host/health.ts";
+import { healthPart, LEVEL_LABELS, nextHelp } from "../../health.ts";
 import { moment, table } from "../../output.ts";
 import { rulesTable } from "./rule-texts.ts";
 
@@ -31,8 +31,8 @@ function firstLine(status: NlbStatus): string {
   const { cluster, hosts } = status;
   const { level } = nlbHealth(status);
   const serving = hosts.filter(isServing).length;
-  const words = level === "checking" ? "is converging" : LEVEL_WORDS[level];
-  return `Cluster ${cluster.name} ${words}: ${serving} of ${hosts.length} hosts are serving.`;
+  const text = level === "checking" ? "is converging" : LEVEL_LABELS[level];
+  return `Cluster ${cluster.name} ${text}: ${serving} of ${hosts.length} hosts are serving.`;
 }
 
 function healthParts(status: NlbStatus): string[] {
@@ -51,7 +51,7 @@ export function hostsTable({ hosts, self }: NlbStatus): string {
     String(id),
     name ?? "",
     id === self ? "this host" : (address ?? ""),
-    HOST_STATE_WORDS[state],
+    HOST_STATE_LABELS[state],
     heardAgoMs === null ? "" : `${duration(heardAgoMs)} ago`,
     whyText(why),
   ]);
@@ -81,7 +81,9 @@ export function hostText(host: HostParameters, view?: HostView): string {
   return lines([
     ["host ID", String(host.id)],
     ["host name", host.name],
-    ...(view === undefined ? [] : [["state", `${HOST_STATE_WORDS[view.state]}  ${whyText(view.why)}`.trim()] as const]),
+    ...(view === undefined
+      ? []
+      : [["state", `${HOST_STATE_LABELS[view.state]}  ${whyText(view.why)}`.trim()] as const]),
     ["dedicated addresses", host.dedicatedAddresses.join(", ") || "those of the adapter"],
     ["initial state", host.initialState],
     ["retains suspension", host.retainsSuspended ? "yes" : "no"],

@@ -5,13 +5,13 @@ import { pipeline } from "node:stream";
 import type { Duplex } from "node:stream";
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../../client/cluster-client.ts";
-import { consolePath } from "../../../client/machines.ts";
+import { consolePath } from "../../../client/vms.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
 import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
 import { connect } from "../../connect.ts";
-import { talk } from "../../output.ts";
+import { printNote } from "../../output.ts";
 import { withoutControlStrings } from "../../terminal-filter.ts";
 
 /** Ctrl-], as in telnet and virsh. */
@@ -41,7 +41,7 @@ async function useSerialPort(client: ClusterClient, name: string): Promise<void>
     left.abort();
     guest?.end();
   };
-  talk(`Connected to '${name}'. Press Enter for a prompt, and Ctrl-] to leave.`);
+  printNote(`Connected to '${name}'. Press Enter for a prompt, and Ctrl-] to leave.`);
   const { stdin, stdout } = process;
   const screen = stdout.isTTY ? withoutControlStrings() : stdout;
   if (screen !== stdout) screen.pipe(stdout);
@@ -67,10 +67,10 @@ async function useSerialPort(client: ClusterClient, name: string): Promise<void>
     if (stdin.isTTY) stdin.setRawMode(false);
     stdin.destroy();
   }
-  talk(left.signal.aborted ? "" : `\nThe console was closed. See: muster vm show ${name}`);
+  printNote(left.signal.aborted ? "" : `\nThe console was closed. See: muster vm show ${name}`);
 }
 
-/** @returns null if the user has left, or the machine has stopped */
+/** @returns null if the user has left, or the VM has stopped */
 async function reopen(open: () => Promise<Duplex>, left: AbortSignal): Promise<Duplex | null> {
   for (const untilMs = monotonicMs() + FOLLOW_MS; !left.aborted && monotonicMs() < untilMs;) {
     await sleepMs(RETRY_MS);
@@ -95,7 +95,7 @@ async function relayScreen(client: ClusterClient, name: string, options: Console
   }
   const address = isPort ? `127.0.0.1:${(server.address() as AddressInfo).port}` : listen;
   print(options, { name, address }, () => address);
-  talk(`Waiting for one viewer, such as: vncviewer ${address.replace(/:(?=\d+$)/, "::")}`);
+  printNote(`Waiting for one viewer, such as: vncviewer ${address.replace(/:(?=\d+$)/, "::")}`);
   const [viewer] = (await once(server, "connection")) as [Duplex];
   server.close();
   viewer.on("error", () => viewer.destroy());

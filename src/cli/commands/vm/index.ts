@@ -2,15 +2,15 @@ import { Option } from "commander";
 import type { Command as Program } from "commander";
 import { stateWord } from "../../../client/where.ts";
 import type { Command } from "../../../model/commands/index.ts";
-import { namedCommands } from "../../../model/commands/words.ts";
-import type { MachineView } from "../../../model/machine-requests.ts";
+import { namedCommands } from "../../../model/commands/syntax.ts";
 import { pendingLines } from "../../../model/restart-pending.ts";
 import { writeSize } from "../../../model/sizes.ts";
+import type { VmView } from "../../../model/vm-requests.ts";
 import { waiting } from "../../common.ts";
 import type { ChangeOptions } from "../../common.ts";
 import { connect } from "../../connect.ts";
 import { runCommands } from "../../declared.ts";
-import { headline, listCommand, nextLine, showCommand } from "../../looking.ts";
+import { headline, listCommand, nextLine, showCommand } from "../../list-show.ts";
 import { table } from "../../output.ts";
 import { procedureCommands } from "../../procedures.ts";
 import { consoleCommand } from "./console.ts";
@@ -19,7 +19,7 @@ import { snapshotCommands } from "./snapshots.ts";
 
 type StopOptions = ChangeOptions & { readonly [Key in "save" | "turnOff" | "shutDown"]?: boolean };
 
-const memoryOf = ({ hardware }: MachineView): string => (hardware ? writeSize(hardware.memoryMib * 1024 ** 2) : "-");
+const memoryOf = ({ hardware }: VmView): string => (hardware ? writeSize(hardware.memoryMib * 1024 ** 2) : "-");
 
 export function vmCommands(program: Program): void {
   const vm = program.command("vm").description("virtual machines with failover and live migration");
@@ -32,11 +32,11 @@ export function vmCommands(program: Program): void {
     WHY: ({ problem, reason, restartPending }) =>
       problem ?? `${reason.text}${restartPending.length > 0 ? " A restart is pending." : ""}`,
   });
-  showCommand(vm, "vm", "a virtual machine, with its hardware", machineText);
+  showCommand(vm, "vm", "a virtual machine, with its hardware", vmText);
   snapshotCommands(vm);
   procedureCommands(vm, { "vm import": importAdaptation });
-  const several = (verb: string, words: string): Program =>
-    waiting(vm.command(verb).argument("<name...>", "one or more names").description(words));
+  const several = (verb: string, text: string): Program =>
+    waiting(vm.command(verb).argument("<name...>", "one or more names").description(text));
   several("start", "Start a machine, or restore one that was saved").action((names: string[], options: ChangeOptions) =>
     runOnRoles("role start", names, options, (group) => ({ verb: "group.online", group })),
   );
@@ -52,7 +52,7 @@ export function vmCommands(program: Program): void {
   exportCommand(vm);
 }
 
-/** @throws MusterError if one of the names is not that of a machine, before anything is sent */
+/** @throws MusterError if one of the names is not that of a VM, before anything is sent */
 async function runOnRoles(
   as: "role start" | "role stop",
   names: readonly string[],
@@ -60,12 +60,12 @@ async function runOnRoles(
   commandFor: (group: string) => Command,
 ): Promise<void> {
   const client = await connect(options);
-  const machines = await Promise.all(names.map((name) => client.ask("vm show", name)));
-  const commands = machines.map(({ name }) => commandFor(name));
+  const vms = await Promise.all(names.map((name) => client.ask("vm show", name)));
+  const commands = vms.map(({ name }) => commandFor(name));
   await runCommands(client, namedCommands.get(as)!, commands, options);
 }
 
-function machineText(one: MachineView): string {
+function vmText(one: VmView): string {
   const { hardware } = one;
   const head = headline(one, ` on ${one.ownerNode ?? "no node"}`);
   if (hardware === null) return `${head}\n\nIts properties are invalid. ${one.problem}`;

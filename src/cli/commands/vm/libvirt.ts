@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Command as Program } from "commander";
-import { vmPath } from "../../../client/machines.ts";
+import { vmPath } from "../../../client/vms.ts";
 import { invalid } from "../../../model/errors.ts";
 import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
@@ -30,8 +30,8 @@ export function exportCommand(vm: Program): void {
 
 /** Without --inactive: the XML of a running domain has its id, by which the import refuses it. */
 function dumpDomain(name: string): string {
-  const words = ["-c", process.env["LIBVIRT_DEFAULT_URI"] ?? "qemu:///system", "dumpxml", "--domain", name];
-  const { status, stdout, stderr, error } = spawnSync("virsh", words, { encoding: "utf8", timeout: VIRSH_MS });
+  const args = ["-c", process.env["LIBVIRT_DEFAULT_URI"] ?? "qemu:///system", "dumpxml", "--domain", name];
+  const { status, stdout, stderr, error } = spawnSync("virsh", args, { encoding: "utf8", timeout: VIRSH_MS });
   if (status === 0) return stdout;
   throw invalid(
     "domain",

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
-import { vmPath } from "../../../client/machines.ts";
-import type { MachineSnapshot } from "../../../model/machine-requests.ts";
+import { vmPath } from "../../../client/vms.ts";
 import { PROCEDURE_LIMIT_MS } from "../../../model/procedures/declaration.ts";
+import type { VmSnapshot } from "../../../model/vm-requests.ts";
 import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
 import { connect } from "../../connect.ts";
@@ -13,7 +13,7 @@ export function snapshotCommands(vm: Program): void {
   const command = snapshot.command("list").argument("<name>", "the machine").description("its snapshots, oldest first");
   asking(command).action(async (name: string, options: CommonOptions) => {
     const client = await connect(options);
-    const all = await client.get<MachineSnapshot[]>(`/v1${vmPath(name)}/snapshots`, { timeoutMs: PROCEDURE_LIMIT_MS });
+    const all = await client.get<VmSnapshot[]>(`/v1${vmPath(name)}/snapshots`, { timeoutMs: PROCEDURE_LIMIT_MS });
     const rows = all.map((one) => [one.name, moment(one.atMs), list(one.disks)]);
     const text = (): string =>
       all.length === 0 ? "It has no snapshots." : table(["SNAPSHOT", "TAKEN", "DISKS"], rows);

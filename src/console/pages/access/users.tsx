@@ -62,7 +62,7 @@ export function One({ params: { name = "", tab } }: PageProps) {
   return (
     <ObjectPage kind="user" subject={{ name: user.name }} tab={tab} where={`${access} access`}>
       {(tokenUntilMs ?? certificate ?? login) === null && (
-        <Notice look="warn">This user cannot log in yet. Create a token, or set a certificate.</Notice>
+        <Notice variant="warn">This user cannot log in yet. Create a token, or set a certificate.</Notice>
       )}
       <Card title="Configuration">
         <Facts

@@ -32,7 +32,7 @@ export function RuleShares({ rule: { key, rule, shares, openConnections, health 
               ? "single host"
               : rule.mode === "disabled"
                 ? "blocked"
-                : `by ${words[rule.affinity]}`}
+                : `by ${labels[rule.affinity]}`}
             , {openConnections} open on this host
           </span>
         </h3>
@@ -62,4 +62,4 @@ export function RuleShares({ rule: { key, rule, shares, openConnections, health 
   );
 }
 
-const words = { none: "connection", single: "client", network: "client subnet" } as const;
+const labels = { none: "connection", single: "client", network: "client subnet" } as const;

@@ -45,7 +45,7 @@ export function View() {
   return (
     <>
       <Toolbar kinds={["nlb rule", "nlb address", "nlb"]} />
-      <Notice look={isConverged && serving === hosts.length ? "good" : "warn"}>
+      <Notice variant={isConverged && serving === hosts.length ? "good" : "warn"}>
         {serving} of {hosts.length} hosts are serving {cluster.name || cluster.primaryAddress}
         {isConverged ? "." : " (converging)."}
       </Notice>
@@ -110,11 +110,11 @@ function Addresses({
 function Problem({ host }: { readonly host: HostView }) {
   if (host.why === null) return null;
   return (
-    <Notice look="warn">
+    <Notice variant="warn">
       <span>
         <strong>{hostName(host)}:</strong> {host.why.text}
       </span>
-      <Fix command={host.why.next} look="" />
+      <Fix command={host.why.next} variant="" />
     </Notice>
   );
 }

@@ -19,7 +19,7 @@ export function List() {
         {String(properties["ClusterFunctionalLevel"])}. {heartbeat && detectionText(heartbeat.inForce.tokenMs)}
       </p>
       {upgrade !== null && (
-        <Notice look="warn">
+        <Notice variant="warn">
           <span>{upgrade.text}</span>
           <Fix command={upgrade.command} />
         </Notice>

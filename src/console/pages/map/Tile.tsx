@@ -37,12 +37,13 @@ export const Tile = unlessUnchanged(({ node, roles, usage, find, hasNames, isOut
     >
       <div class="tile-head">
         {node === null ? <strong>No owner</strong> : <a href={pathOf("node", node.name)}>{node.name}</a>}
-        {node !== null && (isOut ? <Badge look="warn" word="Simulated failure" /> : <StateMark state={node.state} />)}
+        {node !== null &&
+          (isOut ? <Badge variant="warn" word="Simulated failure" /> : <StateMark state={node.state} />)}
         <span class="quiet">{roles.length === 1 ? "1 role" : `${roles.length} roles`}</span>
       </div>
       {isDown && (
         <div class="outage">
-          <StateIcon look="bad" />
+          <StateIcon variant="bad" />
           <strong>
             Down for <Age atMs={fromCluster(node.sinceMs)} isLength />
           </strong>
@@ -72,13 +73,13 @@ export const Tile = unlessUnchanged(({ node, roles, usage, find, hasNames, isOut
 });
 
 const Square = unlessUnchanged(({ role, state, isMoved, hasNames }: Placed & Pick<Props, "hasNames">) => {
-  const { look, word } = markOf(state);
+  const { variant, word } = markOf(state);
   const href = pathOf("role", role.name);
   const moved = isMoved ? " moved" : "";
   return (
     <li>
       {hasNames ? (
-        <a href={href} class={look + moved}>
+        <a href={href} class={variant + moved}>
           <span>{role.name}</span>
           <StateMark state={state} />
           {isMoved && <span class="unseen">, would move here</span>}
@@ -87,7 +88,7 @@ const Square = unlessUnchanged(({ role, state, isMoved, hasNames }: Placed & Pic
         // One element for each, because there are thousands. The keyboard skips them: the list has the same links.
         <a
           href={href}
-          class={`mark ${look}${moved}`}
+          class={`mark ${variant}${moved}`}
           title={`${role.name}: ${word}`}
           aria-label={`${role.name}, ${word}${isMoved ? ", would move here" : ""}`}
           tabIndex={-1}

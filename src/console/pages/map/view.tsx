@@ -69,9 +69,9 @@ function Legend({ hasNames, isSimulating }: { readonly hasNames: boolean; readon
   const states = hasNames ? [] : ["Online", "Pending", "PartialOnline", "Failed", "Offline"].map(markOf);
   return (
     <p class="legend">
-      {states.map(({ look, word }) => (
-        <span key={look}>
-          <span class={`mark ${look}`} /> {word}
+      {states.map(({ variant, word }) => (
+        <span key={variant}>
+          <span class={`mark ${variant}`} /> {word}
         </span>
       ))}
       {isSimulating && (

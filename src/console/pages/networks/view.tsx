@@ -7,7 +7,7 @@ import { Card } from "../../parts/Card.tsx";
 import { linkColumn, nameColumn, reasonColumn, stateColumn } from "../../parts/columns.tsx";
 import { Missing, ObjectPage } from "../../parts/ObjectPage.tsx";
 import { StateIcon } from "../../parts/StateMark.tsx";
-import type { Look } from "../../parts/StateMark.tsx";
+import type { Variant } from "../../parts/StateMark.tsx";
 import { Summary } from "../../parts/Summary.tsx";
 import { Table } from "../../parts/Table.tsx";
 import type { Column } from "../../parts/Table.tsx";
@@ -15,11 +15,11 @@ import { Waiting } from "../../parts/Waiting.tsx";
 import { hearingOf } from "./hearing.ts";
 import type { Hearing } from "./hearing.ts";
 
-const cells: Readonly<Record<Hearing, { readonly look: Look; readonly words: string }>> = {
-  hears: { look: "good", words: "hears" },
-  silent: { look: "bad", words: "does not hear" },
-  unknown: { look: "unknown", words: "may or may not hear" },
-  apart: { look: "off", words: "shares no network with" },
+const cells: Readonly<Record<Hearing, { readonly variant: Variant; readonly description: string }>> = {
+  hears: { variant: "good", description: "hears" },
+  silent: { variant: "bad", description: "does not hear" },
+  unknown: { variant: "unknown", description: "may or may not hear" },
+  apart: { variant: "off", description: "shares no network with" },
 };
 
 /** From so many nodes on, names stand upright and cells are small. */
@@ -100,7 +100,7 @@ function Connectivity({ networks, interfaces }: ConnectivityProps) {
         Each row shows which nodes that node can hear.{" "}
         {(["hears", "silent", "unknown"] as const).map((one) => (
           <span key={one}>
-            <StateIcon look={cells[one].look} /> {cells[one].words}
+            <StateIcon variant={cells[one].variant} /> {cells[one].description}
           </span>
         ))}
       </p>
@@ -154,11 +154,11 @@ interface CellProps {
 
 function Cell({ interfaces, node, other }: CellProps) {
   if (node === other) return <td class="self">–</td>;
-  const { look, words } = cells[hearingOf(interfaces, node, other)];
-  const text = `${node} ${words} ${other}`;
+  const { variant, description: phrase } = cells[hearingOf(interfaces, node, other)];
+  const text = `${node} ${phrase} ${other}`;
   return (
     <td title={text}>
-      <StateIcon look={look} />
+      <StateIcon variant={variant} />
       <span class="unseen">{text}</span>
     </td>
   );

@@ -1,6 +1,6 @@
 import type { NodeAnswer } from "../../../client/queries.ts";
 import type { OutputLine } from "../../../model/history.ts";
-import { machineKindText, UNKNOWN_HYPERVISOR } from "../../../model/hypervisors.ts";
+import { hostKindText, UNKNOWN_HYPERVISOR } from "../../../model/hypervisors.ts";
 import type { OverviewNode } from "../../../model/overview.ts";
 import { roundedSize } from "../../../model/sizes.ts";
 import type { PageProps } from "../../app/page.ts";
@@ -101,11 +101,13 @@ function IfLost({ node }: { readonly node: string }) {
       ) : (
         <>
           {plan.stopped || isHarmed ? (
-            <Notice look="bad">Some roles would stop.</Notice>
+            <Notice variant="bad">Some roles would stop.</Notice>
           ) : plan.unchecked === undefined ? (
-            <Notice look="good">All roles would keep running: it is safe to take this node down.</Notice>
+            <Notice variant="good">All roles would keep running: it is safe to take this node down.</Notice>
           ) : (
-            <Notice look="warn">It is not checked yet whether {plan.unchecked.join(", ")} can start the roles.</Notice>
+            <Notice variant="warn">
+              It is not checked yet whether {plan.unchecked.join(", ")} can start the roles.
+            </Notice>
           )}
           <PlanView plan={plan} />
         </>
@@ -126,7 +128,7 @@ function Details({ node }: { readonly node: NodeAnswer }) {
           ["Vote", properties["DynamicWeight"] === 1 ? "yes" : "none at present"],
           ["Version", own?.version],
           ["Service", own === null ? "not responding" : `process ${own.processId}, ${roundedSize(own.memoryBytes)}`],
-          ["Machine", machineKindText(String(properties["Hypervisor"] ?? UNKNOWN_HYPERVISOR))],
+          ["Machine", hostKindText(String(properties["Hypervisor"] ?? UNKNOWN_HYPERVISOR))],
           ["Fence agent", String(properties["FenceAgent"] || "none")],
           ["Watchdog", own && (own.watchdog?.problem ?? own.watchdog?.device ?? "none")],
         ]}

@@ -8,7 +8,7 @@ import { Card } from "../../parts/Card.tsx";
 import { Fix } from "../../parts/Fix.tsx";
 import { Link } from "../../parts/links.tsx";
 import { StateIcon } from "../../parts/StateMark.tsx";
-import type { Look } from "../../parts/StateMark.tsx";
+import type { Variant } from "../../parts/StateMark.tsx";
 
 /** More are counted. The lists of roles and nodes have them all. */
 const SHOWN_MAX = 20;
@@ -20,26 +20,26 @@ export function Problems({ health }: { readonly health: HealthView }) {
   const { broken, risks, maintenance = [], singlePoints = [] } = health;
   return (
     <>
-      <Lines title="Problems" look="bad" lines={broken} />
-      <Lines title="At risk" look="warn" lines={risks} />
-      <Lines title="In maintenance" look="off" lines={maintenance} />
+      <Lines title="Problems" variant="bad" lines={broken} />
+      <Lines title="At risk" variant="warn" lines={risks} />
+      <Lines title="In maintenance" variant="off" lines={maintenance} />
       <Lines
         title="Depends on shared storage"
-        look="off"
+        variant="off"
         lines={singlePoints.map(({ text }) => ({ text, command: null }))}
       />
     </>
   );
 }
 
-function Lines({ title, look, lines }: { title: string; look: Look; lines: readonly Line[] }) {
+function Lines({ title, variant, lines }: { title: string; variant: Variant; lines: readonly Line[] }) {
   if (lines.length === 0) return null;
   return (
     <Card title={title}>
       <ul class="problems">
         {lines.slice(0, SHOWN_MAX).map((line) => (
           <li key={line.text}>
-            <StateIcon look={look} />
+            <StateIcon variant={variant} />
             <Problem line={line} />
           </li>
         ))}
@@ -74,7 +74,7 @@ function Problem({ line: { text, command, accept } }: { readonly line: Line }) {
         {needsStart && (
           <ActionButton choice={{ name: "role start", subjects: [name] }} text={`Start ${name}`} role={name} />
         )}
-        <Fix command={accept ?? null} label="Accept this risk" look="" />
+        <Fix command={accept ?? null} label="Accept this risk" variant="" />
       </div>
     </div>
   );

@@ -11,11 +11,11 @@ import { StateIcon } from "../../parts/StateMark.tsx";
 import { Problems } from "./Problems.tsx";
 
 const VERDICTS = {
-  broken: { look: "bad", text: "Something is broken" },
-  atRisk: { look: "warn", text: "Everything is running, but one more failure would cause an outage" },
-  checking: { look: "busy", text: "Everything is running. Checking for risks…" },
-  well: { look: "good", text: "Everything is healthy" },
-  stopped: { look: "warn", text: "The cluster is stopped" },
+  broken: { variant: "bad", text: "Something is broken" },
+  atRisk: { variant: "warn", text: "Everything is running, but one more failure would cause an outage" },
+  checking: { variant: "busy", text: "Everything is running. Checking for risks…" },
+  well: { variant: "good", text: "Everything is healthy" },
+  stopped: { variant: "warn", text: "The cluster is stopped" },
 } as const;
 
 const START = "muster cluster start";
@@ -32,12 +32,12 @@ export function View() {
   // Every role of a stopped cluster has the same reason, and the same fix.
   const isStopped = health.broken.some(({ command }) => command === START);
   const shown = isStopped ? { ...health, broken: health.broken.filter(({ command }) => command !== START) } : health;
-  const { look, text } = VERDICTS[isStopped ? "stopped" : health.level];
+  const { variant, text } = VERDICTS[isStopped ? "stopped" : health.level];
   return (
     <>
       <div class="summary-cards">
-        <div class={`card verdict-card ${look}`}>
-          <StateIcon look={look} />
+        <div class={`card verdict-card ${variant}`}>
+          <StateIcon variant={variant} />
           <div>
             <p class="verdict">{text}</p>
             {isStopped ? <ActionButton choice={{ name: "cluster start" }} /> : <p>{detailOf(health)}</p>}
@@ -46,7 +46,7 @@ export function View() {
         <Figures />
       </div>
       {cluster.hold !== null && cluster.hold.phase !== "over" && (
-        <Notice look="warn">
+        <Notice variant="warn">
           <span>The cluster is on hold: it takes no automatic action. {cluster.hold.why}</span>
           <ActionButton choice={{ name: "cluster release" }} />
         </Notice>

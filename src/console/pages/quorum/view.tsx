@@ -78,7 +78,9 @@ function Witness({ quorum: { witness, nodes } }: { readonly quorum: QuorumView }
     <Card title="Witness" tools={<StateMark state={witness.state} />}>
       {witness.state === "Failed" && (
         <div role="alert">
-          <Notice look="bad">This witness is not working. Check that it is reachable, or correct its settings.</Notice>
+          <Notice variant="bad">
+            This witness is not working. Check that it is reachable, or correct its settings.
+          </Notice>
         </div>
       )}
       <Facts of={[["Type", witness.kind], ["Details", witness.reason], ...settings]} />
@@ -89,18 +91,18 @@ function Witness({ quorum: { witness, nodes } }: { readonly quorum: QuorumView }
 /** The one-line summary of the quorum. */
 function Verdict({ quorum: { held, needed, survives, known, forced } }: { readonly quorum: QuorumView }) {
   if (known !== null || survives === null || held < needed)
-    return <Notice look="bad">No quorum: no roles can run here.</Notice>;
+    return <Notice variant="bad">No quorum: no roles can run here.</Notice>;
   const { oneByOneAtLeast: least, oneByOneAtMost: most, notNodes } = survives;
   const losses = least === most ? `${least}` : `${least} to ${most}`;
-  const words =
+  const text =
     most === 0
       ? "The cluster cannot survive another failure."
       : least === 0
         ? `The loss of ${notNodes.join(" or ")} would stop the cluster.`
         : `The cluster can survive ${losses} more ${most === 1 ? "failure" : "failures, one at a time"}.`;
   return (
-    <Notice look={least === 0 ? "warn" : "good"}>
-      {words}
+    <Notice variant={least === 0 ? "warn" : "good"}>
+      {text}
       {forced && " Quorum was forced."}
     </Notice>
   );
@@ -108,14 +110,14 @@ function Verdict({ quorum: { held, needed, survives, known, forced } }: { readon
 
 function SeatView({ seat: { name, vote, isHere, isWitness, why } }: { readonly seat: Seat }) {
   const state = vote === 0 ? "without" : isHere ? "held" : "missing";
-  const words = { held: "voting", missing: "vote missing", without: "no vote at present" };
+  const labels = { held: "voting", missing: "vote missing", without: "no vote at present" };
   return (
     <li class={`seat ${state} ${isWitness ? "witness" : ""}`} title={why}>
       <span class="vote" aria-hidden="true">
         {vote === 0 ? "–" : isHere ? vote : "×"}
       </span>
       <strong>{name}</strong>
-      <span class="quiet">{words[state]}</span>
+      <span class="quiet">{labels[state]}</span>
       {state !== "held" && <span class="quiet reason">{why}</span>}
     </li>
   );

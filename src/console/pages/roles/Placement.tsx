@@ -50,7 +50,7 @@ export function Placement({ why: { value: why }, verb = "Move" }: { why: Answere
   const move = ({ node, canHost, isOwner }: ExplainedNode) => {
     const choice = { name: "role move", subjects: [role], values: { to: node }, label: verb };
     const isPossible = ownerNode !== null && canHost && !isOwner;
-    return isPossible && <ActionButton choice={choice} text={`${verb} to ${node}`} look="small" role={role} />;
+    return isPossible && <ActionButton choice={choice} text={`${verb} to ${node}`} variant="small" role={role} />;
   };
   return (
     <Card title="Where it can run">
@@ -66,7 +66,7 @@ export function Placement({ why: { value: why }, verb = "Move" }: { why: Answere
             name: "Can host",
             isMinor: true,
             value: wordOf,
-            cell: (one) => <Badge look={one.isOwner || one.canHost ? "good" : "warn"} word={wordOf(one)} />,
+            cell: (one) => <Badge variant={one.isOwner || one.canHost ? "good" : "warn"} word={wordOf(one)} />,
           },
           { name: "Reason", value: ({ reason }) => reason, isWide: true },
           { name: verb, isAction: true, value: () => "", cell: move },

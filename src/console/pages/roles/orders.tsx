@@ -13,7 +13,7 @@ import { Table } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 
 const badgeOf = ({ isReady }: GroupSetView) => (
-  <Badge look={isReady ? "good" : "off"} word={isReady ? "Ready" : "Not ready"} />
+  <Badge variant={isReady ? "good" : "off"} word={isReady ? "Ready" : "Not ready"} />
 );
 
 export function List() {

@@ -1,6 +1,6 @@
 import { isFileServer } from "../../../model/file-servers.ts";
-import { VIRTUAL_MACHINE } from "../../../model/machines.ts";
 import type { GroupView, ResourceView } from "../../../model/views.ts";
+import { VIRTUAL_MACHINE } from "../../../model/vms.ts";
 import { pathOf } from "../../actions/kinds.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useFresh } from "../../data/answers.ts";
@@ -58,13 +58,13 @@ export function One({ params: { name = "", tab } }: PageProps) {
 function Overview({ role, resources }: { readonly role: GroupView; readonly resources: readonly ResourceView[] }) {
   const { name, preferredOwners, affinityRules, startsAfter, failovers, failoverTime, properties } = role;
   const why = useWhy(name);
-  const isMachine = resources.some(({ type }) => type === VIRTUAL_MACHINE);
+  const isVm = resources.some(({ type }) => type === VIRTUAL_MACHINE);
   const main = resources.at(-1)?.name;
   const edit = (
     <a href={pathOf("role", name, "settings") + (main ? `?of=${encodeURIComponent(main)}` : "")}>All settings</a>
   );
   const add = (
-    <ActionButton choice={{ name: "resource create", values: { role: name } }} text="Add resource" look="small" />
+    <ActionButton choice={{ name: "resource create", values: { role: name } }} text="Add resource" variant="small" />
   );
   return (
     <>
@@ -75,7 +75,7 @@ function Overview({ role, resources }: { readonly role: GroupView; readonly reso
           <Facts
             of={[
               ["Description", String(properties["Description"] ?? "")],
-              ["Virtual machine", isMachine && <Link key="vm" kind="vm" name={name} />],
+              ["Virtual machine", isVm && <Link key="vm" kind="vm" name={name} />],
               ...resources.flatMap(essentialsOf),
               ["Preferred owners", <Links key="owners" kind="node" names={preferredOwners} none="any node" />],
               ["Affinity rules", affinityRules.length > 0 && <Links key="rules" kind="rule" names={affinityRules} />],

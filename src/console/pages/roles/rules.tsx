@@ -18,10 +18,10 @@ const typeOf = ({ type, soft }: AffinityRuleView): string =>
   `${sentenceCase(kebabCase(type).replaceAll("-", " "))}${soft ? " (soft)" : ""}`;
 
 function markOf({ enabled, violations }: AffinityRuleView) {
-  if (!enabled) return { look: "off", word: "Disabled" } as const;
+  if (!enabled) return { variant: "off", word: "Disabled" } as const;
   return violations.length > 0
-    ? ({ look: "warn", word: "Violated" } as const)
-    : ({ look: "good", word: "Kept" } as const);
+    ? ({ variant: "warn", word: "Violated" } as const)
+    : ({ variant: "good", word: "Kept" } as const);
 }
 
 export function List() {

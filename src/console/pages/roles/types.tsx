@@ -6,7 +6,7 @@ import { Table } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 
 function create({ name }: ResourceTypeView) {
-  return <ActionButton choice={{ name: "resource create", values: { type: name } }} text="Use" look="small" />;
+  return <ActionButton choice={{ name: "resource create", values: { type: name } }} text="Use" variant="small" />;
 }
 
 export function List() {

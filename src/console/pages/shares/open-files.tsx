@@ -24,7 +24,7 @@ function modeOf({ file }: Row): string {
 
 function disconnect({ role, client, user, share }: Row) {
   const choice = { name: "share close", values: { role, client, user, share } };
-  return <ActionButton choice={choice} text="Disconnect" look="small" />;
+  return <ActionButton choice={choice} text="Disconnect" variant="small" />;
 }
 
 const columns: readonly Column<Row>[] = [

@@ -82,7 +82,7 @@ export function One({ params: { name = "", tab }, query }: PageProps) {
     >
       {state !== "Online" && <Summary state={state} text={reason} />}
       {cautionsOf(share, server).map((text) => (
-        <Notice key={text} look="warn">
+        <Notice key={text} variant="warn">
           {text}
         </Notice>
       ))}

@@ -42,9 +42,9 @@ function subjectOf({ name, state, role, copies }: DiskView): Subject {
 function copiesOf({ copies }: DiskView) {
   const complete = copies.filter(({ isComplete }) => isComplete).length;
   if (copies.length === 0) return <span class="quiet">–</span>;
-  if (complete === 0) return <Badge look="unknown" word="Unknown" />;
+  if (complete === 0) return <Badge variant="unknown" word="Unknown" />;
   return (
-    <Badge look={complete === copies.length ? "good" : "warn"} word={`${complete} of ${copies.length} complete`} />
+    <Badge variant={complete === copies.length ? "good" : "warn"} word={`${complete} of ${copies.length} complete`} />
   );
 }
 
@@ -147,13 +147,13 @@ function Paths({ disk: { id, copies, reachedBy } }: { readonly disk: DiskView })
     cell: (node) => {
       const copy = copyOn(node);
       if (copy === undefined) return <span class="quiet">none</span>;
-      if (isUnknown) return <Badge look="unknown" word="Unknown" />;
-      return <Badge look={copy.isComplete ? "good" : "warn"} word={copy.isComplete ? "Complete" : "Incomplete"} />;
+      if (isUnknown) return <Badge variant="unknown" word="Unknown" />;
+      return <Badge variant={copy.isComplete ? "good" : "warn"} word={copy.isComplete ? "Complete" : "Incomplete"} />;
     },
   };
   const paths = (node: string) =>
     deviceOn(node)?.paths?.map(({ device, isUsable, state }) => (
-      <Badge key={device} look={isUsable ? "good" : "bad"} word={`${device} ${state}`} />
+      <Badge key={device} variant={isUsable ? "good" : "bad"} word={`${device} ${state}`} />
     )) ?? <span class="quiet">{deviceOn(node) === undefined ? "–" : "No multipath"}</span>;
   const sizeOn = (node: string): number => deviceOn(node)?.sizeBytes ?? 0;
   return (
@@ -171,9 +171,9 @@ function Paths({ disk: { id, copies, reachedBy } }: { readonly disk: DiskView })
             value: (node) => Number(reachedBy.includes(node)),
             cell: (node) =>
               reachedBy.includes(node) ? (
-                <Badge look="good" word="Reached" />
+                <Badge variant="good" word="Reached" />
               ) : (
-                <Badge look="off" word="Not confirmed" />
+                <Badge variant="off" word="Not confirmed" />
               ),
           },
           ...(copies.length === 0 ? [] : [copyColumn]),

@@ -70,12 +70,12 @@ const LEGEND = [
 function Legend() {
   return (
     <p class="legend">
-      {LEGEND.map(([look, words]) => (
-        <span key={look}>
+      {LEGEND.map(([variant, text]) => (
+        <span key={variant}>
           <span class="track sample">
-            <span class={look} />
+            <span class={variant} />
           </span>
-          {words}
+          {text}
         </span>
       ))}
     </p>
@@ -85,11 +85,11 @@ function Legend() {
 function Bar({ stretch, pieces }: { readonly stretch: Stretch; readonly pieces: readonly Piece[] }) {
   const { fromMs, untilMs, state, node, text } = stretch;
   const [from, until] = [placeOf(fromMs, pieces), placeOf(untilMs, pieces)];
-  const { look, word } = markOf(state);
+  const { variant, word } = markOf(state);
   if (state === ABSENT) return null;
   const title = `${word}${node === null ? "" : ` on ${node}`} from ${momentText(fromMs)}. ${text}`;
   return (
-    <span class={`bar ${look}`} title={title} style={{ left: percent(from), width: percent(until - from) }}>
+    <span class={`bar ${variant}`} title={title} style={{ left: percent(from), width: percent(until - from) }}>
       {(until - from) * spaceOfScale() >= (node ?? word).length * LETTER && (node ?? word)}
     </span>
   );
@@ -176,7 +176,7 @@ function Scale({ pieces }: { readonly pieces: readonly Piece[] }) {
 function Cursor({ pieces, atMs, moments }: Pick<Props, "pieces" | "atMs" | "moments">) {
   const untilMs = pieces.at(-1)?.untilMs ?? 0;
   const here = atMs ?? untilMs;
-  const look = (ms: number | undefined): void => {
+  const check = (ms: number | undefined): void => {
     // With its end in the address, a colleague sees the same.
     if (ms !== undefined) setQuery({ at: String(ms), until: String(Math.round(untilMs)) });
   };
@@ -185,7 +185,7 @@ function Cursor({ pieces, atMs, moments }: Pick<Props, "pieces" | "atMs" | "mome
     <div class="lane cursor-line">
       <span class="name quiet">Go to</span>
       <div class="scrub">
-        <button type="button" onClick={() => look(sorted.findLast((ms) => ms < here))} aria-label="Previous change">
+        <button type="button" onClick={() => check(sorted.findLast((ms) => ms < here))} aria-label="Previous change">
           ◀
         </button>
         <input
@@ -195,9 +195,9 @@ function Cursor({ pieces, atMs, moments }: Pick<Props, "pieces" | "atMs" | "mome
           value={Math.round(placeOf(here, pieces) * STEPS)}
           aria-label="Point in time"
           aria-valuetext={momentText(here)}
-          onChange={(event) => look(momentAt(Number(event.currentTarget.value) / STEPS, pieces))}
+          onChange={(event) => check(momentAt(Number(event.currentTarget.value) / STEPS, pieces))}
         />
-        <button type="button" onClick={() => look(sorted.find((ms) => ms > here))} aria-label="Next change">
+        <button type="button" onClick={() => check(sorted.find((ms) => ms > here))} aria-label="Next change">
           ▶
         </button>
       </div>

@@ -69,7 +69,11 @@ export function View() {
   last.current = story;
   return (
     <>
-      {story === null ? <Waiting of={answer} /> : <Told story={story} range={range} find={find} atMs={momentOf(at)} />}
+      {story === null ? (
+        <Waiting of={answer} />
+      ) : (
+        <StoryView story={story} range={range} find={find} atMs={momentOf(at)} />
+      )}
     </>
   );
 }
@@ -78,14 +82,14 @@ function momentOf(text = ""): number | null {
   return /^\d{1,15}$/.test(text) ? Number(text) : null;
 }
 
-interface ToldProps {
+interface StoryViewProps {
   readonly story: Story;
   readonly range: Range;
   readonly find: string;
   readonly atMs: number | null;
 }
 
-function Told({ story, range, find, atMs }: ToldProps) {
+function StoryView({ story, range, find, atMs }: StoryViewProps) {
   const { events, failovers, start, sinceMs, untilMs } = story;
   const all = lanesOf(events, start, { fromMs: sinceMs, untilMs }).sort(inOrder);
   const found = all.filter(({ name, kind, stretches }) =>

@@ -76,14 +76,14 @@ function Run({ run: { status, result, stop, nodes } }: { readonly run: UpdateRun
 }
 
 function Phase({ node: { name, phase } }: { readonly node: NodeUpdateView }) {
-  if (phase === "Waiting") return <Badge look="off" word="Waiting" />;
-  if (phase === "Scanning") return <Badge look="busy" word="Scanning" />;
+  if (phase === "Waiting") return <Badge variant="off" word="Waiting" />;
+  if (phase === "Scanning") return <Badge variant="busy" word="Scanning" />;
   if (!hasTurn(phase)) return <StateMark state={phase} />;
   const fraction = (UPDATE_TURN_PHASES as readonly string[]).indexOf(phase) / UPDATE_TURN_PHASES.length;
   return (
     <>
       <Meter name={`Progress of ${name}`} fraction={fraction} text="" isProgress />
-      <Badge look={phase === "Interrupted" ? "warn" : "busy"} word={phase} />
+      <Badge variant={phase === "Interrupted" ? "warn" : "busy"} word={phase} />
     </>
   );
 }

@@ -47,7 +47,7 @@ export function List({ query }: PageProps) {
 function Report({ id }: { readonly id: string }) {
   const answer = useFresh(() => call<ValidationReport>("GET", `/validations/${encodeURIComponent(id)}`), id, {});
   if (answer.value === null) return <Waiting of={answer} />;
-  const { counts, checks, machines, durationMs, resolved, repairs } = answer.value;
+  const { counts, checks, machines: hosts, durationMs, resolved, repairs } = answer.value;
   const rank = ({ outcome }: CheckResult): number => CHECK_OUTCOMES.indexOf(outcome);
   const needsAttention = (check: CheckResult): boolean => rank(check) < CHECK_OUTCOMES.indexOf("passed");
   const groups = Map.groupBy(
@@ -55,17 +55,19 @@ function Report({ id }: { readonly id: string }) {
     (check) => (needsAttention(check) ? "Needs attention" : sentenceCase(check.category)),
   );
   const changes = [
-    ...repairs.map(({ machine, command, problem }) => `${machine}: ${command}${problem ? ` failed: ${problem}` : ""}`),
+    ...repairs.map(
+      ({ machine: host, command, problem }) => `${host}: ${command}${problem ? ` failed: ${problem}` : ""}`,
+    ),
     ...resolved.map(({ text }) => `Resolved: ${text}`),
   ];
   return (
     <>
       <div class="tools">
         {CHECK_OUTCOMES.filter((outcome) => counts[outcome] > 0).map((outcome) => (
-          <Badge key={outcome} look={markOf(outcome).look} word={`${markOf(outcome).word}: ${counts[outcome]}`} />
+          <Badge key={outcome} variant={markOf(outcome).variant} word={`${markOf(outcome).word}: ${counts[outcome]}`} />
         ))}
         <span class="quiet">
-          Tested {machines.map(({ name }) => name).join(", ")} in {spanText(durationMs)}.
+          Tested {hosts.map(({ name }) => name).join(", ")} in {spanText(durationMs)}.
         </span>
       </div>
       {changes.length > 0 && (
@@ -100,7 +102,11 @@ function Check({ check, isOpen }: { readonly check: CheckResult; readonly isOpen
   );
 }
 
-function Finding({ finding: { text, isNew, repair, machine, command } }: { readonly finding: ValidationFinding }) {
+function Finding({
+  finding: { text, isNew, repair, machine: host, command },
+}: {
+  readonly finding: ValidationFinding;
+}) {
   return (
     <div class="finding">
       <p>
@@ -109,11 +115,11 @@ function Finding({ finding: { text, isNew, repair, machine, command } }: { reado
       </p>
       <div class="actions">
         {repair !== null && <ActionButton choice={{ name: "validate", values: { fix: "yes" } }} text="Repair" />}
-        {machine === null ? (
-          <Fix command={command} look="" />
+        {host === null ? (
+          <Fix command={command} variant="" />
         ) : (
           <>
-            <span class="quiet">On {machine}:</span> <CommandLine line={command} />
+            <span class="quiet">On {host}:</span> <CommandLine line={command} />
           </>
         )}
       </div>

@@ -5,7 +5,7 @@ import { ruleKey } from "../../core/parameters.ts";
 import { HostStateCode } from "../../core/states.ts";
 import type { CommandRequest, HostOutcome } from "../../host/facade.ts";
 import { refusalOf } from "../../host/refusals.ts";
-import { lookAt, nameOf } from "./view.ts";
+import { inspect, nameOf } from "./view.ts";
 import type { NodeView } from "./view.ts";
 
 /** Windows' words for rules of all addresses, and for every rule of a port. */
@@ -114,7 +114,7 @@ export const node: CimClass<NodeView> = {
     ...ofRule("Drain", "drain", "Takes it out of a rule when its connections have closed."),
   ],
   all: async (read) => {
-    const view = await lookAt(read);
+    const view = await inspect(read);
     const { hosts, self } = view.status;
     const isOther = ({ id }: { readonly id: number }): number => Number(id !== self);
     return [...hosts].sort((one, other) => isOther(one) - isOther(other)).map((host) => ({ ...view, host }));

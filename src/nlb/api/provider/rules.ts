@@ -3,7 +3,7 @@ import type { CimClass, Request } from "../../../providers/schema/definition.ts"
 import { DEFAULT_RULE, defaultHostRule, ruleKey } from "../../core/parameters.ts";
 import type { HostRule, PortRule } from "../../core/parameters.ts";
 import { requestFor, some, writable } from "./settings.ts";
-import { lookAt, nameOf } from "./view.ts";
+import { inspect, nameOf } from "./view.ts";
 import type { View } from "./view.ts";
 
 /** Port rules, with Windows' numbers. */
@@ -117,7 +117,7 @@ export const portRule: CimClass<RuleView> = {
     },
   ],
   all: async (read) => {
-    const view = await lookAt(read);
+    const view = await inspect(read);
     const { host } = view.configuration;
     return view.status.cluster.rules.map((rule) => ({
       ...view,

@@ -1,6 +1,6 @@
 import type { PropertyBag } from "../../../model/property-definition.ts";
 import type { Changes, CimClass, CimProperty, CimValue, Request } from "../../../providers/schema/definition.ts";
-import { loadAllSettings, lookAt, nameOf } from "./view.ts";
+import { loadAllSettings, inspect, nameOf } from "./view.ts";
 import type { View } from "./view.ts";
 
 /** Settings of the cluster and of the responding host. */
@@ -42,7 +42,7 @@ export function ofCluster(values: Readonly<Record<string, unknown>>): Request[] 
   return requestFor({ method: "POST", path: "/changes" }, values, { kind: "set", values });
 }
 
-const all = async (...[read]: Parameters<typeof lookAt>): Promise<readonly View[]> => [await lookAt(read)];
+const all = async (...[read]: Parameters<typeof inspect>): Promise<readonly View[]> => [await inspect(read)];
 
 export const clusterSetting: CimClass<View> = {
   name: "MicrosoftNLB_ClusterSetting",

@@ -12,7 +12,7 @@ export interface NodeView extends View {
   readonly host: HostView;
 }
 
-export async function lookAt(read: Read): Promise<View> {
+export async function inspect(read: Read): Promise<View> {
   return { status: await read<NlbStatus>("/status"), configuration: await read<BalancedHost>("/configuration") };
 }
 

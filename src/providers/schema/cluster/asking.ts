@@ -7,8 +7,8 @@ import type { Read, Request } from "../definition.ts";
 /** The standard queries and commands, wrapped for CIM classes. */
 
 /** @param about the name of what the question is about; none for a list */
-export function ask<Name extends QueryName>(read: Read, question: Name, about?: string): Promise<AnswerOf<Name>> {
-  return read<AnswerOf<Name>>(queries[question].path.replace(/:\w+/, () => encodeURIComponent(about ?? "")));
+export function ask<Name extends QueryName>(read: Read, query: Name, about?: string): Promise<AnswerOf<Name>> {
+  return read<AnswerOf<Name>>(queries[query].path.replace(/:\w+/, () => encodeURIComponent(about ?? "")));
 }
 
 export function command(one: Command): Request {

@@ -1,4 +1,4 @@
-import { readProperties } from "../../../model/commands/property-words.ts";
+import { readProperties } from "../../../model/commands/property-syntax.ts";
 import { resourceProperties, resourceTypeProperties } from "../../../model/properties.ts";
 import type { PropertyBag } from "../../../model/property-definition.ts";
 import { ResourceState } from "../../../model/states.ts";
@@ -38,10 +38,10 @@ const settings = optional("PrivateProperties", "Muster extension: properties of 
 });
 
 async function settingsFrom(given: Given, type: string, read: Read): Promise<PropertyBag> {
-  const words = textsOf(given, settings.name);
-  if (words.length === 0) return {};
+  const args = textsOf(given, settings.name);
+  if (args.length === 0) return {};
   const { privateProperties } = await ask(read, "type show", type);
-  return readProperties(words, privateProperties, `type ${type}`);
+  return readProperties(args, privateProperties, `type ${type}`);
 }
 
 const owner = needed("NodeName", "The node.");
@@ -79,7 +79,7 @@ const making: readonly CimMethod<ResourceView>[] = [
       needed("ResourceType", "Its type: one of MSCluster_ResourceType."),
       optional("SeparateMonitor", "It gets a monitor process of its own.", { type: "boolean" }),
       settings,
-      { ...output("Id", "The id of the new resource."), way: "inout" },
+      { ...output("Id", "The id of the new resource."), direction: "inout" },
     ],
     asks: async (given, _none, read) => {
       const type = textOf(given, "ResourceType")!;

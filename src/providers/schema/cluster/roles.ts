@@ -53,7 +53,7 @@ const methods: readonly CimMethod<GroupView>[] = [
     parameters: [
       {
         ...optional("NodeName", "The target node; default: the best other one. Returns the chosen node."),
-        way: "inout",
+        direction: "inout",
       },
       timeOut,
     ],
@@ -76,7 +76,7 @@ const methods: readonly CimMethod<GroupView>[] = [
     parameters: [
       needed("GroupName", "Its name."),
       optional("GroupType", "What it is for.", { type: "uint32", words: GroupType }),
-      { ...output("Id", "The id of the new role."), way: "inout" },
+      { ...output("Id", "The id of the new role."), direction: "inout" },
     ],
     asks: (given) => {
       const name = nameOfNew(given);

@@ -41,9 +41,9 @@ export function endpointOf(address: string, port: string): string {
   return address.includes(":") ? `ipv6:[${address}]:${port}` : `ipv4:${address}:${port}`;
 }
 
-export async function drbdsetup(...words: string[]): Promise<string> {
-  const { code, output, errors } = await runTool("drbdsetup", words, LIMIT_MS);
-  if (code !== 0) throw new Error(`drbdsetup ${words[0]} failed: ${errors}`);
+export async function drbdsetup(...args: string[]): Promise<string> {
+  const { code, output, errors } = await runTool("drbdsetup", args, LIMIT_MS);
+  if (code !== 0) throw new Error(`drbdsetup ${args[0]} failed: ${errors}`);
   return output;
 }
 
@@ -80,9 +80,9 @@ export async function ownResources(): Promise<DrbdNames[]> {
     .filter(({ resource }) => resource.startsWith(RESOURCE_PREFIX));
 }
 
-function drbdmeta({ minor }: DrbdNames, backing: string, ...words: string[]): ReturnType<typeof runTool> {
-  const force = words[0] === "create-md" ? ["--force"] : [];
-  return runTool("drbdmeta", [...force, minor, "v08", backing, "internal", ...words], METADATA_LIMIT_MS);
+function drbdmeta({ minor }: DrbdNames, backing: string, ...args: string[]): ReturnType<typeof runTool> {
+  const force = args[0] === "create-md" ? ["--force"] : [];
+  return runTool("drbdmeta", [...force, minor, "v08", backing, "internal", ...args], METADATA_LIMIT_MS);
 }
 
 /**
@@ -117,9 +117,9 @@ export async function initialize(
   const content = fresh.force || found.startsWith(mark) ? null : await contentOf(backing);
   if (content !== null && content.kind !== "empty") throw new Error(`${backing} holds ${describeContent(content)}`);
   await runTool("wipefs", ["--all", "--quiet", backing], LIMIT_MS);
-  for (const words of [["create-md"], ["write-dev-uuid", wanted]]) {
-    const { code, errors } = await drbdmeta(names, backing, ...words);
-    if (code !== 0) throw new Error(`drbdmeta ${words[0]} failed: ${errors}`);
+  for (const args of [["create-md"], ["write-dev-uuid", wanted]]) {
+    const { code, errors } = await drbdmeta(names, backing, ...args);
+    if (code !== 0) throw new Error(`drbdmeta ${args[0]} failed: ${errors}`);
   }
   return true;
 }

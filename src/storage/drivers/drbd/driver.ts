@@ -6,7 +6,7 @@ import { runTool } from "../../../platform/run.ts";
 import { fenced } from "../../contract.ts";
 import type { Claimant, DiskDriver, Work } from "../../contract.ts";
 import { configured, demote, disconnect, drbdsetup, failHeldWrites, HUNG_MS, whyNoDrbd } from "./device.ts";
-import { answer, isHandlerInstalled, questionsOf, setStart, startOf } from "./handler.ts";
+import { answer, isHandlerInstalled, requestPathsOf, setStart, startOf } from "./handler.ts";
 import { namesOf, statusOf } from "./status.ts";
 import type { DeviceStatus, DrbdNames } from "./status.ts";
 
@@ -73,7 +73,7 @@ export const drbdDriver: DiskDriver = {
     if (startOf(names) !== claimant.generation) return;
     setStart(names, null);
     // A promotion that was given up may still wait for its verdict.
-    for (const question of questionsOf(names)) answer(question, "refused");
+    for (const request of requestPathsOf(names)) answer(request, "refused");
     if (statusOf(names) === null) return;
     // udev opens a device for a moment after it was written, and DRBD refuses to demote an open device.
     for (const limit = new PollLimit(PATIENCE_MS); ; await sleepMs(RETRY_MS)) {

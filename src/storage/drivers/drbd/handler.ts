@@ -57,20 +57,20 @@ export function forgetDevice({ minor }: DrbdNames): void {
 }
 
 /** The pipes of the handlers that wait for a verdict. */
-export function questionsOf({ resource }: DrbdNames): string[] {
+export function requestPathsOf({ resource }: DrbdNames): string[] {
   const names = existsSync(RUN) ? readdirSync(RUN) : [];
   return names.filter((name) => name.startsWith(`${resource}.`) && name.endsWith(".ask")).map((one) => join(RUN, one));
 }
 
-export function answer(question: string, verdict: keyof typeof EXIT): void {
+export function answer(request: string, verdict: keyof typeof EXIT): void {
   try {
-    const pipe = openSync(question, constants.O_WRONLY | constants.O_NONBLOCK);
+    const pipe = openSync(request, constants.O_WRONLY | constants.O_NONBLOCK);
     writeSync(pipe, `${EXIT[verdict]}\n`);
     closeSync(pipe);
   } catch {
     // The handler was killed, or has its verdict already.
   }
-  rmSync(question, { force: true });
+  rmSync(request, { force: true });
 }
 
 /** The generation of the start that has the disk on this node; null = none has. Then the handler refuses at once. */

@@ -23,10 +23,10 @@ const LIMIT_MS = 60_000;
 
 /** @param name such as "nvme0n1" */
 export async function readReport(name: string): Promise<Registrations> {
-  const report = (...words: string[]): Promise<Buffer> =>
+  const report = (...args: string[]): Promise<Buffer> =>
     runForBytes(
       NVME_CLI,
-      ["resv-report", `/dev/${name}`, "--raw-binary", ...words],
+      ["resv-report", `/dev/${name}`, "--raw-binary", ...args],
       `/dev/${name} gives no reservation report`,
     );
   // A controller refuses the form that does not fit its host identifier.
@@ -41,9 +41,9 @@ export async function readReport(name: string): Promise<Registrations> {
  */
 export function nvmeCommands(read = readReport, program = programPath("reservationIoctl")): ReservationCommands {
   const send = async (name: string, request: number, keys: readonly Key[], word: number): Promise<boolean> => {
-    const words = [program, `/dev/${name}`, String(request), structureOf(keys, word)];
+    const args = [program, `/dev/${name}`, String(request), structureOf(keys, word)];
     for (let attempt = 1; ; attempt++) {
-      const { code, output, errors } = await runTool(process.execPath, words, LIMIT_MS);
+      const { code, output, errors } = await runTool(process.execPath, args, LIMIT_MS);
       const result = code === 0 ? Number.parseInt(output, 10) : Number.NaN;
       if (result === 0) return true;
       if (result > 0 && CONFLICTS.includes(result & STATUS_MASK)) return false;

@@ -76,18 +76,18 @@ export async function mapFor(image: RbdImage, { cluster, generation }: Start): P
  * @throws Error if it is still there when its requests must have timed out
  */
 export async function unmap({ timeoutSeconds }: RbdImage, device: string): Promise<void> {
-  const words = ["-c", 'echo "$1 force" > /sys/bus/rbd/remove_single_major || echo "$1 force" > /sys/bus/rbd/remove'];
+  const args = ["-c", 'echo "$1 force" > /sys/bus/rbd/remove_single_major || echo "$1 force" > /sys/bus/rbd/remove'];
   const name = device.replace("/dev/", "");
   const client = attributeOf(name, "device/client_addr");
-  await runTool("sh", [...words, "sh", name.replace("rbd", "")], 1_000 * timeoutSeconds + UNMAP_LIMIT_MS);
+  await runTool("sh", [...args, "sh", name.replace("rbd", "")], 1_000 * timeoutSeconds + UNMAP_LIMIT_MS);
   if (client !== "" && attributeOf(name, "device/client_addr") === client)
     throw new Error(`${device} cannot be unmapped. See: dmesg`);
 }
 
 /** Reads the first block past the cache. The kernel fails the requests of a client on the blocklist at once. */
 export async function probe({ timeoutSeconds }: RbdImage, device: string): Promise<"answers" | "fails" | "waits"> {
-  const words = [`if=${device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none"];
-  const { code } = await runTool("dd", words, (1_000 * timeoutSeconds) / 3);
+  const args = [`if=${device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct", "status=none"];
+  const { code } = await runTool("dd", args, (1_000 * timeoutSeconds) / 3);
   if (code === null) return "waits";
   return code === 0 ? "answers" : "fails";
 }

@@ -41,23 +41,23 @@ export function startOf({ clusterId, generation, nodeName }: Starter): Omit<Owne
   return { cluster: digest(clusterId), generation, machine: digest(`${nodeName} ${machineId}`) };
 }
 
-function keyOf({ cluster, generation, machine, client }: Owner): string {
-  return `${cluster} ${generation} ${machine} ${client}`;
+function keyOf({ cluster, generation, machine: hostDigest, client }: Owner): string {
+  return `${cluster} ${generation} ${hostDigest} ${client}`;
 }
 
-function wordsFor({ pool, name }: RbdImage, command: string, ...rest: readonly string[]): string[] {
+function argsFor({ pool, name }: RbdImage, command: string, ...rest: readonly string[]): string[] {
   return ["--pool", pool, command, `muster.${name}`, ...rest];
 }
 
 /** Oldest first. */
 export async function readOwners(image: RbdImage): Promise<Owner[]> {
-  const result = await attempt(image, "rados", wordsFor(image, "listomapkeys"));
+  const result = await attempt(image, "rados", argsFor(image, "listomapkeys"));
   if (result.code !== 0 && !/omap key set .*No such file/.test(result.errors)) throw failure(image, "rados", result);
   return [...result.output.matchAll(/^(\w+) (\d+) (\w+) (\S+)$/gm)]
-    .map(([, cluster, generation, machine, client]) => ({
+    .map(([, cluster, generation, hostDigest, client]) => ({
       cluster: cluster!,
       generation: Number(generation),
-      machine: machine!,
+      machine: hostDigest!,
       client: client!,
     }))
     .sort((one, other) => one.generation - other.generation);
@@ -65,12 +65,12 @@ export async function readOwners(image: RbdImage): Promise<Owner[]> {
 
 /** May be repeated. */
 export async function addOwner(image: RbdImage, owner: Owner): Promise<void> {
-  await run(image, "rados", wordsFor(image, "setomapval", keyOf(owner), "-"));
+  await run(image, "rados", argsFor(image, "setomapval", keyOf(owner), "-"));
 }
 
 /** Only for an owner that is fenced or gone. */
 export async function removeOwner(image: RbdImage, owner: Owner): Promise<void> {
-  await run(image, "rados", wordsFor(image, "rmomapkey", keyOf(owner)));
+  await run(image, "rados", argsFor(image, "rmomapkey", keyOf(owner)));
 }
 
 /** Whether the start must not fence this owner without an administrator's consent. */
@@ -81,13 +81,13 @@ export function isAhead(owner: Owner, start: Omit<Owner, "client">): boolean {
 /** Keeps the blocklist short. Only the machine that had a client can prove that it is gone. */
 export async function liftOwnFences(
   image: RbdImage,
-  machine: string,
+  hostDigest: string,
   owners: readonly Owner[],
   blocklist: Blocklist,
 ): Promise<void> {
   const living = localClients();
   const isOld = (client: string): boolean => blocklist.get(client)! - FENCE_MS < Date.now() - LIFT_AFTER_MS;
-  const gone = owners.filter((one) => one.machine === machine && !living.includes(one.client) && isOld(one.client));
+  const gone = owners.filter((one) => one.machine === hostDigest && !living.includes(one.client) && isOld(one.client));
   if (gone.length === 0) return;
   const left = await lift(
     image,
@@ -98,5 +98,5 @@ export async function liftOwnFences(
 
 /** For a message: the command that makes Muster forget an owner. */
 export function removalCommand(image: RbdImage, owner: Owner): string {
-  return commandFor(image, "rados", ...wordsFor(image, "rmomapkey", keyOf(owner)));
+  return commandFor(image, "rados", ...argsFor(image, "rmomapkey", keyOf(owner)));
 }

@@ -10,7 +10,7 @@ import type { Owner, Starter } from "./owners.ts";
 
 /** The watch of a client that was killed lasts 30 s. */
 const WATCH_MS = 35_000;
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 /** The interface between a claim and its start. */
 export interface ClaimWork {
@@ -87,9 +87,9 @@ export class ProgramClaim {
     if (clients.length === 0) throw new Error(`Ceph does not list this node as a client of ${image.path}`);
     this.#own = clients.map((client) => ({ ...this.#start, client }));
     await Promise.all(this.#own.map((owner) => addOwner(image, owner)));
-    const { generation, machine } = this.#start;
+    const { generation, machine: hostDigest } = this.#start;
     const rival = (await this.#readOwners()).find(
-      (one) => !this.#earlier.includes(one.client) && (one.generation !== generation || one.machine !== machine),
+      (one) => !this.#earlier.includes(one.client) && (one.generation !== generation || one.machine !== hostDigest),
     );
     if (rival !== undefined)
       throw new Error(`another start has taken ${image.path} meanwhile, with the client ${rival.client}`);
@@ -116,7 +116,7 @@ export class ProgramClaim {
   /** A client that no start has recorded may be a guest that still runs outside the cluster. */
   async #awaitStrangers(): Promise<void> {
     const image = this.#image;
-    for (const deadline = monotonicMs() + WATCH_MS; ; await sleepMs(LOOK_MS, this.#work.signal)) {
+    for (const deadline = monotonicMs() + WATCH_MS; ; await sleepMs(POLL_MS, this.#work.signal)) {
       this.#work.signal.throwIfAborted();
       const [stranger] = await watchersOf(image);
       if (stranger === undefined) return;

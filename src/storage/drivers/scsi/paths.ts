@@ -72,8 +72,8 @@ function mapOf({ name }: BlockDevice): string {
   return attributeOf(name, "dm/name");
 }
 
-async function dmsetup(device: BlockDevice, verb: string, ...words: string[]): Promise<string> {
-  const result = await runTool("dmsetup", ["--noudevsync", verb, mapOf(device), ...words], LIMIT_MS);
+async function dmsetup(device: BlockDevice, verb: string, ...args: string[]): Promise<string> {
+  const result = await runTool("dmsetup", ["--noudevsync", verb, mapOf(device), ...args], LIMIT_MS);
   if (result.code !== 0) throw new Error(`dmsetup ${verb} failed for ${device.path} (${result.errors})`);
   return result.output;
 }

@@ -20,10 +20,10 @@ const EXIT = { illegalRequest: 5, unitAttention: 6, conflict: 24 };
 /** A disk reports each pending unit attention once, instead of executing a command. */
 const ATTEMPTS = 8;
 
-async function send(path: string, words: readonly string[], limitMs = LIMIT_MS): Promise<ToolResult> {
+async function send(path: string, args: readonly string[], limitMs = LIMIT_MS): Promise<ToolResult> {
   for (let attempt = 1; ; attempt++) {
     // Closing a device that was opened for writing would make udev probe it.
-    const result = await runTool(SG_PERSIST, ["--no-inquiry", "--readonly", ...words, `/dev/${path}`], limitMs);
+    const result = await runTool(SG_PERSIST, ["--no-inquiry", "--readonly", ...args, `/dev/${path}`], limitMs);
     // After a transport error it exits with 0 and prints an empty answer (findings/sg-persist-transport-error.sh).
     if (result.code === 0 && result.errors !== "") return { ...result, code: null };
     if (result.code !== EXIT.unitAttention || attempt === ATTEMPTS) return result;
@@ -50,7 +50,7 @@ function typeWord(type: number): string {
   return `--prout-type=${type}`;
 }
 
-function keyWords(own: Key, other: Key): string[] {
+function keyArgs(own: Key, other: Key): string[] {
   return [`--param-rk=${printKey(own)}`, `--param-sark=${printKey(other)}`];
 }
 
@@ -75,19 +75,19 @@ export async function hasReservations(path: string): Promise<boolean> {
 }
 
 /** Every registration asks to persist through a power loss: one that does not switches that off for the whole disk. */
-async function sendRegistration(path: string, words: readonly string[]): Promise<boolean> {
-  const result = await send(path, ["--out", "--param-aptpl", ...words]);
-  return isAccepted(path, result.code === EXIT.illegalRequest ? await send(path, ["--out", ...words]) : result);
+async function sendRegistration(path: string, args: readonly string[]): Promise<boolean> {
+  const result = await send(path, ["--out", "--param-aptpl", ...args]);
+  return isAccepted(path, result.code === EXIT.illegalRequest ? await send(path, ["--out", ...args]) : result);
 }
 
 /** Registers the path, whatever key it had. */
 export function register(path: string, key: Key): Promise<boolean> {
-  return sendRegistration(path, ["--register-ignore", ...keyWords(0n, key)]);
+  return sendRegistration(path, ["--register-ignore", ...keyArgs(0n, key)]);
 }
 
 /** Changes the key of the path, only if it is `from`. The key 0 means "not registered". */
 export function changeKey(path: string, from: Key, to: Key): Promise<boolean> {
-  return sendRegistration(path, ["--register", ...keyWords(from, to)]);
+  return sendRegistration(path, ["--register", ...keyArgs(from, to)]);
 }
 
 export async function reserve(path: string, own: Key, type = REGISTRANTS_ONLY): Promise<boolean> {
@@ -96,10 +96,7 @@ export async function reserve(path: string, own: Key, type = REGISTRANTS_ONLY): 
 
 /** Removes a key from all other paths, and takes its reservation. Writes that are under way may still land. */
 export async function preempt(path: string, own: Key, other: Key): Promise<boolean> {
-  return isAccepted(
-    path,
-    await send(path, ["--out", "--preempt", typeWord(REGISTRANTS_ONLY), ...keyWords(own, other)]),
-  );
+  return isAccepted(path, await send(path, ["--out", "--preempt", typeWord(REGISTRANTS_ONLY), ...keyArgs(own, other)]));
 }
 
 /** The same, and returns only when no write of that key is under way. */
@@ -109,7 +106,7 @@ export async function preemptAndAbort(
   other: Key,
   type = REGISTRANTS_ONLY,
 ): Promise<boolean | "unsupported"> {
-  const words = ["--out", "--preempt-abort", typeWord(type), ...keyWords(own, other)];
-  const result = await send(path, words, PREEMPT_LIMIT_MS);
+  const args = ["--out", "--preempt-abort", typeWord(type), ...keyArgs(own, other)];
+  const result = await send(path, args, PREEMPT_LIMIT_MS);
   return result.code === EXIT.illegalRequest ? "unsupported" : isAccepted(path, result);
 }

@@ -30,7 +30,7 @@ const RUN = "/run/muster-cephfs";
 const ASK_LIMIT_MS = 10_000;
 /** After the unmount, the process closes its session. */
 const GOODBYE_MS = 2_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** As a clause; null = nothing is missing. */
 export function whyNoFuse(): string | null {
@@ -86,7 +86,7 @@ export async function killFuse(clusterId: string, name: string): Promise<void> {
   for (let ids = await processesWith(socket); ids.length > 0; ids = await processesWith(socket)) {
     if (monotonicMs() > killAtMs + ASK_LIMIT_MS) throw new Error(`ceph-fuse (process ${ids[0]}) does not exit`);
     if (monotonicMs() >= killAtMs) ids.forEach(kill);
-    await sleepMs(LOOK_MS);
+    await sleepMs(POLL_MS);
   }
   rmSync(socket, { force: true });
 }

@@ -83,9 +83,9 @@ function greets(address: string): Promise<boolean> {
 }
 
 async function untilKnows(ceph: CephFileSystem, rank: number, epoch: number): Promise<void> {
-  const words = ["--format", "json", "tell", `mds.${ceph.fileSystem}:${rank}`, "status"];
+  const args = ["--format", "json", "tell", `mds.${ceph.fileSystem}:${rank}`, "status"];
   for (const limit = new PollLimit(CONFIRM_LIMIT_MS); !limit.isOver; await sleepMs(ASK_AGAIN_MS)) {
-    const result = await attempt(ceph, "ceph", words, ASK_LIMIT_MS);
+    const result = await attempt(ceph, "ceph", args, ASK_LIMIT_MS);
     if (Number(/"osdmap_epoch": *(\d+)/.exec(result.output)?.[1]) >= epoch) return;
     if (/EACCES|EPERM/.test(result.errors)) throw failure(ceph, "ceph", result);
   }

@@ -81,9 +81,9 @@ export const nfsEngine: VolumeEngine = {
 
   async mount(site, client, path) {
     const { id, device, clientNamespace } = namesAt(site);
-    const words = [device, clientNamespace, macOf(nodeOfClient(client)), addressOf(client), `muster-${id}-${client}`];
-    words.push(path, `${withSafeOptions(site.volume.mountOptions)},${MOUNT_OPTIONS}`);
-    await runScript("it cannot be mounted", MOUNT_SCRIPT, words, LIMIT_MS).catch(({ message }: Error) => {
+    const args = [device, clientNamespace, macOf(nodeOfClient(client)), addressOf(client), `muster-${id}-${client}`];
+    args.push(path, `${withSafeOptions(site.volume.mountOptions)},${MOUNT_OPTIONS}`);
+    await runScript("it cannot be mounted", MOUNT_SCRIPT, args, LIMIT_MS).catch(({ message }: Error) => {
       const advice = message.includes("unknown filesystem")
         ? "Try: modprobe nfsv4"
         : `Check that UDP port ${VOLUME_PORT} is open between the nodes`;
@@ -92,8 +92,8 @@ export const nfsEngine: VolumeEngine = {
   },
 
   async wake(site) {
-    const words = [namesAt(site).clientNamespace, WAKE_SCRIPT];
-    await runScript("its client cannot be woken", 'exec ip netns exec $1 sh -c "$2"', words, LIMIT_MS);
+    const args = [namesAt(site).clientNamespace, WAKE_SCRIPT];
+    await runScript("its client cannot be woken", 'exec ip netns exec $1 sh -c "$2"', args, LIMIT_MS);
   },
 
   admit: (site, clients) => admitClients(namesAt(site), clients),

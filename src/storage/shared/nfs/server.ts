@@ -203,8 +203,8 @@ export async function admitClients(names: NfsNames, clients: readonly string[]):
     ...clients.map((one) => `neighbor replace ${addressOf(one)} lladdr ${macOf(nodeOfClient(one))} dev ${LINK}`),
     ...after.filter((one) => !before.includes(one)).map((one) => `rule add ${rule(one)}`),
   ];
-  const words = [serverNamespace, directory, device, changes.join("\n"), after.join(" ")];
-  await runScript(what, ADMIT_SCRIPT, words, LIMIT_MS);
+  const args = [serverNamespace, directory, device, changes.join("\n"), after.join(" ")];
+  await runScript(what, ADMIT_SCRIPT, args, LIMIT_MS);
 }
 
 export async function endGrace({ directory }: NfsNames): Promise<void> {

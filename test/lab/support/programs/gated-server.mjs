@@ -19,8 +19,8 @@ export default {
   ],
   open: () => ({ process: null }),
   async online(context, state) {
-    const [command, ...words] = String(context.values["CommandLine"]).split(" ");
-    const child = context.spawn(command, words);
+    const [command, ...args] = String(context.values["CommandLine"]).split(" ");
+    const child = context.spawn(command, args);
     state.process = child;
     void child.exited.then(() => context.signalFailure("the program ended"));
     await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));

@@ -9,14 +9,14 @@ const [file = ""] = process.argv.slice(2);
 const node = hostname();
 const generation = Number(process.env["MUSTER_GENERATION"]);
 // The same number in another host is another process.
-const life = `${node}/${process.pid}/${nowMs()}`;
+const copyId = `${node}/${process.pid}/${nowMs()}`;
 
 function nowMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000;
 }
 
 function beat(): void {
-  appendFileSync(file, `${JSON.stringify({ life, node, generation, atMs: nowMs() })}\n`);
+  appendFileSync(file, `${JSON.stringify({ copyId, node, generation, atMs: nowMs() })}\n`);
 }
 
 beat();

@@ -16,10 +16,10 @@ let members: TestProcess[] = [];
 
 before(async () => {
   if (skip !== false) return;
-  network = new TestNetwork({ machines: 2 });
-  for (const machine of network.machines) machine.startCorosync();
-  members = network.machines.map((machine) => startMember(machine));
-  for (const member of members) member.tell({ do: "quiet", quiet: true });
+  network = new TestNetwork({ hosts: 2 });
+  for (const host of network.hosts) host.startCorosync();
+  members = network.hosts.map((host) => startMember(host));
+  for (const member of members) member.send({ do: "quiet", quiet: true });
   await Promise.all(members.map((member) => member.membership([1, 2])));
 });
 after(async () => {
@@ -49,14 +49,14 @@ test(
   { skip },
   async (t) => {
     const [one, two] = members as [TestProcess, TestProcess];
-    for (const member of members) member.tell({ do: "quiet", quiet: true });
+    for (const member of members) member.send({ do: "quiet", quiet: true });
     const marks = [one.mark, two.mark];
     const directory = mkdtempSync(join(tmpdir(), "muster-backlog-"));
     t.after(() => rmSync(directory, { recursive: true }));
     const enough = join(directory, "enough");
-    two.tell({ do: "block", until: enough });
+    two.send({ do: "block", until: enough });
     await pause(200);
-    one.tell({ do: "stream", count: 9_000, bytes: 8_192, window: 100 });
+    one.send({ do: "stream", count: 9_000, bytes: 8_192, window: 100 });
     await one.event((event) => event.event === "members" && event.members?.length === 1, marks[0]);
     writeFileSync(enough, "");
     await two.event((event) => event.event === "unblocked", marks[1]);
@@ -64,8 +64,8 @@ test(
     t.diagnostic(`70 MB for a process that stood still: it has ${(Number(counted["rss"]) / MEBIBYTE).toFixed(0)} MiB`);
     await Promise.all(members.map((member, position) => member.membership([1, 2], marks[position])));
     await two.event((event) => event.event === "notice" && /\d+ bytes/.test(String(event["text"])), marks[1]);
-    two.tell({ do: "quiet", quiet: false });
-    one.tell({ do: "multicast", text: "after all" });
+    two.send({ do: "quiet", quiet: false });
+    one.send({ do: "multicast", text: "after all" });
     await two.event((event) => event.event === "message" && event["text"] === "after all", marks[1]);
   },
 );

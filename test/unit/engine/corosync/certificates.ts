@@ -73,8 +73,8 @@ export class TestAuthority {
     return join(this.#directory, name);
   }
 
-  #openssl(...words: string[]): void {
-    execFileSync("openssl", words, { stdio: "ignore", timeout: PATIENCE_MS });
+  #openssl(...args: string[]): void {
+    execFileSync("openssl", args, { stdio: "ignore", timeout: PATIENCE_MS });
   }
 }
 

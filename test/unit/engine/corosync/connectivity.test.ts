@@ -10,15 +10,19 @@ import {
 } from "../../../../src/engine/corosync/connectivity.ts";
 import type { Row } from "../../../../src/engine/corosync/connectivity.ts";
 
-/** All nodes hear each other, except for these pairs; `oneWay`: the first hears the second, not the other way round. */
+/**
+ * All nodes hear each other, except for these pairs; `oneDirection`: the first hears the second, not the other way
+ * round.
+ */
 function rowsOf(
   count: number,
   cut: readonly (readonly [number, number])[],
-  oneWay: readonly (readonly [number, number])[] = [],
+  oneDirection: readonly (readonly [number, number])[] = [],
 ): Row[] {
   const nodes = Array.from({ length: count }, (_, position) => position + 1);
   const isCut = (a: number, b: number): boolean =>
-    cut.some(([x, y]) => (x === a && y === b) || (x === b && y === a)) || oneWay.some(([x, y]) => y === a && x === b);
+    cut.some(([x, y]) => (x === a && y === b) || (x === b && y === a)) ||
+    oneDirection.some(([x, y]) => y === a && x === b);
   return nodes.map((node) => ({ node, heard: nodes.filter((other) => other !== node && !isCut(node, other)) }));
 }
 

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { after, before, test } from "node:test";
 import type { LinkState } from "../../../../src/engine/corosync/engine.ts";
 import { TestNetwork, whyNot } from "./network.ts";
-import type { TestMachine } from "./network.ts";
+import type { TestHost } from "./network.ts";
 import { clock, pause, startMember, startSupervisor } from "./process.ts";
 import type { TestProcess } from "./process.ts";
 
@@ -11,17 +11,16 @@ import type { TestProcess } from "./process.ts";
 
 const skip = whyNot();
 let network: TestNetwork;
-let machines: TestMachine[] = [];
+let hosts: TestHost[] = [];
 let members: TestProcess[] = [];
 
 before(() => {
   if (skip !== false) return;
-  network = new TestNetwork({ links: 2, machines: 2 });
-  machines = network.machines;
-  const nodes = machines.map((one) => ({ id: one.node, name: one.name, addresses: one.addresses.toReversed() }));
-  for (const machine of machines)
-    startSupervisor(machine, { configuration: network.configuration(machine, undefined, { nodes }) });
-  members = machines.map((machine) => startMember(machine));
+  network = new TestNetwork({ links: 2, hosts: 2 });
+  hosts = network.hosts;
+  const nodes = hosts.map((one) => ({ id: one.node, name: one.name, addresses: one.addresses.toReversed() }));
+  for (const host of hosts) startSupervisor(host, { configuration: network.configuration(host, undefined, { nodes }) });
+  members = hosts.map((host) => startMember(host));
 });
 after(async () => {
   if (skip === false) await network.end();
@@ -38,7 +37,7 @@ async function untilConnected(connected: string): Promise<void> {
 }
 
 const OWN = "fd77:1::2/64";
-const LOSSES: readonly (readonly [name: string, breaks: string, mends: readonly string[]])[] = [
+const LOSSES: readonly (readonly [name: string, breaks: string, repairs: readonly string[]])[] = [
   ["the adapter is taken down", "link set eth1 down", ["link set eth1 up", `address add ${OWN} dev eth1 nodad`]],
   ["its address is deleted", `address delete ${OWN} dev eth1`, [`address add ${OWN} dev eth1 nodad`]],
   ["its route is deleted", "-6 route delete fd77:1::/64 dev eth1", ["-6 route add fd77:1::/64 dev eth1"]],
@@ -49,13 +48,13 @@ test("two nodes form", { skip }, async () => {
   await untilConnected("11");
 });
 
-async function loses(breaks: () => void, mends: () => void): Promise<void> {
+async function loses(breaks: () => void, repairs: () => void): Promise<void> {
   const marks = members.map((member) => member.mark);
   breaks();
   await untilConnected("01");
   // The token is lost sooner than the link is reported as down.
   await pause(1_000);
-  mends();
+  repairs();
   await untilConnected("11");
   for (const [place, member] of members.entries())
     assert.deepEqual(
@@ -66,16 +65,16 @@ async function loses(breaks: () => void, mends: () => void): Promise<void> {
 
 test("packets are lost in silence: no membership change", { skip }, () =>
   loses(
-    () => network.cut(machines[1]!, 1),
-    () => network.heal(machines[1]!, 1),
+    () => network.cut(hosts[1]!, 1),
+    () => network.heal(hosts[1]!, 1),
   ),
 );
 
-for (const [name, breaks, mends] of LOSSES)
+for (const [name, breaks, repairs] of LOSSES)
   test(`it is lost on this machine, because ${name}: no membership change`, { skip }, () => {
-    const ip = (words: string): void => void execFileSync("ip", ["-n", machines[1]!.namespace, ...words.split(" ")]);
+    const ip = (text: string): void => void execFileSync("ip", ["-n", hosts[1]!.namespace, ...text.split(" ")]);
     return loses(
       () => ip(breaks),
-      () => mends.forEach(ip),
+      () => repairs.forEach(ip),
     );
   });

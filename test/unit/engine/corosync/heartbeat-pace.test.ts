@@ -15,7 +15,7 @@ interface World {
 }
 
 /** @returns heartbeats a second of each node in the last five seconds, and the longest silence of node 1 at node 2 */
-function play({ loses = () => false, earlier }: World): { rates: number[]; silentMs: number } {
+function run({ loses = () => false, earlier }: World): { rates: number[]; silentMs: number } {
   const paces = new Map(NODES.map((node) => [node, new HeartbeatPace()]));
   const sent = NODES.map(() => 0);
   let silentMs = 0;
@@ -36,21 +36,21 @@ function play({ loses = () => false, earlier }: World): { rates: number[]; silen
 }
 
 test("while ticks arrive everywhere there is one heartbeat a second", () => {
-  assert.deepEqual(play({}), { rates: [1, 1, 1], silentMs: PERIOD_MS });
+  assert.deepEqual(run({}), { rates: [1, 1, 1], silentMs: PERIOD_MS });
 });
 
 test("when ticks stop, everywhere or in one direction, heartbeats are back before any node counts as silent", () => {
   for (const isCut of [() => true, (from: number, to: number) => from === 1 && to === 2]) {
-    const { rates, silentMs } = play({ loses: (what, from, to) => what === "datagram" && isCut(from, to) });
+    const { rates, silentMs } = run({ loses: (what, from, to) => what === "datagram" && isCut(from, to) });
     assert.deepEqual(rates, [4, 4, 4]);
     assert.ok(silentMs < 4 * PERIOD_MS, `${silentMs} ms`);
   }
 });
 
 test("a node that reaches both sides of a cut relays their heartbeats at the full rate", () => {
-  assert.deepEqual(play({ loses: (_, from, to) => from !== 3 && to !== 3 }).rates, [4, 4, 4]);
+  assert.deepEqual(run({ loses: (_, from, to) => from !== 3 && to !== 3 }).rates, [4, 4, 4]);
 });
 
 test("a node of an earlier release gets every heartbeat", () => {
-  assert.deepEqual(play({ earlier: 3 }).rates, [4, 4, 4]);
+  assert.deepEqual(run({ earlier: 3 }).rates, [4, 4, 4]);
 });

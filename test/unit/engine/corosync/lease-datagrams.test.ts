@@ -42,7 +42,7 @@ afterEach(() => {
   peer.close();
 });
 
-async function say(cluster: string, text: string): Promise<void> {
+async function send(cluster: string, text: string): Promise<void> {
   const cipher = new DatagramCipher(cluster, TWO, KEY);
   const until = performance.now() + LIMIT_MS;
   // The port may not be bound yet.
@@ -55,7 +55,7 @@ async function say(cluster: string, text: string): Promise<void> {
 
 test("the group carries ticks as well until every member has sent one past it", async () => {
   assert.equal(datagrams.send(TICK, CALM), false, "nothing of it has come");
-  await say("lease c", "here");
+  await send("lease c", "here");
   assert.equal(heard[0], "here");
   assert.equal(datagrams.send(TICK, CALM), true);
   assert.equal(datagrams.send(TICK, { ...CALM, isUnanswered: true }), false, "the last ones got no answer");
@@ -64,7 +64,7 @@ test("the group carries ticks as well until every member has sent one past it", 
 });
 
 test("a member that is new in the view has to be heard first", async () => {
-  await say("lease c", "here");
+  await send("lease c", "here");
   datagrams.follow([ONE, TWO, { node: 3, incarnation: 3_000 }]);
   assert.equal(datagrams.send(TICK, CALM), false);
   datagrams.follow([ONE, TWO]);
@@ -72,8 +72,8 @@ test("a member that is new in the view has to be heard first", async () => {
 });
 
 test("what the engine sends is no tick, although it has the same key", async () => {
-  await say("lease c", "here");
-  await say("c", "an update");
+  await send("lease c", "here");
+  await send("c", "an update");
   await sleep(50);
   assert.deepEqual([...new Set(heard)], ["here"]);
 });
@@ -81,6 +81,6 @@ test("what the engine sends is no tick, although it has the same key", async () 
 test("a member that has left the view is still heard, so that it can be answered", async () => {
   datagrams.follow([ONE]);
   datagrams.follow([ONE]);
-  await say("lease c", "still here");
+  await send("lease c", "still here");
   assert.equal(heard[0], "still here");
 });

@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import { after, before, test } from "node:test";
 import type { LinkState } from "../../../../src/engine/corosync/engine.ts";
 import { TestNetwork, whyNot } from "./network.ts";
-import type { TestMachine } from "./network.ts";
+import type { TestHost } from "./network.ts";
 import { clock, pause, startMember, startSupervisor } from "./process.ts";
 import type { TestProcess } from "./process.ts";
 
@@ -12,21 +12,21 @@ import type { TestProcess } from "./process.ts";
 
 const skip = whyNot();
 let network: TestNetwork;
-let machines: TestMachine[] = [];
+let hosts: TestHost[] = [];
 let members: TestProcess[] = [];
 let supervisors: TestProcess[] = [];
 
-type Links = Readonly<Record<number, (machine: TestMachine) => string>>;
+type Links = Readonly<Record<number, (host: TestHost) => string>>;
 
-const first = (machine: TestMachine): string => machine.addresses[0]!;
-const second = (machine: TestMachine): string => machine.addresses[1]!;
+const first = (host: TestHost): string => host.addresses[0]!;
+const second = (host: TestHost): string => host.addresses[1]!;
 /** The second machine has another address in the same subnet. */
-const renumbered = (machine: TestMachine): string => (machine.node === 2 ? "10.77.0.22" : first(machine));
+const renumbered = (host: TestHost): string => (host.node === 2 ? "10.77.0.22" : first(host));
 
-function configurationWith(machine: TestMachine, links: Links): string {
-  return network.configuration(machine, undefined, {
-    machine: { id: machine.node, hostName: hostname() },
-    nodes: machines.map((one) => ({
+function configurationWith(host: TestHost, links: Links): string {
+  return network.configuration(host, undefined, {
+    machine: { id: host.node, hostName: hostname() },
+    nodes: hosts.map((one) => ({
       id: one.node,
       name: one.name,
       addresses: Object.values(links).map((addressOf) => addressOf(one)),
@@ -37,12 +37,10 @@ function configurationWith(machine: TestMachine, links: Links): string {
 
 before(() => {
   if (skip !== false) return;
-  network = new TestNetwork({ links: 2, machines: 3 });
-  machines = network.machines;
-  supervisors = machines.map((machine) =>
-    startSupervisor(machine, { configuration: configurationWith(machine, { 0: first }) }),
-  );
-  members = machines.map((machine) => startMember(machine));
+  network = new TestNetwork({ links: 2, hosts: 3 });
+  hosts = network.hosts;
+  supervisors = hosts.map((host) => startSupervisor(host, { configuration: configurationWith(host, { 0: first }) }));
+  members = hosts.map((host) => startMember(host));
 });
 after(async () => {
   if (skip === false) await network.end();
@@ -53,7 +51,7 @@ async function change(links: Links): Promise<void> {
   const marks = members.map((member) => member.mark);
   for (const [place, supervisor] of supervisors.entries()) {
     const mark = supervisor.mark;
-    supervisor.tell({ do: "apply", configuration: configurationWith(machines[place]!, links) });
+    supervisor.send({ do: "apply", configuration: configurationWith(hosts[place]!, links) });
     const answer = await supervisor.event(({ event }) => event === "applied" || event === "notApplied", mark);
     assert.equal(answer.event, "applied", String(answer["message"]));
   }
@@ -85,9 +83,9 @@ test("a second link comes, and takes over when the first is cut", { skip }, asyn
   await Promise.all(members.map((member) => member.membership([1, 2, 3])));
   await change({ 0: first, 1: second });
   const marks = members.map((member) => member.mark);
-  network.cut(machines[1]!, 0);
+  network.cut(hosts[1]!, 0);
   await pause(3_000);
-  network.heal(machines[1]!, 0);
+  network.heal(hosts[1]!, 0);
   for (const [place, member] of members.entries())
     assert.deepEqual(
       member.events.slice(marks[place]).filter((event) => event.event === "members"),
@@ -100,7 +98,7 @@ test("the first link goes", { skip }, () => change({ 1: second }));
 test("the only link is replaced: the new one comes before the old one goes", { skip }, async () => {
   await change({ 1: second, 2: first });
   await change({ 2: first });
-  execFileSync("ip", ["-n", machines[1]!.namespace, "address", "add", "10.77.0.22/24", "dev", "eth0"]);
+  execFileSync("ip", ["-n", hosts[1]!.namespace, "address", "add", "10.77.0.22/24", "dev", "eth0"]);
   await change({ 2: first, 3: renumbered });
   await change({ 3: renumbered });
 });

@@ -6,7 +6,7 @@ import { after, before, test } from "node:test";
 import type { LinkState } from "../../../../src/engine/corosync/engine.ts";
 import { TestAuthority } from "./certificates.ts";
 import { TestNetwork, whyNot } from "./network.ts";
-import type { TestMachine } from "./network.ts";
+import type { TestHost } from "./network.ts";
 import { clock, pause, startMember, startSupervisor } from "./process.ts";
 import type { TestProcess } from "./process.ts";
 
@@ -15,7 +15,7 @@ import type { TestProcess } from "./process.ts";
 const skip = whyNot();
 const PORT = 5_420;
 let network: TestNetwork;
-let machines: TestMachine[] = [];
+let hosts: TestHost[] = [];
 let members: TestProcess[] = [];
 let supervisors: TestProcess[] = [];
 let authority: TestAuthority;
@@ -23,9 +23,9 @@ let authority: TestAuthority;
 before(() => {
   if (skip !== false) return;
   authority = new TestAuthority();
-  network = new TestNetwork({ links: 2, machines: 2 });
-  machines = network.machines;
-  supervisors = machines.map((machine) => startSupervisor(machine));
+  network = new TestNetwork({ links: 2, hosts: 2 });
+  hosts = network.hosts;
+  supervisors = hosts.map((host) => startSupervisor(host));
 });
 after(async () => {
   if (skip !== false) return;
@@ -52,11 +52,11 @@ async function untilLinks(
 
 test("two nodes form over two links, whose states are reported", { skip }, async () => {
   const peers = Object.fromEntries(
-    machines.map((machine) => [machine.node, { name: machine.name, addresses: [...machine.addresses] }]),
+    hosts.map((host) => [host.node, { name: host.name, addresses: [...host.addresses] }]),
   );
-  members = machines.map((machine) =>
-    startMember(machine, {
-      transfer: { ...authority.issue(machine.name), port: PORT, listenAddresses: machine.addresses, peers },
+  members = hosts.map((host) =>
+    startMember(host, {
+      transfer: { ...authority.issue(host.name), port: PORT, listenAddresses: host.addresses, peers },
     }),
   );
   await Promise.all(members.map((member) => member.membership([1, 2])));
@@ -68,14 +68,14 @@ test("two nodes form over two links, whose states are reported", { skip }, async
       [2, 1],
     ],
   );
-  assert.match(readFileSync(join(machines[0]!.directory, "corosync.conf"), "utf8"), /link_mode: active/);
+  assert.match(readFileSync(join(hosts[0]!.directory, "corosync.conf"), "utf8"), /link_mode: active/);
 });
 
 test("one link is cut: no membership change, its state is reported; fetch takes the other one", { skip }, async (t) => {
   const marks = members.map((member) => member.mark);
   const cutAt = clock();
-  network.cut(machines[1]!, 0);
-  members[1]!.tell({ do: "multicast", text: "over the other link" });
+  network.cut(hosts[1]!, 0);
+  members[1]!.send({ do: "multicast", text: "over the other link" });
   await members[0]!.event((event) => event.event === "message" && event["text"] === "over the other link", marks[0]);
   const found = await untilLinks(members[0]!, (all) => all.some((link) => !link.isConnected));
   t.diagnostic(`link told as down after ${(clock() - cutAt).toFixed(0)} ms`);
@@ -89,7 +89,7 @@ test("one link is cut: no membership change, its state is reported; fetch takes 
   assert.match(String(fetched["tail"]), /to node 1: hello$/);
   t.diagnostic(`fetch past the dead first address: ${Number(fetched["tookMs"]).toFixed(0)} ms`);
 
-  network.heal(machines[1]!, 0);
+  network.heal(hosts[1]!, 0);
   await untilLinks(members[0]!, (all) => all.every((link) => link.isConnected));
   for (const [position, member] of members.entries())
     assert.equal(
@@ -103,7 +103,7 @@ test("one link is cut: no membership change, its state is reported; fetch takes 
 });
 
 /** What a machine may do to its own first link: the kernel refuses what is sent there, instead of losing it. */
-const REFUSALS: readonly (readonly [name: string, breaks: readonly string[], mends: readonly string[]])[] = [
+const REFUSALS: readonly (readonly [name: string, breaks: readonly string[], repairs: readonly string[]])[] = [
   ["the adapter is taken down", ["link", "set", "eth0", "down"], ["link", "set", "eth0", "up"]],
   [
     "its address is deleted",
@@ -117,16 +117,16 @@ const REFUSALS: readonly (readonly [name: string, breaks: readonly string[], men
   ],
 ];
 
-for (const [name, breaks, mends] of REFUSALS) {
+for (const [name, breaks, repairs] of REFUSALS) {
   test(`the first link is lost on this machine, because ${name}: no membership change`, { skip }, async () => {
     const marks = members.map((member) => member.mark);
-    const onSecond = (...words: readonly string[]): void =>
-      void execFileSync("ip", ["-n", machines[1]!.namespace, ...words]);
+    const onSecond = (...args: readonly string[]): void =>
+      void execFileSync("ip", ["-n", hosts[1]!.namespace, ...args]);
     onSecond(...breaks);
     await untilLinks(members[1]!, (all) => all.some((link) => !link.isConnected));
     // The token is lost sooner than the link is reported as down.
     await pause(1_000);
-    onSecond(...mends);
+    onSecond(...repairs);
     await untilLinks(members[1]!, (all) => all.every((link) => link.isConnected));
     for (const [position, member] of members.entries())
       assert.deepEqual(
@@ -140,11 +140,11 @@ test("a node with the certificate of another cluster can fetch nothing", { skip 
   const stranger = new TestAuthority();
   try {
     const peers = Object.fromEntries(
-      machines.map((machine) => [machine.node, { name: machine.name, addresses: [...machine.addresses] }]),
+      hosts.map((host) => [host.node, { name: host.name, addresses: [...host.addresses] }]),
     );
     await members[1]!.ask({ do: "stop" }, "stopped");
-    members[1] = startMember(machines[1]!, {
-      transfer: { ...stranger.issue("n2"), port: PORT, listenAddresses: machines[1]!.addresses, peers },
+    members[1] = startMember(hosts[1]!, {
+      transfer: { ...stranger.issue("n2"), port: PORT, listenAddresses: hosts[1]!.addresses, peers },
     });
     await Promise.all(members.map((member) => member.membership([1, 2])));
     for (const [asker, to] of [
@@ -167,23 +167,23 @@ test(
   "a link that is added while another program holds its port: corosync is started again when it is free",
   { skip },
   async () => {
-    const machine = machines[1]!;
+    const host = hosts[1]!;
     const supervisor = supervisors[1]!;
     // First to one link, on all nodes.
     for (const [position, one] of supervisors.entries()) {
-      const text = network.configuration(machines[position]!, 2, {
-        nodes: machines.map(({ node, name, addresses }) => ({ id: node, name, addresses: addresses.slice(0, 1) })),
+      const text = network.configuration(hosts[position]!, 2, {
+        nodes: hosts.map(({ node, name, addresses }) => ({ id: node, name, addresses: addresses.slice(0, 1) })),
       });
       assert.equal((await one.ask({ do: "apply", configuration: text }, "applied")).event, "applied");
     }
     await untilLinks(members[0]!, (all) => all.every((link) => link.link === 0));
-    const holder = machine.run(process.execPath, [
+    const holder = host.run(process.execPath, [
       "-e",
-      `require("node:dgram").createSocket("udp6").bind(5406, "${machine.addresses[1]}", () => console.log("held"))`,
+      `require("node:dgram").createSocket("udp6").bind(5406, "${host.addresses[1]}", () => console.log("held"))`,
     ]);
     await new Promise((resolve) => holder.stdout?.once("data", resolve));
     const mark = supervisor.mark;
-    supervisor.tell({ do: "apply", configuration: network.configuration(machine) });
+    supervisor.send({ do: "apply", configuration: network.configuration(host) });
     await supervisor.event((event) => event.event === "notice", mark);
     await supervisor.event(
       (event) => event.event === "state" && String(event["reason"]).includes("5406 of fd77:1::2"),
@@ -191,7 +191,7 @@ test(
     );
     holder.kill("SIGKILL");
     await supervisor.event((event) => event.event === "state" && event["state"] === "running", mark);
-    await supervisors[0]!.ask({ do: "apply", configuration: network.configuration(machines[0]!) }, "applied");
+    await supervisors[0]!.ask({ do: "apply", configuration: network.configuration(hosts[0]!) }, "applied");
     await Promise.all(members.map((member) => member.membership([1, 2])));
     await untilLinks(members[0]!, (all) => all.length === 2 && all.every((link) => link.isConnected));
   },

@@ -15,8 +15,8 @@ if (why !== false) {
 }
 const network = new TestNetwork();
 try {
-  for (const machine of network.machines) machine.startCorosync();
-  const members = network.machines.map((machine) => startMember(machine, { linkIntervalMs: 2_000 }));
+  for (const host of network.hosts) host.startCorosync();
+  const members = network.hosts.map((host) => startMember(host, { linkIntervalMs: 2_000 }));
   await Promise.all(members.map((member) => member.membership([1, 2, 3])));
   await pause(1_500);
   await idle(members);
@@ -31,7 +31,7 @@ try {
   await network.end();
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
@@ -42,20 +42,20 @@ async function idle(members: readonly TestProcess[]): Promise<void> {
   const before = await usage();
   await pause(seconds * 1_000);
   const after = await usage();
-  say(
+  print(
     "idle, the whole process: " +
       `${after.map((value, position) => `${((value - before[position]!) / 1e4 / seconds).toFixed(2)} %`).join(", ")} ` +
       "of a core",
   );
-  say(
+  print(
     "memory of the process (PSS): " +
       `${members.map((member) => `${(pss(member.child.pid!) / 1024).toFixed(1)} MiB`).join(", ")}, ` +
       `${threads(members[0]!.child.pid!)} threads`,
   );
-  const without = startMember(network.machines[0]!, { purpose: "bare" }, { MEASURE_WITHOUT_ENGINE: "1" });
+  const without = startMember(network.hosts[0]!, { purpose: "bare" }, { MEASURE_WITHOUT_ENGINE: "1" });
   await without.event((event) => event.event === "started");
   await pause(1_000);
-  say(
+  print(
     "memory of the same process with the engine loaded and not started (PSS): " +
       `${(pss(without.child.pid!) / 1024).toFixed(1)} MiB, ${threads(without.child.pid!)} threads`,
   );
@@ -63,17 +63,17 @@ async function idle(members: readonly TestProcess[]): Promise<void> {
 }
 
 async function latency(members: readonly TestProcess[]): Promise<void> {
-  for (const member of members) member.tell({ do: "quiet", quiet: true });
+  for (const member of members) member.send({ do: "quiet", quiet: true });
   const count = 2_000;
-  members[0]!.tell({ do: "expect", count });
+  members[0]!.send({ do: "expect", count });
   const mark = members[0]!.mark;
-  members[0]!.tell({ do: "time", count, everyMs: 2, bytes: 100 });
+  members[0]!.send({ do: "time", count, everyMs: 2, bytes: 100 });
   await members[0]!.event((event) => event.event === "reached", mark, 60_000);
   await pause(200);
   for (const member of members) {
     const timings = ((await member.ask({ do: "timings" }, "timings"))["timings"] as number[]).toSorted((a, b) => a - b);
-    say(
-      `one way, 100 B, node 1 to ${member.machine.node}: median ${median(timings).toFixed(3)} ms, p95 ` +
+    print(
+      `one way, 100 B, node 1 to ${member.host.node}: median ${median(timings).toFixed(3)} ms, p95 ` +
         `${timings[Math.floor(timings.length * 0.95)]!.toFixed(2)}, p99 ` +
         `${timings[Math.floor(timings.length * 0.99)]!.toFixed(2)} (${timings.length})`,
     );
@@ -82,13 +82,13 @@ async function latency(members: readonly TestProcess[]): Promise<void> {
 
 async function throughput(members: readonly TestProcess[], bytes: number, count: number): Promise<void> {
   for (const member of members) {
-    member.tell({ do: "quiet", quiet: true });
-    member.tell({ do: "expect", count });
+    member.send({ do: "quiet", quiet: true });
+    member.send({ do: "expect", count });
   }
   await pause(200);
   const marks = members.map((member) => member.mark);
   const startedAt = Number(process.hrtime.bigint()) / 1e6;
-  members[0]!.tell({
+  members[0]!.send({
     do: "stream",
     count,
     bytes,
@@ -99,7 +99,7 @@ async function throughput(members: readonly TestProcess[], bytes: number, count:
   );
   const seconds = (Math.max(...reached.map((event) => event.at)) - startedAt) / 1_000;
   const gaps = await Promise.all(members.map(async (member) => (await member.ask({ do: "count" }, "count"))["gaps"]));
-  say(
+  print(
     `${bytes} B, one sender, delivered at all three: ${(count / seconds).toFixed(0)} messages/s, ` +
       `${((count * bytes) / seconds / 1e6).toFixed(1)} MB/s, gaps ${gaps.join()}`,
   );

@@ -26,7 +26,7 @@ const engine = createCorosyncEngine({
     [1, 2, 3]
       .filter((node) => node !== settings.self.node)
       .flatMap((node) => [0, 1, 2, 3].map((link) => ({ node, link }))),
-  onNotice: (text) => tell({ event: "notice", text }),
+  onNotice: (text) => send({ event: "notice", text }),
 });
 const delay = monitorEventLoopDelay({ resolution: 10 });
 delay.enable();
@@ -36,7 +36,7 @@ function now(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-function tell(event: Record<string, unknown>): void {
+function send(event: Record<string, unknown>): void {
   process.stdout.write(`${JSON.stringify({ at: now(), ...event })}\n`);
 }
 
@@ -72,7 +72,7 @@ const commands: Record<string, (command: Record<string, unknown>) => void> = {
       payload.write(`#${engine.self.node} ${++spoken} `);
       engine.multicast(Buffer.from(payload));
     }
-    tell({ event: "flooded", rss: process.memoryUsage.rss() });
+    send({ event: "flooded", rss: process.memoryUsage.rss() });
   },
   /** Numbered messages at the pace at which they come back. */
   stream: ({ count, bytes, window }) => {
@@ -89,39 +89,39 @@ const commands: Record<string, (command: Record<string, unknown>) => void> = {
       engine.multicast(payload);
     }, Number(everyMs));
   },
-  timings: () => tell({ event: "timings", timings }),
+  timings: () => send({ event: "timings", timings }),
   expect: ({ count }) => (expected = Number(count)),
-  count: () => tell({ event: "count", seen, gaps, rss: process.memoryUsage.rss() }),
+  count: () => send({ event: "count", seen, gaps, rss: process.memoryUsage.rss() }),
   /** The main loop stands still until the file is there. */
   block: ({ until }) => {
     const nothing = new Int32Array(new SharedArrayBuffer(4));
     while (!existsSync(String(until))) Atomics.wait(nothing, 0, 0, 100);
-    tell({ event: "unblocked" });
+    send({ event: "unblocked" });
   },
   delay: () => {
-    tell({ event: "delay", maximumMs: delay.max / 1e6 });
+    send({ event: "delay", maximumMs: delay.max / 1e6 });
     delay.reset();
   },
   usage: () =>
-    tell({
+    send({
       event: "usage",
       cpuUs: process.cpuUsage().user + process.cpuUsage().system,
       rss: process.memoryUsage.rss(),
     }),
-  links: () => tell({ event: "links", links: engine.links() }),
+  links: () => send({ event: "links", links: engine.links() }),
   fetch: ({ from, request, timeoutMs }) => {
     const startedAt = performance.now();
     engine
       .fetch(from as { node: number; incarnation: number }, Buffer.from(String(request)), Number(timeoutMs ?? 5_000))
       .then(
         (reply) =>
-          tell({
+          send({
             event: "fetched",
             bytes: reply.length,
             tail: Buffer.from(reply.subarray(-24)).toString(),
             tookMs: performance.now() - startedAt,
           }),
-        (error: unknown) => tell({ event: "fetchFailed", ...describe(error), tookMs: performance.now() - startedAt }),
+        (error: unknown) => send({ event: "fetchFailed", ...describe(error), tookMs: performance.now() - startedAt }),
       );
   },
   exit: ({ code }) => process.exit(Number(code)),
@@ -131,7 +131,7 @@ const commands: Record<string, (command: Record<string, unknown>) => void> = {
   stop: () => {
     const startedAt = performance.now();
     void engine.stop().then(() => {
-      tell({ event: "stopped", tookMs: performance.now() - startedAt });
+      send({ event: "stopped", tookMs: performance.now() - startedAt });
       delay.disable();
       lines.close();
       process.stdin.destroy();
@@ -158,7 +158,7 @@ try {
   // To see what the process is without it.
   if (process.env["MEASURE_WITHOUT_ENGINE"] === undefined)
     await engine.start({
-      onMembers: (members) => tell({ event: "members", members }),
+      onMembers: (members) => send({ event: "members", members }),
       onMessage: (from, payload) => {
         seen++;
         if (payload[0] === 0x40)
@@ -170,8 +170,8 @@ try {
           last.set(sender, number);
           if (from.node === engine.self.node) nextOfStream();
         }
-        if (seen === expected) tell({ event: "reached", seen });
-        if (!isQuiet) tell({ event: "message", from, text: Buffer.from(payload).toString().trimEnd() });
+        if (seen === expected) send({ event: "reached", seen });
+        if (!isQuiet) send({ event: "message", from, text: Buffer.from(payload).toString().trimEnd() });
       },
       onFetch: (from, request) => {
         const text = Buffer.from(request).toString();
@@ -180,10 +180,10 @@ try {
         if (text === "never") return new Promise(() => {});
         return Promise.resolve(Buffer.from(`node ${engine.self.node} to node ${from.node}: ${text}`));
       },
-      onLost: (reason) => tell({ event: "lost", reason }),
+      onLost: (reason) => send({ event: "lost", reason }),
     });
-  tell({ event: "started" });
+  send({ event: "started" });
 } catch (error) {
-  tell({ event: "notStarted", ...describe(error) });
+  send({ event: "notStarted", ...describe(error) });
   process.exit(3);
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { ErrorCode } from "../../../../src/model/errors.ts";
 import { TestNetwork, whyNot } from "./network.ts";
-import type { TestMachine } from "./network.ts";
+import type { TestHost } from "./network.ts";
 import { clock, median, nodesOf, pause, startMember } from "./process.ts";
 import type { TestProcess } from "./process.ts";
 
@@ -10,25 +10,25 @@ import type { TestProcess } from "./process.ts";
 
 const skip = whyNot();
 let network: TestNetwork;
-let machines: TestMachine[] = [];
+let hosts: TestHost[] = [];
 let members: TestProcess[] = [];
 const ALL = [1, 2, 3];
 
 before(() => {
   if (skip !== false) return;
   network = new TestNetwork();
-  machines = network.machines;
-  for (const machine of machines) machine.startCorosync();
+  hosts = network.hosts;
+  for (const host of hosts) host.startCorosync();
 });
 after(async () => {
   if (skip === false) await network.end();
 });
 
 test("three nodes form, and each receives the same from every node, itself included", { skip }, async () => {
-  members = machines.map((machine) => startMember(machine));
+  members = hosts.map((host) => startMember(host));
   await Promise.all(members.map((member) => member.membership(ALL)));
   await Promise.all(members.map((member) => member.event((event) => event.event === "started")));
-  for (const member of members) member.tell({ do: "multicast", text: `from ${member.machine.node}` });
+  for (const member of members) member.send({ do: "multicast", text: `from ${member.host.node}` });
   for (const member of members) {
     for (const node of ALL)
       await member.event(
@@ -40,7 +40,7 @@ test("three nodes form, and each receives the same from every node, itself inclu
         nodesOf(event).toSorted((a, b) => a - b),
         "sorted by node",
       );
-      assert.ok(nodesOf(event).includes(member.machine.node), "self is in it");
+      assert.ok(nodesOf(event).includes(member.host.node), "self is in it");
     }
   }
 });
@@ -48,17 +48,17 @@ test("three nodes form, and each receives the same from every node, itself inclu
 test("messages of each sender come in order, without gaps", { skip }, async () => {
   const count = 3_000;
   for (const member of members) {
-    member.tell({ do: "quiet", quiet: true });
-    member.tell({ do: "expect", count: count * members.length });
+    member.send({ do: "quiet", quiet: true });
+    member.send({ do: "expect", count: count * members.length });
   }
   const marks = members.map((member) => member.mark);
-  for (const member of members) member.tell({ do: "stream", count, bytes: 400, window: 50 });
+  for (const member of members) member.send({ do: "stream", count, bytes: 400, window: 50 });
   for (const [position, member] of members.entries()) {
     await member.event((event) => event.event === "reached", marks[position]);
     const counted = await member.ask({ do: "count" }, "count");
     assert.equal(counted["gaps"], 0);
     assert.equal(counted["seen"], count * members.length);
-    member.tell({ do: "quiet", quiet: false });
+    member.send({ do: "quiet", quiet: false });
   }
 });
 
@@ -75,7 +75,7 @@ test(
         [one, two].map((member, position) => member.membership([1, 2], marks[position])),
       );
       times.push(...changes.map((change) => change.at - killedAt));
-      members[2] = startMember(three.machine);
+      members[2] = startMember(three.host);
       const back = await Promise.all(members.map((member) => member.membership(ALL)));
       const incarnations = new Set(back.map((event) => event.members?.[2]?.incarnation));
       assert.equal(incarnations.size, 1);
@@ -91,8 +91,8 @@ test(
 test("a process that goes and comes inside of one membership of corosync is noticed", { skip }, async () => {
   const [one, two, three] = members as [TestProcess, TestProcess, TestProcess];
   const mark = one.mark;
-  three.tell({ do: "stop" });
-  members[2] = startMember(three.machine);
+  three.send({ do: "stop" });
+  members[2] = startMember(three.host);
   await Promise.all(
     members.map((member, position) =>
       member.event(
@@ -123,7 +123,7 @@ test("stop: the others see it at once, and the process exits", { skip }, async (
       `${Number(stopped["tookMs"]).toFixed(0)} ms`,
   );
   assert.equal(await three.exited, 0);
-  members[2] = startMember(three.machine);
+  members[2] = startMember(three.host);
   await Promise.all(members.map((member) => member.membership(ALL)));
   assert.equal(
     two.events.some((event) => event.event === "lost"),
@@ -139,14 +139,14 @@ test("process.exit without stop, and an uncaught exception, terminate the proces
   ] as const) {
     const [one, two, three] = members as [TestProcess, TestProcess, TestProcess];
     // With messages under way the thread is in the middle of its work.
-    for (const member of [one, two]) member.tell({ do: "stream", count: 2_000, bytes: 200, window: 50 });
-    for (const member of members) member.tell({ do: "quiet", quiet: true });
-    three.tell(command);
+    for (const member of [one, two]) member.send({ do: "stream", count: 2_000, bytes: 200, window: 50 });
+    for (const member of members) member.send({ do: "quiet", quiet: true });
+    three.send(command);
     assert.equal(await three.exited, code, three.errors);
     await one.membership([1, 2]);
-    members[2] = startMember(three.machine);
+    members[2] = startMember(three.host);
     await Promise.all(members.map((member) => member.membership(ALL)));
-    for (const member of members) member.tell({ do: "quiet", quiet: false });
+    for (const member of members) member.send({ do: "quiet", quiet: false });
   }
 });
 
@@ -156,17 +156,17 @@ test(
   async () => {
     const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
     const marks = members.map((member) => member.mark);
-    three.machine.corosync?.kill("SIGKILL");
+    three.host.corosync?.kill("SIGKILL");
     await three.membership([3], marks[2]);
     await one.membership([1, 2], marks[0]);
     // Alone, it still hears itself.
-    three.tell({ do: "multicast", text: "to myself" });
+    three.send({ do: "multicast", text: "to myself" });
     await three.event((event) => event.event === "message" && event["text"] === "to myself", marks[2]);
-    three.machine.startCorosync();
+    three.host.startCorosync();
     const back = await three.membership(ALL, marks[2]);
     assert.equal(back.members?.[2]?.incarnation, incarnationOf(three));
     await one.membership(ALL, marks[0]);
-    three.tell({ do: "multicast", text: "back" });
+    three.send({ do: "multicast", text: "back" });
     await one.event((event) => event.event === "message" && event["text"] === "back", marks[0]);
     assert.equal(
       three.events.some((event) => event.event === "lost"),
@@ -181,14 +181,14 @@ test(
   async (t) => {
     const [one, two, three] = members as [TestProcess, TestProcess, TestProcess];
     const marks = members.map((member) => member.mark);
-    three.tell({ do: "delay" });
+    three.send({ do: "delay" });
     const stoppedAt = clock();
-    three.machine.corosync?.kill("SIGSTOP");
+    three.host.corosync?.kill("SIGSTOP");
     try {
       const lost = await one.membership([1, 2], marks[0]);
       await two.membership([1, 2], marks[1]);
       t.diagnostic(`the others noticed after ${(lost.at - stoppedAt).toFixed(0)} ms (token 500)`);
-      three.tell({ do: "multicast", text: "into the void" });
+      three.send({ do: "multicast", text: "into the void" });
       const alone = await three.membership([3], marks[2]);
       t.diagnostic(`it was told that it is alone after ${(alone.at - stoppedAt).toFixed(0)} ms`);
       await pause(2_000);
@@ -196,10 +196,10 @@ test(
       t.diagnostic(`largest delay of its event loop: ${Number(delay["maximumMs"]).toFixed(0)} ms`);
       assert.ok(Number(delay["maximumMs"]) < 1_500, "it stood still for 2,000 ms or more");
     } finally {
-      three.machine.corosync?.kill("SIGCONT");
+      three.host.corosync?.kill("SIGCONT");
     }
     for (const [position, member] of members.entries()) await member.membership(ALL, marks[position]);
-    three.tell({ do: "multicast", text: "after the pause" });
+    three.send({ do: "multicast", text: "after the pause" });
     await one.event((event) => event.event === "message" && event["text"] === "after the pause", marks[0]);
     assert.equal(
       members.some((member) => member.events.some((event) => event.event === "lost")),
@@ -211,9 +211,9 @@ test(
 test("corosync hung for a moment: a node that was away is notified again", { skip }, async () => {
   const three = members[2] as TestProcess;
   const marks = members.map((member) => member.mark);
-  three.machine.corosync?.kill("SIGSTOP");
+  three.host.corosync?.kill("SIGSTOP");
   await members[0]!.membership([1, 2], marks[0]);
-  three.machine.corosync?.kill("SIGCONT");
+  three.host.corosync?.kill("SIGCONT");
   for (const [position, member] of members.entries()) await member.membership(ALL, marks[position]);
 });
 
@@ -221,19 +221,19 @@ test("stop and exit are not held up by a corosync that stands still", { skip }, 
   for (const command of [{ do: "stop" }, { do: "exit", code: 5 }, { do: "fail", code: 1 }]) {
     const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
     const mark = one.mark;
-    three.machine.corosync?.kill("SIGSTOP");
+    three.host.corosync?.kill("SIGSTOP");
     try {
       // Long enough for the thread to wait for the states of the links.
       await pause(600);
       const at = clock();
-      three.tell(command);
+      three.send(command);
       assert.equal(await three.exited, command.code ?? 0, three.errors);
       if (command.do === "fail") assert.match(three.errors, /on purpose/, "the uncaught error is printed");
       t.diagnostic(`${command.do}: ended after ${(clock() - at).toFixed(0)} ms`);
     } finally {
-      three.machine.corosync?.kill("SIGCONT");
+      three.host.corosync?.kill("SIGCONT");
     }
-    members[2] = startMember(three.machine);
+    members[2] = startMember(three.host);
     await members[2].membership(ALL);
     await one.membership(ALL, mark);
   }
@@ -243,13 +243,13 @@ test("an engine that starts while corosync hangs is alone, and joins when corosy
   const three = members[2] as TestProcess;
   await three.ask({ do: "stop" }, "stopped");
   await three.exited;
-  three.machine.corosync?.kill("SIGSTOP");
+  three.host.corosync?.kill("SIGSTOP");
   try {
-    members[2] = startMember(three.machine, { hangTimeoutMs: 600 });
+    members[2] = startMember(three.host, { hangTimeoutMs: 600 });
     await members[2].membership([3]);
     await members[2].event((event) => event.event === "started");
   } finally {
-    three.machine.corosync?.kill("SIGCONT");
+    three.host.corosync?.kill("SIGCONT");
   }
   await members[2].membership(ALL);
 });
@@ -257,16 +257,16 @@ test("an engine that starts while corosync hangs is alone, and joins when corosy
 test("a link is cut and healed", { skip }, async (t) => {
   const marks = members.map((member) => member.mark);
   const cutAt = clock();
-  network.cut(machines[2]!, 0);
+  network.cut(hosts[2]!, 0);
   const [lost] = await Promise.all([
     members[0]!.membership([1, 2], marks[0]),
     members[1]!.membership([1, 2], marks[1]),
     members[2]!.membership([3], marks[2]),
   ]);
-  network.heal(machines[2]!, 0);
+  network.heal(hosts[2]!, 0);
   await Promise.all(members.map((member, position) => member.membership(ALL, marks[position])));
   t.diagnostic(`noticed after ${(lost.at - cutAt).toFixed(0)} ms (token 500)`);
-  members[2]!.tell({ do: "multicast", text: "healed" });
+  members[2]!.send({ do: "multicast", text: "healed" });
   await members[0]!.event((event) => event.event === "message" && event["text"] === "healed", marks[0]);
 });
 
@@ -278,7 +278,7 @@ test(
     await three.ask({ do: "stop" }, "stopped");
     await members[0]!.membership([1, 2]);
     const marks = members.map((member) => member.mark);
-    const stranger = startMember(three.machine, { protocolVersion: 2 });
+    const stranger = startMember(three.host, { protocolVersion: 2 });
     assert.match(await refusal(stranger, "MUSTER_VERSION_MISMATCH"), /\b[12]\b.* 1\b.* 2\b/);
     await members[0]!.event(
       (event) => event.event === "notice" && String(event["text"]).includes("protocol version 2"),
@@ -289,7 +289,7 @@ test(
       false,
     );
     await stranger.exited;
-    members[2] = startMember(three.machine);
+    members[2] = startMember(three.host);
     await Promise.all(members.map((member) => member.membership(ALL)));
   },
 );
@@ -297,7 +297,7 @@ test(
 test("a newer incarnation of a node replaces the older one, which is notified", { skip }, async () => {
   const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
   const mark = one.mark;
-  members[2] = startMember(three.machine);
+  members[2] = startMember(three.host);
   const lost = await three.event((event) => event.event === "lost");
   assert.match(String(lost["reason"]), /incarnation/);
   // The older one may be notified before the newer one has seen a peer.
@@ -314,19 +314,19 @@ test("a newer incarnation of a node replaces the older one, which is notified", 
 test("the same incarnation started twice: the second one is refused", { skip }, async () => {
   const [one, , three] = members as [TestProcess, TestProcess, TestProcess];
   const mark = one.mark;
-  const twin = startMember(three.machine, { self: { node: 3, incarnation: incarnationOf(three) ?? 0 } });
+  const twin = startMember(three.host, { self: { node: 3, incarnation: incarnationOf(three) ?? 0 } });
   await refusal(twin, "MUSTER_NODE_IN_USE");
   assert.equal(
     three.events.some((event) => event.event === "lost"),
     false,
   );
-  three.tell({ do: "multicast", text: "still here" });
+  three.send({ do: "multicast", text: "still here" });
   await one.event((event) => event.event === "message" && event["text"] === "still here", mark);
   await twin.exited;
 });
 
 test("an engine for another node than corosync's is refused", { skip }, async () => {
-  const wrong = startMember(machines[0]!, { self: { node: 9, incarnation: 1 } });
+  const wrong = startMember(hosts[0]!, { self: { node: 9, incarnation: 1 } });
   assert.match(await refusal(wrong, "MUSTER_INVALID_ARGUMENT"), /node 1\b.*node 9\b/);
   await wrong.exited;
 });
@@ -334,7 +334,7 @@ test("an engine for another node than corosync's is refused", { skip }, async ()
 function incarnationOf(member: TestProcess): number | undefined {
   return member.events
     .findLast((event) => event.event === "members")
-    ?.members?.find((one) => one.node === member.machine.node)?.incarnation;
+    ?.members?.find((one) => one.node === member.host.node)?.incarnation;
 }
 
 /** On a busy machine a node may start alone, and be refused when it hears of the others. @returns why */

@@ -27,8 +27,8 @@ export function whyNot(): string | false {
 
 const PREFIX = "mustert";
 
-function ip(...words: string[]): void {
-  execFileSync("ip", words, { stdio: ["ignore", "ignore", "pipe"], timeout: PATIENCE_MS });
+function ip(...args: string[]): void {
+  execFileSync("ip", args, { stdio: ["ignore", "ignore", "pipe"], timeout: PATIENCE_MS });
 }
 
 /** Those of test processes that were killed before they could clean up. */
@@ -43,7 +43,7 @@ function removeStale(): void {
 export interface NetworkSettings {
   readonly links?: number;
   /** As many machines, the first `listed` of which are in the configuration at first. */
-  readonly machines?: number;
+  readonly hosts?: number;
   readonly listed?: number;
   readonly configuration?: Partial<ConfigurationInput>;
 }
@@ -51,7 +51,7 @@ export interface NetworkSettings {
 export class TestNetwork {
   readonly clusterId = `test-${randomBytes(4).toString("hex")}`;
   readonly directory = mkdtempSync(join(tmpdir(), "muster-corosync-"));
-  readonly machines: TestMachine[] = [];
+  readonly hosts: TestHost[] = [];
   readonly links: number;
   readonly key = randomBytes(256);
   readonly #settings: NetworkSettings;
@@ -66,8 +66,8 @@ export class TestNetwork {
       ip("-n", this.bridges, "link", "add", `br${link}`, "type", "bridge", "stp_state", "0", "forward_delay", "0");
       ip("-n", this.bridges, "link", "set", `br${link}`, "up");
     }
-    for (let node = 1; node <= (settings.machines ?? 3); node++)
-      this.machines.push(new TestMachine(this, node, `${this.#tag}-n${node}`));
+    for (let node = 1; node <= (settings.hosts ?? 3); node++)
+      this.hosts.push(new TestHost(this, node, `${this.#tag}-n${node}`));
   }
 
   get bridges(): string {
@@ -76,43 +76,43 @@ export class TestNetwork {
 
   /** The configuration with the first `listed` machines, for one of them. */
   configuration(
-    machine: TestMachine,
-    listed = this.#settings.listed ?? this.machines.length,
+    host: TestHost,
+    listed = this.#settings.listed ?? this.hosts.length,
     change: Partial<ConfigurationInput> = {},
   ): string {
     return corosyncConfiguration({
       clusterName: "test",
       clusterId: this.clusterId,
-      nodes: this.machines.slice(0, listed).map((one) => ({ id: one.node, name: one.name, addresses: one.addresses })),
+      nodes: this.hosts.slice(0, listed).map((one) => ({ id: one.node, name: one.name, addresses: one.addresses })),
       // A token of 200 ms is lost now and then while everything else of the machine is busy.
       profile: "standard",
-      keyFile: join(machine.directory, "key"),
-      stateDirectory: join(machine.directory, "state"),
-      logFile: join(machine.directory, "log"),
+      keyFile: join(host.directory, "key"),
+      stateDirectory: join(host.directory, "state"),
+      logFile: join(host.directory, "log"),
       ...this.#settings.configuration,
       ...change,
     });
   }
 
   /** Takes a machine off a link, or puts it back. */
-  cut(machine: TestMachine, link: number): void {
-    ip("-n", this.bridges, "link", "set", machine.port(link), "down");
+  cut(host: TestHost, link: number): void {
+    ip("-n", this.bridges, "link", "set", host.port(link), "down");
   }
 
-  heal(machine: TestMachine, link: number): void {
-    ip("-n", this.bridges, "link", "set", machine.port(link), "up");
+  heal(host: TestHost, link: number): void {
+    ip("-n", this.bridges, "link", "set", host.port(link), "up");
   }
 
   async end(): Promise<void> {
-    for (const machine of this.machines) machine.killAll();
-    await Promise.all(this.machines.map((machine) => machine.gone()));
-    for (const machine of this.machines) ip("netns", "delete", machine.namespace);
+    for (const host of this.hosts) host.killAll();
+    await Promise.all(this.hosts.map((host) => host.gone()));
+    for (const host of this.hosts) ip("netns", "delete", host.namespace);
     ip("netns", "delete", this.bridges);
     rmSync(this.directory, { recursive: true, force: true });
   }
 }
 
-export class TestMachine {
+export class TestHost {
   readonly network: TestNetwork;
   readonly node: number;
   readonly name: string;
@@ -183,7 +183,7 @@ export class TestMachine {
   }
 
   /** Starts a program on this machine; the process number is the program's own. It does not outlive the test. */
-  run(program: string, words: readonly string[], environment: Readonly<Record<string, string>> = {}): ChildProcess {
+  run(program: string, args: readonly string[], environment: Readonly<Record<string, string>> = {}): ChildProcess {
     const inside =
       'mount --bind "$1/run" /run && mount --bind "$1/shm" /dev/shm && shift && exec setpriv --pdeathsig KILL "$@"';
     const child = spawn(
@@ -202,7 +202,7 @@ export class TestMachine {
         "sh",
         this.directory,
         program,
-        ...words,
+        ...args,
       ],
       { stdio: ["pipe", "pipe", "pipe"], env: { ...process.env, ...environment } },
     );

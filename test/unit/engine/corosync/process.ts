@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import type { Member } from "../../../../src/model/identifiers.ts";
 import { PATIENCE_MS } from "../../../support/patience.ts";
 import type { MemberSettings } from "./member.ts";
-import type { TestMachine } from "./network.ts";
+import type { TestHost } from "./network.ts";
 import type { SupervisorSettings } from "./supervisor.ts";
 
 /** Starts and drives programs (member.ts, supervisor.ts) on the machines of network.ts. */
@@ -38,22 +38,17 @@ export function median(values: readonly number[]): number {
 }
 
 export class TestProcess {
-  readonly machine: TestMachine;
+  readonly host: TestHost;
   readonly events: ProcessEvent[] = [];
   readonly child: ChildProcess;
   readonly exited: Promise<number | null>;
   #waiting: (() => void)[] = [];
   #errors = "";
 
-  constructor(
-    machine: TestMachine,
-    program: string,
-    settings: unknown,
-    environment: Readonly<Record<string, string>> = {},
-  ) {
-    this.machine = machine;
+  constructor(host: TestHost, program: string, settings: unknown, environment: Readonly<Record<string, string>> = {}) {
+    this.host = host;
     const file = fileURLToPath(new URL(program, import.meta.url));
-    this.child = machine.run(
+    this.child = host.run(
       process.execPath,
       ["--disable-warning=ExperimentalWarning", file, JSON.stringify(settings)],
       environment,
@@ -84,14 +79,14 @@ export class TestProcess {
     return this.#errors;
   }
 
-  tell(command: Record<string, unknown>): void {
+  send(command: Record<string, unknown>): void {
     this.child.stdin?.write(`${JSON.stringify(command)}\n`);
   }
 
   /** Gives a command and waits for the event that answers it. */
   async ask(command: Record<string, unknown>, event: string, waitMs = PATIENCE_MS): Promise<ProcessEvent> {
     const mark = this.mark;
-    this.tell(command);
+    this.send(command);
     return this.event((one) => one.event === event, mark, waitMs);
   }
 
@@ -118,17 +113,17 @@ export class TestProcess {
     );
   }
 
-  async #until(look: () => ProcessEvent | undefined, what: string, waitMs: number): Promise<ProcessEvent> {
+  async #until(check: () => ProcessEvent | undefined, what: string, waitMs: number): Promise<ProcessEvent> {
     const until = clock() + waitMs;
     for (;;) {
-      const found = look();
+      const found = check();
       if (found !== undefined) return found;
       if (clock() > until || this.child.exitCode !== null) {
-        const logs = this.machine.network.machines.map(
-          (machine) => `\n${machine.name}: corosync said\n${machine.log().slice(-LOG_LENGTH)}`,
+        const logs = this.host.network.hosts.map(
+          (host) => `\n${host.name}: corosync said\n${host.log().slice(-LOG_LENGTH)}`,
         );
         throw new Error(
-          `${this.machine.name}: waited for ${what}; ${JSON.stringify(this.events.slice(-8)).slice(0, 3_000)} ` +
+          `${this.host.name}: waited for ${what}; ${JSON.stringify(this.events.slice(-8)).slice(0, 3_000)} ` +
             `${this.#errors}${logs.join("")}`,
         );
       }
@@ -150,34 +145,34 @@ export class TestProcess {
 }
 
 /** Starts a supervisor of corosync on a machine. */
-export function startSupervisor(machine: TestMachine, settings: Partial<SupervisorSettings> = {}): TestProcess {
+export function startSupervisor(host: TestHost, settings: Partial<SupervisorSettings> = {}): TestProcess {
   const all: SupervisorSettings = {
-    node: machine.node,
-    configurationFile: join(machine.directory, "corosync.conf"),
-    configuration: machine.network.configuration(machine),
-    key: machine.network.key.toString("hex"),
+    node: host.node,
+    configurationFile: join(host.directory, "corosync.conf"),
+    configuration: host.network.configuration(host),
+    key: host.network.key.toString("hex"),
     mode: "supervise",
     ...settings,
   };
-  return new TestProcess(machine, "./supervisor.ts", all);
+  return new TestProcess(host, "./supervisor.ts", all);
 }
 
 let incarnation = 1;
 
 /** Starts an engine on a machine; each has a higher incarnation than those before unless it is given one. */
 export function startMember(
-  machine: TestMachine,
+  host: TestHost,
   settings: Partial<MemberSettings> = {},
   environment: Readonly<Record<string, string>> = {},
 ): TestProcess {
-  const self = { node: machine.node, incarnation: incarnation++ };
+  const self = { node: host.node, incarnation: incarnation++ };
   const all: MemberSettings = {
-    clusterId: machine.network.clusterId,
+    clusterId: host.network.clusterId,
     self,
     protocolVersion: 1,
     transfer: null,
     linkIntervalMs: 200,
     ...settings,
   };
-  return new TestProcess(machine, "./member.ts", all, environment);
+  return new TestProcess(host, "./member.ts", all, environment);
 }

@@ -12,23 +12,23 @@ export interface SupervisorSettings extends Omit<CorosyncDaemonOptions, "key" | 
 
 const { key, ...settings } = JSON.parse(process.argv[2] ?? "{}") as SupervisorSettings;
 
-function tell(event: Record<string, unknown>): void {
+function send(event: Record<string, unknown>): void {
   process.stdout.write(`${JSON.stringify({ at: Number(process.hrtime.bigint()) / 1e6, ...event })}\n`);
 }
 
 const daemon = new CorosyncDaemon({
   ...settings,
   key: Buffer.from(key, "hex"),
-  onState: ({ state, reason }) => tell({ event: "state", state, reason, pid: daemon.pid }),
-  onNotice: (text) => tell({ event: "notice", text }),
+  onState: ({ state, reason }) => send({ event: "state", state, reason, pid: daemon.pid }),
+  onNotice: (text) => send({ event: "notice", text }),
 });
 
 const commands: Record<string, (command: Record<string, unknown>) => void> = {
   apply: ({ configuration }) => {
     daemon.apply(String(configuration)).then(
-      () => tell({ event: "applied" }),
+      () => send({ event: "applied" }),
       (error: unknown) =>
-        tell({
+        send({
           event: "notApplied",
           code: error instanceof MusterError ? error.code : null,
           message: error instanceof Error ? error.message : String(error),
@@ -37,7 +37,7 @@ const commands: Record<string, (command: Record<string, unknown>) => void> = {
   },
   stop: () => {
     void daemon.stop().then(() => {
-      tell({ event: "stopped" });
+      send({ event: "stopped" });
       lines.close();
       process.stdin.destroy();
     });

@@ -9,14 +9,14 @@ import { until } from "../../../support/until.ts";
  * either.
  */
 
-interface Told {
+interface Reported {
   readonly alone: string[];
   readonly notices: string[];
   readonly over: MusterError[];
 }
 
-function start(failure: string, hangTimeoutMs: number): { thread: CorosyncThread; told: Told } {
-  const told: Told = { alone: [], notices: [], over: [] };
+function start(failure: string, hangTimeoutMs: number): { thread: CorosyncThread; reported: Reported } {
+  const reported: Reported = { alone: [], notices: [], over: [] };
   const thread = new CorosyncThread({
     worker: { self: { node: 1, incarnation: 1 }, protocolVersion: 1, group: failure },
     linkIntervalMs: 50,
@@ -25,35 +25,35 @@ function start(failure: string, hangTimeoutMs: number): { thread: CorosyncThread
     hangTimeoutMs,
     onMembers: () => {},
     onMessage: () => {},
-    onAlone: (problem) => told.alone.push(problem),
+    onAlone: (problem) => reported.alone.push(problem),
     onLinks: () => {},
-    onNotice: (text) => told.notices.push(text),
+    onNotice: (text) => reported.notices.push(text),
     onRefused: () => undefined,
-    onOver: (error) => told.over.push(error),
+    onOver: (error) => reported.over.push(error),
   });
-  return { thread, told };
+  return { thread, reported };
 }
 
 test("a thread that is held up: alone, another one is started, and after a few this incarnation is over", async () => {
-  const { thread, told } = start("hangs", 120);
-  await until("alone", () => told.alone.length > 0);
-  await until("replaced", () => told.notices.length > 0);
-  await until("over", () => told.over.length > 0);
-  assert.match(told.over[0]!.message, /\b2\b/);
+  const { thread, reported } = start("hangs", 120);
+  await until("alone", () => reported.alone.length > 0);
+  await until("replaced", () => reported.notices.length > 0);
+  await until("over", () => reported.over.length > 0);
+  assert.match(reported.over[0]!.message, /\b2\b/);
   await thread.stop();
 });
 
 test("a thread that exits by itself is started again, and this node is alone meanwhile", async () => {
-  const { thread, told } = start("ends", 300);
-  await until("started again", () => told.notices.length >= 2);
-  await until("alone", () => told.alone.length > 0);
+  const { thread, reported } = start("ends", 300);
+  await until("started again", () => reported.notices.length >= 2);
+  await until("alone", () => reported.alone.length > 0);
   await thread.stop();
 });
 
 test("a thread that runs and has nothing to report: alone, so that the service can start", async () => {
-  const { thread, told } = start("silent", 300);
-  await until("alone", () => told.alone.length > 0);
-  assert.match(told.alone.join(), /^corosync has not formed a membership[^,]*$/);
+  const { thread, reported } = start("silent", 300);
+  await until("alone", () => reported.alone.length > 0);
+  assert.match(reported.alone.join(), /^corosync has not formed a membership[^,]*$/);
   await thread.stop();
-  assert.deepEqual(told.over, []);
+  assert.deepEqual(reported.over, []);
 });

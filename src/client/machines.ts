@@ -1,7 +1,0 @@
-import type { ConsoleKind } from "../model/machine-requests.ts";
-
-/** The path of a virtual machine, below /v1. */
-export const vmPath = (name: string): string => `/machines/${encodeURIComponent(name)}`;
-
-/** The path of the WebSocket with a machine's console. */
-export const consolePath = (name: string, kind: ConsoleKind): string => `/v1${vmPath(name)}/console/${kind}`;

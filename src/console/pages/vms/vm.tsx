@@ -1,0 +1,139 @@
+import { vmPath } from "../../../client/vms.ts";
+import type { VmSnapshot, VmView } from "../../../model/vm-requests.ts";
+import { pathOf } from "../../actions/kinds.ts";
+import { lazily } from "../../app/lazily.tsx";
+import type { PageProps } from "../../app/page.ts";
+import { useAnswer, useFresh } from "../../data/answers.ts";
+import { call } from "../../data/api.ts";
+import { roles } from "../../data/live.ts";
+import { session } from "../../data/session.ts";
+import { ActionButton } from "../../parts/Actions.tsx";
+import { Card, Facts } from "../../parts/Card.tsx";
+import type { Fact } from "../../parts/Card.tsx";
+import { RecentEvents } from "../../parts/Events.tsx";
+import { Link } from "../../parts/links.tsx";
+import { RoleLog } from "../../parts/LogViewer.tsx";
+import { momentText } from "../../parts/moments.ts";
+import { Notice } from "../../parts/Notice.tsx";
+import { Missing, ObjectPage } from "../../parts/ObjectPage.tsx";
+import { OperationsOf } from "../../parts/Operations.tsx";
+import { RestartPending } from "../../parts/RestartPending.tsx";
+import { SettingsOfParts } from "../../parts/SettingsOfParts.tsx";
+import { Table } from "../../parts/Table.tsx";
+import { Usage } from "../../parts/Usage.tsx";
+import { Waiting } from "../../parts/Waiting.tsx";
+import { Placement, Status, useWhy, Where } from "../roles/Placement.tsx";
+import { vmSubject, memoryOf } from "./list.tsx";
+
+const Screen = lazily<{ readonly vm: VmView }>(() => import("./Screen.tsx"));
+
+export function One({ params: { name = "", tab } }: PageProps) {
+  const answer = useAnswer("vm show", name, { on: ["role", "resource"] });
+  const vm = answer.value;
+  if (vm === null) return <Missing kind="vm" name={name} of={answer} />;
+  const live = roles.value.find((role) => role.name === vm.name);
+  const pending = <RestartPending changes={vm.restartPending} role={vm.name} />;
+  const parts = [
+    { title: "Hardware", action: "vm set", subject: vm.name },
+    { title: "Machine", action: "resource set", subject: vm.resource },
+    { title: "Role", action: "role set", subject: vm.name },
+  ];
+  // The keyboard of a guest gives root access to it.
+  const forFull = { Screen: <Screen vm={vm} />, Snapshots: <Snapshots vm={vm.name} /> };
+  return (
+    <ObjectPage
+      kind="vm"
+      subject={vmSubject(vm)}
+      tab={tab}
+      where={live && <Where role={live} />}
+      more={session.value?.access === "Full" ? forFull : {}}
+      settings={
+        <>
+          {pending}
+          <SettingsOfParts parts={parts} />
+        </>
+      }
+      logs={<RoleLog role={vm.name} />}
+      events={{ group: vm.name }}
+    >
+      {pending}
+      <Overview vm={vm} />
+    </ObjectPage>
+  );
+}
+
+function Overview({ vm }: { readonly vm: VmView }) {
+  const { name, resource, hardware, problem } = vm;
+  const why = useWhy(name);
+  const devices: Fact[] = [
+    ...(hardware?.disks ?? []).map((one): Fact => [one.name, <code key={one.name}>{one.source}</code>]),
+    ...(hardware?.networks ?? []).map((one): Fact => [one.name, `${one.mac} on ${one.bridge}`]),
+  ];
+  return (
+    <>
+      <Status why={why} />
+      {problem !== null && <Notice variant="bad">Its properties are invalid. {problem}</Notice>}
+      <div class="columns">
+        <Card title="Hardware" tools={<a href={pathOf("vm", name, "settings")}>All settings</a>}>
+          <Facts
+            of={[
+              ["Memory", memoryOf(vm)],
+              ["Processors", hardware && `${hardware.processors} × ${hardware.cpuModel}`],
+              ["Machine type", hardware && `${hardware.machineType}, ${hardware.firmware.toUpperCase()}`],
+              ["Kernel", hardware?.kernel && <code key="kernel">{hardware.kernel.path}</code>],
+              ...devices,
+              ["Role", <Link key="role" kind="role" name={name} />],
+            ]}
+          />
+        </Card>
+        <Card title="Migrations">
+          <OperationsOf resource={resource} empty="It has not been migrated recently." />
+        </Card>
+      </div>
+      <Usage kind="role" name={name} />
+      <div class="columns">
+        <Placement why={why} verb="Migrate" />
+        <Card title="Recent events">
+          <RecentEvents scope={{ group: name }} most={6} />
+        </Card>
+      </div>
+    </>
+  );
+}
+
+function Snapshots({ vm }: { readonly vm: string }) {
+  const read = () => call<readonly VmSnapshot[]>("GET", `${vmPath(vm)}/snapshots`);
+  const answer = useFresh(read, vm, {});
+  const choiceOf = (verb: string, snapshot = "") => ({
+    name: `vm snapshot ${verb}`,
+    subjects: [vm],
+    values: { snapshot },
+  });
+  const buttons = ({ name }: VmSnapshot) => (
+    <div class="actions">
+      <ActionButton choice={choiceOf("revert", name)} text="Revert" variant="small" />
+      <ActionButton choice={choiceOf("delete", name)} text="Delete" variant="small" />
+    </div>
+  );
+  return (
+    <Card title="Snapshots" tools={<ActionButton choice={choiceOf("create")} variant="small" />}>
+      {answer.value === null ? (
+        <Waiting of={answer} />
+      ) : (
+        <Table
+          name="Snapshots"
+          rows={answer.value}
+          keyOf={({ name }) => name}
+          isPart
+          empty="No snapshots. A snapshot keeps the disks as they are now, without the memory."
+          columns={[
+            { name: "Name", value: ({ name }) => name },
+            { name: "Taken", value: ({ atMs }) => atMs, cell: ({ atMs }) => momentText(atMs) },
+            { name: "Disks", value: ({ disks }) => disks.join(", "), isMinor: true },
+            { name: "Actions", isAction: true, value: () => "", cell: buttons },
+          ]}
+        />
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,61 @@
+import { MusterError } from "../../model/errors.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import type { VmView, UnfilteredVm } from "../../model/vm-requests.ts";
+import { filteredNetworks, isVm, vmSpecOf } from "../../model/vms.ts";
+import { findGroup, findResource } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { describeRole, describeRoleResource } from "./roles.ts";
+
+/** All virtual machines, by name. Reads only. */
+export function describeVms(state: ClusterState): VmView[] {
+  const { resources } = state.tables;
+  return resources
+    .keys()
+    .map((id) => resources.get(id)!)
+    .filter(isVm)
+    .map((record) => viewOf(state, record))
+    .sort((one, other) => (one.name < other.name ? -1 : 1));
+}
+
+/**
+ * @param name of its role, or the role's id
+ * @throws MusterError MUSTER_GROUP_NOT_FOUND, MUSTER_NO_MACHINE
+ */
+export function describeVm(state: ClusterState, name: string): VmView {
+  const group = findGroup(state, name);
+  const record = state
+    .resourceIdsOf(group.id)
+    .map((id) => state.tables.resources.get(id)!)
+    .find(isVm);
+  if (record === undefined) throw new MusterError("MUSTER_NO_MACHINE", { name: group.name });
+  return viewOf(state, record);
+}
+
+/** The VMs that have adapters without a filter. Reads only. */
+export function describeUnfilteredVms(state: ClusterState): UnfilteredVm[] {
+  return describeVms(state).flatMap(({ name, resource, hardware }) => {
+    if (hardware === null) return [];
+    const filtered = filteredNetworks(hardware, findResource(state, resource).privateProperties);
+    const adapters = hardware.networks.filter((one) => !filtered.includes(one)).map((one) => one.name);
+    return adapters.length === 0 ? [] : [{ role: name, resource, adapters }];
+  });
+}
+
+function viewOf(state: ClusterState, record: ResourceRecord): VmView {
+  const role = describeRole(state, record.group);
+  const resource = describeRoleResource(state, record.id);
+  const view = {
+    name: role.name,
+    resource: resource.name,
+    state: resource.state,
+    ownerNode: role.ownerNode,
+    movingTo: role.movingTo,
+    reason: role.reason,
+    restartPending: resource.restartPending ?? [],
+  };
+  try {
+    return { ...view, hardware: vmSpecOf(record.privateProperties), problem: null };
+  } catch (error) {
+    return { ...view, hardware: null, problem: MusterError.from(error).message };
+  }
+}

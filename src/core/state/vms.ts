@@ -1,0 +1,68 @@
+import { addressText, parseAddress } from "../../model/addresses.ts";
+import { mountPointOf } from "../../model/disks.ts";
+import type { GroupId } from "../../model/identifiers.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import { isVm, vmSpecOf } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms.ts";
+import { isOnVolume } from "../../model/volumes.ts";
+import { allProviders } from "./dependency.ts";
+import { asRunning } from "./started-values.ts";
+import type { ClusterState } from "./state.ts";
+
+/** Queries about virtual machines. */
+
+/** The first Virtual Machine resource of a role; undefined = it has none. */
+export function vmOf(state: ClusterState, group: GroupId): ResourceRecord | undefined {
+  const { resources } = state.tables;
+  if (!state.someResourceOf(group, (id) => isVm(resources.get(id)!))) return undefined;
+  return state
+    .resourceIdsOf(group)
+    .map((id) => resources.get(id)!)
+    .find(isVm);
+}
+
+/** The hardware that it runs with, or will start with; null = its values are invalid, so it cannot start. */
+export function runningSpecOf(state: ClusterState, vm: ResourceRecord): VmSpec | null {
+  try {
+    return vmSpecOf(asRunning(state, vm).privateProperties);
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * A file or directory that the VM writes to, and that is neither on a shared volume nor on one of its cluster
+ * disks: on an SMB share, for example. Muster cannot keep a lost node from writing there. null = there is none.
+ */
+export function unfencedPathOf(state: ClusterState, vm: ResourceRecord): string | null {
+  const spec = isVm(vm) ? runningSpecOf(state, vm) : null;
+  if (spec === null) return null;
+  const mountPoints = allProviders(state, vm).flatMap((provider) => mountPointOf(provider) || []);
+  const files = spec.disks.filter(({ kind, media }) => kind === "file" && media === "disk").map(({ source }) => source);
+  const isFenced = (path: string): boolean =>
+    isOnVolume(path) || mountPoints.some((mountPoint) => `${path}/`.startsWith(`${mountPoint}/`));
+  return (
+    [...files, ...(spec.stateDirectory === null ? [] : [spec.stateDirectory])].find((one) => !isFenced(one)) ?? null
+  );
+}
+
+/**
+ * The addresses that no guest may claim: those of the nodes' adapters and of the roles, sorted. A bridge that leads to
+ * no other VM is left out, because a guest with containers has the same address on its own.
+ *
+ * @returns null if the cluster has no virtual machine
+ */
+export function addressesForGuestFilters(state: ClusterState): string[] | null {
+  const { nodes, networkInterfaces, resources } = state.tables;
+  const records = resources.keys().map((id) => resources.get(id)!);
+  if (!records.some(isVm)) return null;
+  const interfaces = networkInterfaces.keys().map((id) => networkInterfaces.get(id)!);
+  const texts = [
+    ...nodes.keys().flatMap((id) => nodes.get(id)!.addresses ?? []),
+    ...interfaces.flatMap(({ addresses, isLocal }) => (isLocal === true ? [] : addresses)),
+    ...records.flatMap((one) => [clientAddressOf(one) ?? "", clientAddressOf(asRunning(state, one)) ?? ""]),
+  ];
+  const addresses = texts.flatMap((text) => parseAddress(text.split("/")[0]!) ?? []);
+  return [...new Set(addresses.map((one) => addressText(Uint8Array.from(one.toByteArray()))))].sort();
+}

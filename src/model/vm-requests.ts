@@ -1,0 +1,101 @@
+import type { PropertyBag } from "./property-definition.ts";
+import type { PendingChange } from "./restart-pending.ts";
+import type { ResourceState } from "./states.ts";
+import type { ReasonView } from "./views.ts";
+import type { VmDisk, VmSpec } from "./vms.ts";
+
+/** Virtual machines as the API shows them, and its requests to the nodes about them. */
+
+export interface VmView {
+  /** The name of its role. */
+  readonly name: string;
+  readonly resource: string;
+  readonly state: ResourceState;
+  readonly ownerNode: string | null;
+  readonly movingTo: string | null;
+  readonly reason: ReasonView;
+  /** Configured values that are not in force until a restart. */
+  readonly restartPending: readonly PendingChange[];
+  /** As configured; null = its properties are invalid. */
+  readonly hardware: VmSpec | null;
+  /** Why its properties are invalid. */
+  readonly problem: string | null;
+}
+
+/** A machine whose guest can pose as any other machine on some of its adapters. */
+export interface UnfilteredVm {
+  readonly role: string;
+  readonly resource: string;
+  readonly adapters: readonly string[];
+}
+
+export interface VmSnapshot {
+  readonly name: string;
+  /** Wall time of its creation. */
+  readonly atMs: number;
+  /** The disks that have it. */
+  readonly disks: readonly string[];
+}
+
+export const CONSOLE_KINDS = ["serial", "vnc"] as const;
+export type ConsoleKind = (typeof CONSOLE_KINDS)[number];
+
+export const SNAPSHOT_ACTIONS = ["create", "revert", "delete"] as const;
+export type SnapshotAction = (typeof SNAPSHOT_ACTIONS)[number];
+
+/** A disk that does not exist yet. */
+export interface NewImage {
+  readonly disk: VmDisk;
+  readonly content:
+    | { readonly kind: "empty"; readonly sizeBytes: number }
+    | { readonly kind: "copy"; readonly path: string; readonly sizeBytes: number | null }
+    | { readonly kind: "seed"; readonly files: Readonly<Record<string, string>> };
+}
+
+/** The capabilities of a node's QEMU. */
+export interface VmSupport {
+  readonly hasKvm: boolean;
+  readonly machineTypes: readonly string[];
+  /** Models whose features are all available. */
+  readonly cpuModels: readonly string[];
+}
+
+/** The disks of one machine. */
+export interface VmDisks {
+  readonly uuid: string;
+  /** True = QEMU has them open on the node that is asked, and no other program may write to them. */
+  readonly isRunning: boolean;
+  readonly disks: readonly VmDisk[];
+}
+
+export interface VmFiles {
+  /** null = none. */
+  readonly directory: string | null;
+}
+
+/** The RPCs about machines, and their results. Each fails with a clause that explains why. */
+export interface VmOrders {
+  support(order: object): VmSupport;
+  /** Why the node could not run a machine with these values; paths in `following` need not exist yet. */
+  examine(order: { readonly values: PropertyBag; readonly following: readonly string[] }): string | null;
+  /** Fails unless the existing disks have their format and refer to no other file. */
+  checkDisks(order: { readonly disks: readonly VmDisk[] }): null;
+  /** Creates all or nothing. */
+  create(order: VmFiles & { readonly images: readonly NewImage[]; readonly dryRun: boolean }): null;
+  /** The directory is removed with the machine's state, unless it holds other files. */
+  remove(order: VmFiles & { readonly disks: readonly VmDisk[] }): null;
+  snapshots(order: VmDisks): readonly VmSnapshot[];
+  snapshot(order: VmDisks & VmFiles & { readonly action: SnapshotAction; readonly name: string }): null;
+  resize(order: VmDisks & VmFiles & { readonly sizeBytes: number; readonly dryRun: boolean }): null;
+  /** Fails if libvirt runs the domain. @returns the steps that keep libvirt from starting it */
+  leaveLibvirt(order: { readonly domain: string; readonly dryRun: boolean }): readonly string[];
+}
+
+export type VmOrderName = keyof VmOrders;
+/** The problem of an order that was cancelled, and has left nothing. */
+export const CANCELLED = "it was cancelled";
+/** These may copy a whole disk. */
+export const LONG_ORDERS: readonly VmOrderName[] = ["create", "remove", "snapshot", "resize"];
+export type VmOrder<Name extends VmOrderName> = Parameters<VmOrders[Name]>[0];
+export type VmResult<Name extends VmOrderName> = ReturnType<VmOrders[Name]>;
+export type VmAnswer<Name extends VmOrderName> = { readonly result: VmResult<Name> } | { readonly problem: string };

@@ -1,0 +1,343 @@
+import type { StopMode } from "../../model/migrations.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { hardwareValues } from "../../model/vm-plans.ts";
+import { vmSpecOf, vmValue, rbdDiskOf, whyLocked } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms.ts";
+import type { Health, Receiving, ResourceContext, Sending } from "../../monitor/resource-type.ts";
+import { monotonicMs, PollLimit, pollUntil, sleepMs } from "../../platform/clock.ts";
+import { runTool } from "../../platform/run.ts";
+import { configure, describeTransfer, DoesNotConverge, listen, runState } from "../../qemu/migration.ts";
+import { takeBack, tcpUri, transfer } from "../../qemu/migration.ts";
+import type { MigrationInfo } from "../../qemu/migration.ts";
+import { Pins } from "../../qemu/pins.ts";
+import { ProgramClaim } from "../../storage/drivers/rbd/program-claim.ts";
+import { CephWatch } from "./ceph-watch.ts";
+import { GuestWatch } from "./guest-watch.ts";
+import { connectTaps, detachedNetworks, QemuProcess, removeRunDirectory } from "./qemu-process.ts";
+import { generationOf, memoOf, savedHardware } from "./saved-hardware.ts";
+import { createVariables, discardAdvice, memorySocket, publishSavedState, readMemory } from "./state-directory.ts";
+import { readSavedState, removeSavedState, writeMemory } from "./state-directory.ts";
+import { TapFilter } from "./tap-filter.ts";
+import { hardwareOf, whyDifferent } from "./ticket.ts";
+import type { Ticket } from "./ticket.ts";
+import { whyNotNow } from "./why-not-here.ts";
+
+/** By the value of OfflineAction. */
+const STOP_MODES: readonly StopMode[] = ["turnOff", "save", "shutDown", "shutDown"];
+const WITHIN_PENDING_TIMEOUT = 2;
+/** A guest that boots ignores the power button. */
+const POWER_BUTTON_MS = 2_000;
+const POLL_MS = 50;
+const LOADED_LIMIT_MS = 60_000;
+/** `cont` opens the disks for writing, which waits for a volume that is paused. */
+const CONTINUE_LIMIT_MS = 120_000;
+const QUIT_LIMIT_MS = 10_000;
+/** The guest may wait for this copy to be gone. */
+const PAUSED_QUIT_LIMIT_MS = 2_000;
+const TOOL_LIMIT_MS = 5_000;
+/** QEMU's own defaults. */
+const ANNOUNCEMENTS = { initial: 50, max: 550, rounds: 5, step: 100 };
+
+/** One copy of a virtual machine on this node, from the start of its QEMU to the exit. */
+export class Vm {
+  readonly #context: ResourceContext;
+  #spec: VmSpec;
+  #claims: readonly ProgramClaim[] = [];
+  #running: { readonly qemu: QemuProcess; readonly watch: GuestWatch } | null = null;
+  #ceph: CephWatch | null = null;
+  #filter: TapFilter | null = null;
+  /** "waiting" = it has never run here. "sent" = another node has its state, and only the core may continue it. */
+  #phase: "waiting" | "running" | "sent" = "waiting";
+  #isStopping = false;
+  #isReattaching = false;
+  #tapProblem: string | null = null;
+  /** QEMU has exited in order. */
+  #hasQuit = false;
+
+  constructor(context: ResourceContext) {
+    this.#context = context;
+    this.#spec = vmSpecOf(context.values);
+  }
+
+  /** Boots the guest, or restores it if it was saved. Former copies are fenced from its RBD images first. */
+  async start(): Promise<void> {
+    const context = this.#context;
+    const locked = whyLocked(context.resource.name, context.values);
+    if (locked !== null) throw new Error(locked);
+    const isSaved = await Pins.with(context.signal, async (pins) => {
+      const saved = await this.#findSavedHardware(pins);
+      this.#spec = saved ?? this.#spec;
+      await this.#prepare();
+      const fences = this.#claims.map((claim) => claim.fenceOthers());
+      await Promise.all([createVariables(context, pins, this.#spec), ...fences]);
+      const qemu = await (saved === null ? this.#launch(pins, null) : this.#launchSaved(pins));
+      await Promise.all(this.#claims.map((claim) => claim.record()));
+      if (saved !== null) await this.#restore(pins, qemu);
+      return saved !== null;
+    });
+    context.mayStart();
+    await this.#continue(isSaved);
+  }
+
+  /** Starts a copy that waits for the guest. @returns the ticket */
+  async receive({ address, key }: Receiving): Promise<string> {
+    await this.#prepare();
+    const launching = Pins.with(this.#context.signal, (pins) => this.#launch(pins, "defer"));
+    const [qemu] = await Promise.all([launching, ...this.#claims.map((claim) => claim.join())]);
+    await Promise.all(this.#claims.map((claim) => claim.record()));
+    await configure(qemu.qmp, { directory: qemu.setKey(key), endpoint: "server" });
+    const hardware = await hardwareOf(qemu);
+    return JSON.stringify({ address, port: await listen(qemu.qmp, address), hardware } satisfies Ticket);
+  }
+
+  /** As `Migration.send`. */
+  async send({ ticket, key, signal, progress }: Sending): Promise<string> {
+    const { qemu, watch } = this.#running!;
+    const { values, groupName } = this.#context;
+    const target = JSON.parse(ticket) as Ticket;
+    const difference = whyDifferent(await hardwareOf(qemu), target.hardware, groupName);
+    if (difference !== null) throw new Error(difference);
+    const state = await runState(qemu.qmp);
+    if (state !== "running" || watch.hasFailed) throw new Error(`the guest does not run (QEMU's state is ${state})`);
+    watch.deactivate();
+    try {
+      await configure(qemu.qmp, { directory: qemu.setKey(key), endpoint: "client" });
+      const info = await transfer(qemu.qmp, {
+        uri: tcpUri(target.address, target.port),
+        downtimeMs: Number(vmValue(values, "MigrationDowntime")),
+        bandwidthMibPerS: Number(vmValue(values, "MigrationBandwidth")),
+        signal,
+        progress,
+      });
+      this.#phase = "sent";
+      return describeTransfer(info);
+    } catch (error) {
+      await this.#takeBack(target);
+      throw error instanceof DoesNotConverge ? this.#withAdvice(error) : error;
+    } finally {
+      qemu.setKey(null);
+    }
+  }
+
+  /** Lets a copy run that has received or sent the guest. */
+  async resume(): Promise<void> {
+    const { qemu } = this.#running!;
+    if (this.#phase === "waiting") await this.#untilLoaded(qemu);
+    await this.#continue(true);
+    qemu.setKey(null);
+  }
+
+  /** Failures of QEMU and the guest are signalled, because they may take longer to answer than a check has. */
+  check(withServices: boolean): Health {
+    this.#running?.watch.check(withServices);
+    this.#ceph?.check();
+    this.#filter?.refresh();
+    const detached = detachedNetworks(this.#spec);
+    if (detached.length === 0) this.#tapProblem = null;
+    else if (this.#context.isOnHold) return { reason: `'${detached[0]!.name}' is not connected to its bridge` };
+    else if (!this.#isReattaching) void this.#reattach(detached);
+    if (this.#tapProblem !== null) return { reason: this.#tapProblem };
+    const silence = this.#running?.watch.silence ?? null;
+    return silence === null || { reason: silence, isWarning: true };
+  }
+
+  /** A bridge that is created again has lost its ports. The filter is on the tap itself, and so still applies. */
+  async #reattach(networks: VmSpec["networks"]): Promise<void> {
+    this.#isReattaching = true;
+    try {
+      await connectTaps(this.#spec, networks);
+      const names = networks.map(({ name, bridge }) => `'${name}' from the bridge ${bridge}`).join(", ");
+      this.#context.warn(`another program detached ${names}. It is attached again`);
+      this.#running?.qemu.qmp.execute("announce-self", ANNOUNCEMENTS).catch(() => undefined);
+    } catch (error) {
+      this.#tapProblem = (error as Error).message;
+    }
+    this.#isReattaching = false;
+  }
+
+  /**
+   * Stops the guest by the stop mode or OfflineAction. A copy that is paused for a migration only exits. That releases
+   * the locks of its RBD images, for which the other copy would wait 30 s after a kill.
+   */
+  async stop(): Promise<void> {
+    if (this.#running === null) return;
+    const { qemu, watch } = this.#running;
+    this.#isStopping = true;
+    watch.deactivate();
+    if (this.#phase === "running" && !watch.hasFailed) {
+      const configured = STOP_MODES[Number(vmValue(this.#context.values, "OfflineAction"))]!;
+      const mode =
+        this.#context.stopMode ?? (configured === "save" && watch.hasFailedService ? "shutDown" : configured);
+      const isSaved = mode === "save" && (await Pins.with(this.#context.signal, (pins) => this.#save(pins, qemu)));
+      if (mode !== "turnOff" && !isSaved) await this.#shutDown(qemu);
+    }
+    this.#hasQuit = await qemu.quit(this.#phase === "running" ? QUIT_LIMIT_MS : PAUSED_QUIT_LIMIT_MS);
+  }
+
+  /** When QEMU has exited. */
+  async clear(): Promise<null> {
+    removeRunDirectory(this.#spec);
+    // The next start fences a client that stays recorded, so nothing waits for this.
+    if (this.#hasQuit || this.#phase !== "running")
+      for (const claim of this.#claims) claim.forget().catch(() => undefined);
+    await this.#filter?.close();
+    return null;
+  }
+
+  async #prepare(): Promise<void> {
+    const context = this.#context;
+    const problem = await whyNotNow(this.#spec);
+    if (problem !== null) throw new Error(problem);
+    const starter = { clusterId: context.clusterId, nodeName: context.nodeName, generation: context.startGeneration };
+    this.#claims = this.#spec.disks
+      .filter(({ kind, media }) => kind === "rbd" && media === "disk")
+      .map((disk) => new ProgramClaim(rbdDiskOf(disk), starter, context));
+  }
+
+  async #launch(pins: Pins, incoming: string | null): Promise<QemuProcess> {
+    const qemu = await QemuProcess.start(this.#context, this.#spec, incoming, pins);
+    this.#ceph = new CephWatch(this.#context, this.#spec);
+    this.#filter = new TapFilter(this.#context, this.#spec);
+    await this.#filter.open();
+    await connectTaps(this.#spec);
+    this.#running = { qemu, watch: await GuestWatch.open(this.#context, qemu) };
+    void qemu.exited.then((reason) => {
+      if (!this.#isStopping) this.#context.signalFailure({ reason, isFinal: true });
+    });
+    return qemu;
+  }
+
+  /** The configuration may no longer have the file that is missing, so the error names the saved state. */
+  #launchSaved(pins: Pins): Promise<QemuProcess> {
+    return this.#launch(pins, `unix:${memorySocket(this.#spec)}`).catch((error: Error) => {
+      const advice = discardAdvice(this.#spec.stateDirectory!);
+      throw new Error(`the saved state cannot be restored: ${error.message}. ${advice}`, { cause: error });
+    });
+  }
+
+  async #continue(wasPaused: boolean): Promise<void> {
+    const { qemu, watch } = this.#running!;
+    this.#phase = "running";
+    await qemu.qmp.execute("cont", undefined, { limitMs: CONTINUE_LIMIT_MS });
+    this.#context.setMemo(memoOf(this.#context.startGeneration, this.#spec));
+    // Switches must learn where the guest is now.
+    if (wasPaused) qemu.qmp.execute("announce-self", ANNOUNCEMENTS).catch(() => undefined);
+    watch.activate(wasPaused);
+  }
+
+  /** `cont` before the state is loaded would succeed, and let the guest run whenever the state arrives. */
+  async #untilLoaded({ qmp }: QemuProcess): Promise<void> {
+    const isLoaded = async () => (await qmp.execute<MigrationInfo>("query-migrate")).status === "completed";
+    if (await pollUntil(isLoaded, { everyMs: 2, limitMs: LOADED_LIMIT_MS })) return;
+    throw new Error("QEMU has not received the whole state of the guest");
+  }
+
+  async #takeBack({ address, port }: Ticket): Promise<void> {
+    const { qemu, watch } = this.#running!;
+    try {
+      // QEMU cannot interrupt its own connect or TLS handshake.
+      if (!(await takeBack(qemu.qmp)))
+        await runTool("ss", ["--kill", "--tcp", "dst", `[${address}]:${port}`], TOOL_LIMIT_MS).catch(() => null);
+      if (!this.#isStopping) watch.activate(true);
+    } catch (error) {
+      const reason = `the guest did not continue after a failed migration: ${await qemu.explain(error)}`;
+      this.#context.signalFailure({ reason, isFinal: true });
+    }
+  }
+
+  #withAdvice({ message, neededMs }: DoesNotConverge): Error {
+    const { resource, groupName } = this.#context;
+    const allow = `muster resource set ${quoteWord(resource.name)} MigrationDowntime=${Math.min(2 * neededMs, 60_000)}`;
+    const quick = `muster role move ${quoteWord(groupName)} --migration quick`;
+    return new Error(`${message}. To allow that: ${allow}. To save and restore it instead: ${quick}`);
+  }
+
+  /** @returns null if the guest is to boot */
+  async #findSavedHardware(pins: Pins): Promise<VmSpec | null> {
+    const context = this.#context;
+    const { stateDirectory } = this.#spec;
+    const saved = stateDirectory === null ? null : await readSavedState(pins, stateDirectory);
+    if (saved === null) return null;
+    // The memo names the last copy that ran. It did not see this state if StateDirectory is not shared, or was changed.
+    if ((saved.spec as VmSpec | null)?.uuid === this.#spec.uuid && generationOf(context.memo) > saved.generation) {
+      context.warn("its saved state was discarded, because the guest has run since it was saved");
+      await removeSavedState(context, pins, stateDirectory!);
+      return null;
+    }
+    try {
+      return savedHardware(saved.spec, this.#spec, context.memo);
+    } catch (error) {
+      throw new Error(`${(error as Error).message}. ${discardAdvice(stateDirectory!)}`, { cause: error });
+    }
+  }
+
+  async #restore(pins: Pins, qemu: QemuProcess): Promise<void> {
+    const directory = this.#spec.stateDirectory!;
+    // The start fails with the better reason below.
+    this.#isStopping = true;
+    try {
+      await readMemory(this.#context, pins, this.#spec);
+      await this.#untilLoaded(qemu);
+    } catch (error) {
+      const reason = await qemu.explain(error);
+      throw new Error(`the saved state cannot be restored: ${reason}. ${discardAdvice(directory)}`, { cause: error });
+    }
+    this.#isStopping = false;
+    // Once the guest has written to its disks, this memory would damage them.
+    await removeSavedState(this.#context, pins, directory);
+    this.#context.log("the saved state is restored");
+    const [saved, wanted] = [hardwareValues(this.#spec), hardwareValues(vmSpecOf(this.#context.values))];
+    const pending = Object.keys(wanted).filter((name) => String(wanted[name]) !== String(saved[name]));
+    // The core takes every start for one with the configured values, so it cannot list these as pending.
+    if (pending.length > 0)
+      this.#context.warn(
+        `the guest keeps the ${pending.join(", ")} that it was saved with, until it is shut down and started again`,
+      );
+  }
+
+  /** @returns false if it is not saved, and may be shut down instead */
+  async #save(pins: Pins, qemu: QemuProcess): Promise<boolean> {
+    const context = this.#context;
+    const { qmp, spec } = qemu;
+    if (!["running", "io-error"].includes(await runState(qmp, CONTINUE_LIMIT_MS))) return false;
+    try {
+      if (spec.stateDirectory === null) throw new Error("it has no StateDirectory");
+      await configure(qmp, null);
+      await qmp.execute("stop", undefined, { limitMs: CONTINUE_LIMIT_MS });
+      const options = {
+        downtimeMs: 300,
+        bandwidthMibPerS: 0,
+        signal: context.signal,
+        progress: () => context.progress(),
+      };
+      await writeMemory(context, pins, qemu, () => transfer(qmp, { uri: `unix:${memorySocket(spec)}`, ...options }));
+    } catch (error) {
+      context.signal.throwIfAborted();
+      context.warn(`the guest cannot be saved, and is shut down instead: ${pins.withNames((error as Error).message)}`);
+      await takeBack(qmp);
+      await qmp.execute("cont", undefined, { limitMs: CONTINUE_LIMIT_MS });
+      return false;
+    }
+    await publishSavedState(context, pins, spec.stateDirectory);
+    context.log("the guest is saved");
+    return true;
+  }
+
+  /** Returns when the guest has stopped, or is late. */
+  async #shutDown({ qmp }: QemuProcess): Promise<void> {
+    const context = this.#context;
+    const hasOwnLimit = vmValue(context.values, "OfflineAction") !== WITHIN_PENDING_TIMEOUT;
+    const limitMs = hasOwnLimit ? Number(vmValue(context.values, "StopTimeout")) : Infinity;
+    const limit = new PollLimit(limitMs);
+    for (let pressedMs = -Infinity; (await runState(qmp, CONTINUE_LIMIT_MS)) === "running"; await sleepMs(POLL_MS)) {
+      if (limit.isOver)
+        return context.warn(`the guest did not shut down within ${limitMs / 1_000} s (StopTimeout), and is turned off`);
+      if (monotonicMs() - pressedMs < POWER_BUTTON_MS) continue;
+      pressedMs = monotonicMs();
+      if (hasOwnLimit) context.progress();
+      await qmp.execute("system_powerdown");
+    }
+    if ((await runState(qmp)) === "io-error")
+      context.warn("the guest cannot shut down because it waits for its disk, and is turned off");
+  }
+}

@@ -1,0 +1,48 @@
+import type { JobControl } from "../model/operations.ts";
+import type { VmAnswer, VmOrder, VmOrderName, VmResult } from "../model/vm-requests.ts";
+import { VIRTUAL_MACHINE } from "../model/vms.ts";
+import type { MonitorHost } from "../monitor/contract.ts";
+import { qemuCapabilities } from "../qemu/capabilities.ts";
+import { changeSnapshot, listSnapshots, resizeDisk } from "../qemu/disk-changes.ts";
+import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
+import { leaveLibvirt } from "../qemu/libvirt-host.ts";
+import type { NamedOrder } from "./peers/payloads.ts";
+
+type Monitor = Pick<MonitorHost, "examine">;
+type Handlers = {
+  readonly [Name in VmOrderName]: (
+    order: VmOrder<Name>,
+    monitor: Monitor,
+    control: JobControl,
+  ) => Promise<VmResult<Name> | void>;
+};
+
+const handlers: Handlers = {
+  async support() {
+    const { hasKvm, machineTypes, cpuModels } = await qemuCapabilities();
+    const usable = cpuModels.filter(({ missingFeatures }) => missingFeatures.length === 0);
+    return { hasKvm, machineTypes, cpuModels: usable.map(({ name }) => name) };
+  },
+  examine: ({ values, following }, monitor) =>
+    monitor.examine({ type: VIRTUAL_MACHINE, privateProperties: values, following }),
+  checkDisks: ({ disks }) => checkDisks(disks),
+  create: (order, _monitor, control) => createFiles(order, control),
+  remove: removeFiles,
+  snapshots: listSnapshots,
+  snapshot: (order, _monitor, control) => changeSnapshot(order, control),
+  resize: resizeDisk,
+  leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
+};
+
+/** Does this node's part of a `muster vm` command. Never throws: a failure is the answer's `problem`. */
+export async function answerVmOrder<Name extends VmOrderName>(
+  { name, order }: NamedOrder<Name>,
+  monitor: Monitor,
+  control: JobControl = { signal: new AbortController().signal, progress: () => undefined },
+): Promise<VmAnswer<Name>> {
+  try {
+    return { result: ((await handlers[name](order, monitor, control)) ?? null) as VmResult<Name> };
+  } catch (error) {
+    return { problem: (error as Error).message };
+  }
+}

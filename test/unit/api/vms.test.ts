@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { ClusterClient } from "../../../src/client/cluster-client.ts";
+import { describeIscsiTargets, describeResource, describeRole, describeRoles } from "../../../src/core/index.ts";
+import type { VmOrderName } from "../../../src/model/vm-requests.ts";
+import { initiatorOf } from "../../../src/model/vms.ts";
+import { openOffice, TOKEN } from "../../automation/cluster.ts";
+import { addServers } from "./servers.ts";
+
+/** The API's part of `muster vm`, on the real core. The nodes' part is simulated. */
+
+const INPUT = { name: "vm1", rbdPool: "p", sizeBytes: 2 ** 30 };
+
+async function open(context: TestContext) {
+  const { api, url, facade } = await openOffice();
+  context.after(() => api.close());
+  const hooks: { [Name in VmOrderName]?: (order: { dryRun?: boolean }) => Promise<unknown> | void } = {};
+  const results = { support: { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: [] }, snapshots: [] };
+  facade.answers.machineQuery = facade.answers.machineChange = async (_node, { name, order }) => {
+    await hooks[name]?.(order as never);
+    return { result: (results as Record<string, unknown>)[name] ?? null } as never;
+  };
+  return { facade, hooks, client: new ClusterClient({ url, token: TOKEN }) };
+}
+
+test("a create whose last step is refused removes its files and its role", async (context) => {
+  const { facade, hooks, client } = await open(context);
+  let removals = 0;
+  const rival = { verb: "resource.set", resource: "site", name: "vm1 machine" } as const;
+  hooks.create = ({ dryRun }) => (dryRun === true ? undefined : facade.command(rival));
+  hooks.remove = () => void removals++;
+  await assert.rejects(client.procedure("vm create", INPUT), /vm1 machine/);
+  assert.equal(removals, 1);
+  assert.ok(!describeRoles(facade.state()).some(({ name }) => name === "vm1"));
+});
+
+test("a machine is locked for as long as its disks are changed", async (context) => {
+  const { facade, hooks, client } = await open(context);
+  await client.procedure("vm create", INPUT);
+  const resize = () => client.procedure("vm resize", { group: "vm1", sizeBytes: 2 ** 31 });
+  hooks.resize = () => assert.rejects(client.procedure("vm delete", { group: "vm1", deleteFiles: true }), /is locked/);
+  await resize();
+  assert.deepEqual(describeResource(facade.state(), "vm1 machine").privateProperties["DiskLocks"], []);
+  await client.run("role start", { group: "vm1" });
+  hooks.resize = async () => {
+    await assert.rejects(client.run("role move", { group: "vm1" }), /LockedFromMoving/);
+    throw new Error("the disk is full");
+  };
+  await assert.rejects(resize(), /the disk is full/);
+  assert.equal(describeRole(facade.state(), "vm1").properties["LockedFromMoving"], 0);
+});
+
+test("a shared disk brings access to its target and forbids a live move; no other disk is shared", async (context) => {
+  const { facade, client } = await open(context);
+  context.after(await addServers(facade));
+  await facade.command({ verb: "iscsi.target-add", group: "san", target: "guests" });
+  await facade.command({ verb: "iscsi.disk-add", group: "san", target: "guests", disk: "quorum", size: "1G" });
+  const target = () => describeIscsiTargets(facade.state())[0]!;
+  await client.procedure("vm create", INPUT);
+  const twin = { name: "vm2", disks: ["rbd:p/vm1-disk0"] };
+  await assert.rejects(client.procedure("vm create", twin), /belongs to the machine 'vm1'/);
+  const add = { group: "vm1", addSharedDisk: "quorum" };
+  await client.procedure("vm set", add, { dryRun: true });
+  assert.deepEqual(target().initiators, []);
+  await client.procedure("vm set", add);
+  const { uuid, disks } = (await client.ask("vm show", "vm1")).hardware!;
+  assert.equal(disks[1]!.source, `iscsi://${target().portals[0]}/${target().iqn}/0`);
+  assert.deepEqual(target().initiators, [initiatorOf(uuid)]);
+  await client.run("role start", { group: "vm1", node: "n1" });
+  await assert.rejects(client.run("role move", { group: "vm1", node: "n2", migration: "live" }), /reservations/);
+  await client.run("role stop", { group: "vm1" });
+  await client.procedure("vm set", { group: "vm1", removeDisk: "shared0" });
+  assert.deepEqual(target().initiators, []);
+});

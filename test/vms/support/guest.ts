@@ -1,0 +1,72 @@
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { SYSTEM_PATH } from "../../../src/platform/executables.ts";
+
+/** A Linux guest without a root disk, made of Debian's packages. guest-init.sh defines what it does. */
+
+/** In MiB. */
+export const GUEST_MEMORY = 112;
+export const GUEST_PORTS = { echo: 7, shell: 8, lines: 9 } as const;
+
+const CACHE = fileURLToPath(new URL("../../../.lab-cache", import.meta.url));
+const INIT = fileURLToPath(new URL("guest-init.sh", import.meta.url));
+const BUILD_LIMIT_MS = 300_000;
+
+/** Debian's ordinary kernel takes five times as long to boot as the cloud kernel. */
+const BUILD_SCRIPT = String.raw`
+depends() { apt-cache depends "$1" | awk -v name="$2" '$1 == "Depends:" && $2 ~ name { print $2; exit }'; }
+mkdir work; cd work
+apt-get -qq -o APT::Sandbox::User=root download $(depends linux-image-cloud-amd64 ^linux-image) \
+  $(depends sg3-utils ^libsgutils) $(depends qemu-guest-agent ^libglib) sg3-utils busybox-static qemu-guest-agent \
+  libpcre2-8-0 libnuma1 liburing2 libudev1
+mkdir -p all/usr/bin all/usr/sbin all/usr/lib root/bin root/modules root/dev root/proc root/sys root/run root/data
+for directory in bin sbin lib; do ln -s usr/$directory all/$directory; done
+for package in *.deb; do dpkg-deb --fsys-tarfile $package | tar --extract --keep-directory-symlink --directory all; done
+cp all/bin/busybox all/sbin/qemu-ga all/bin/sg_persist all/bin/sg_dd all/bin/sg_turs root/bin
+for library in $(LD_LIBRARY_PATH=$PWD/all/lib/x86_64-linux-gnu ldd root/bin/qemu-ga root/bin/sg_* |
+    grep -o '[[:space:]]/[^ ]*' | sort -u); do
+  case $library in
+    */ld-linux*) install -D $library root$library ;;
+    *) install -D -t root/lib/x86_64-linux-gnu $library ;;
+  esac
+done
+version=$(ls all/lib/modules)
+depmod -b all $version
+number=100
+for module in $(modprobe -d all -S $version --show-depends -a virtio_pci virtio_blk virtio_net virtio_console evdev \
+    button pvpanic-mmio virtio_scsi sd_mod sg sr_mod isofs efivarfs |
+    awk '$1 == "insmod" && !seen[$2]++ { print $2 }'); do
+  number=$((number + 1)); cp $module root/modules/$number-$(basename $module)
+done
+install "$1" root/init
+(cd root; find . | bin/busybox cpio -o -H newc) > ../initrd
+cp all/boot/vmlinuz-$version ../kernel
+cd ..; rm -r work; chmod -R a+rX .`;
+
+/** Builds the guest, unless it is cached. Every lab host sees the files. */
+export async function testGuest(): Promise<{ readonly kernel: string; readonly initrd: string }> {
+  const digest = createHash("sha256").update(BUILD_SCRIPT).update(readFileSync(INIT)).digest("hex");
+  const directory = join(CACHE, `guest-${digest.slice(0, 12)}`);
+  if (!existsSync(directory)) {
+    mkdirSync(CACHE, { recursive: true });
+    const cwd = mkdtempSync(join(CACHE, "building-"));
+    try {
+      const env = { ...process.env, PATH: SYSTEM_PATH, LC_ALL: "C" };
+      await promisify(execFile)("sh", ["-ec", BUILD_SCRIPT, "sh", INIT], { cwd, env, timeout: BUILD_LIMIT_MS });
+      if (!existsSync(directory)) renameSync(cwd, directory);
+    } finally {
+      rmSync(cwd, { recursive: true, force: true });
+    }
+  }
+  return { kernel: join(directory, "kernel"), initrd: join(directory, "initrd") };
+}
+
+/** The kernel's command line. @param args settings of guest-init.sh, such as "addr=10.79.0.100/24" */
+export function guestArguments(...args: readonly string[]): string {
+  // With init_on_free, a migration need not send the memory that the boot has used.
+  return ["console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check init_on_free=1", ...args].join(" ");
+}
