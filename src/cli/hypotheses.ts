@@ -1,10 +1,16 @@
 import type { Command as Program } from "commander";
 import { ClusterClient } from "../client/cluster-client.ts";
+import { commandsToStart, roleOf } from "../client/new-role.ts";
 import type { Command } from "../model/commands/index.ts";
 import { apiName } from "../model/commands/nouns.ts";
 import { namedCommands } from "../model/commands/syntax.ts";
+import { POSTGRESQL_ROOT } from "../model/database-templates.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import type { Hypothesis } from "../model/explanations.ts";
+import { newRole } from "../model/new-role.ts";
+import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
+import type { ProcedureOptions } from "../model/procedures/request.ts";
+import { installedVersions } from "../platform/installed-versions.ts";
 import { resolveAliases } from "./aliases.ts";
 import { withClient } from "./connect.ts";
 import { run } from "./run.ts";
@@ -104,6 +110,20 @@ class Collected extends Error {
 class CollectingClient extends ClusterClient {
   override command(command: Command): Promise<never> {
     return this.whatIf([{ what: "command", command }]);
+  }
+
+  /** A new role can be combined with other steps. Other procedures show their own dry run. */
+  override async procedure<Name extends ProcedureName>(
+    name: Name,
+    input: InputOf<Name>,
+    options?: ProcedureOptions,
+  ): Promise<OutcomeOf<Name>> {
+    if (name !== "role create") return super.procedure(name, input, options);
+    const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
+    const role = await roleOf(this, input as InputOf<"role create">, postgresql);
+    const creation = newRole(role);
+    const all = [...creation, ...commandsToStart(role.name, creation)];
+    return this.whatIf(all.map((command) => ({ what: "command", command })));
   }
 
   override whatIf(steps: readonly Hypothesis[]): Promise<never> {

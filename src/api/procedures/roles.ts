@@ -1,30 +1,20 @@
-import { findDisk } from "../../client/disk-choice.ts";
-import type { Asker } from "../../client/queries.ts";
-import { findVolume } from "../../client/volumes.ts";
-import { commands } from "../../model/commands/index.ts";
+import { commandsToStart, roleOf } from "../../client/new-role.ts";
 import type { Command } from "../../model/commands/index.ts";
-import { findProperty, splitPair } from "../../model/commands/property-syntax.ts";
-import { readBags } from "../../model/commands/syntax.ts";
 import { adviceOnDatabase, POSTGRESQL_ROOT } from "../../model/database-templates.ts";
-import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
-import { newRole, volumesOfRole } from "../../model/new-role.ts";
-import type { NewRole, RolePart } from "../../model/new-role.ts";
+import { newRole } from "../../model/new-role.ts";
+import type { NewRole } from "../../model/new-role.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { roleProcedures } from "../../model/procedures/roles.ts";
-import { groupProperties } from "../../model/properties.ts";
 import { SERVICE_NAME } from "../../model/properties/generic-service.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { DATA_DIRECTORY } from "../../model/references.ts";
-import { applyTemplate } from "../../model/role-templates.ts";
-import { readRoleDisk, workloadOf } from "../../model/role-workloads.ts";
 import { serviceTemplateOf } from "../../model/service-templates.ts";
-import { isInside, parseSubnet } from "../../model/subnets.ts";
 import { installedVersions } from "../../platform/installed-versions.ts";
 import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
@@ -41,9 +31,10 @@ export const roleHandlers: Handlers<keyof typeof roleProcedures> = { "role creat
 /** All or nothing: a refusal leaves no half of a role behind, whose name would then be taken. */
 async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const { name, unit, ou, fix = false } = input;
-  const role = await roleOf(work.reader, input);
+  const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
+  const role = await roleOf(work.reader, input, postgresql);
   const all = newRole(role);
-  const start: Command[] = all.length > 1 ? [{ verb: "group.online", group: name }] : [];
+  const start = commandsToStart(name, all);
   const joinsDomain = await checkDomain(work, role, input);
   // Nothing is made that could not be started.
   const { hold } = await work.reader.ask("cluster show");
@@ -88,66 +79,6 @@ async function create(work: Work, name: string, [group, ...resources]: readonly 
     const { note } = await work.command(command);
     if (command.verb === "resource.create" && note !== null) work.warn(note);
   }
-}
-
-async function roleOf(reader: Asker, input: Input): Promise<NewRole> {
-  const { name, template, user, port, settings = [], volumes = [], preferredOwners, instances, force } = input;
-  const workload = workloadOf(input);
-  const disks = await Promise.all((input.disks ?? []).map((word) => availableDisk(reader, word)));
-  const named = { name, address: await addressOfRole(reader, input.address), disks, volumes };
-  const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
-  const templated = template === undefined ? null : applyTemplate(template, named, postgresql);
-  const part = templated?.part ?? workload;
-  // Properties of the role stay with it; the others are those of what it runs.
-  const isOwn = (pair: string) => part === null || findProperty(splitPair(pair).name, groupProperties) !== undefined;
-  const { properties } = readBags(commands["group.create"], settings.filter(isOwn), undefined);
-  const ofTemplate = templated === null ? [] : [...(user ? [`User=${user}`] : []), ...(port ? [`Port=${port}`] : [])];
-  const role: NewRole = {
-    ...named,
-    preferredOwners,
-    instances: templated?.instances ?? instances,
-    properties: { ...templated?.properties, ...input.properties, ...properties },
-    part: part && (await withSettings(reader, part, [...settings.filter((pair) => !isOwn(pair)), ...ofTemplate])),
-    port: templated === null ? (port ?? null) : null,
-    force,
-  };
-  for (const volume of volumesOfRole(role)) await findVolume(reader, volume);
-  return role;
-}
-
-async function availableDisk(reader: Asker, word: string): Promise<ReturnType<typeof readRoleDisk>> {
-  const wanted = readRoleDisk(word);
-  const { name, role } = await findDisk(reader, wanted.name);
-  if (role !== AVAILABLE_STORAGE) throw invalid("--disk", `'${name}' belongs to role '${role}'`);
-  return { ...wanted, name };
-}
-
-/** An address has the length of its network, so another length is refused rather than dropped. */
-async function addressOfRole(client: Asker, text: string | undefined): Promise<string | null> {
-  const subnet = text === undefined ? null : parseSubnet(text);
-  if (subnet === null) return text ?? null;
-  const prefixes = (await client.ask("network list")).flatMap((network) => network.prefixes);
-  const own = prefixes.filter((prefix) => isInside(subnet.address, prefix));
-  if (own.length > 0 && !own.includes(subnet.prefix))
-    throw invalid("--address", `${subnet.address} is in the network ${own[0]}. Leave out /${subnet.length}`);
-  return subnet.address;
-}
-
-/** @param pairs NAME=VALUE */
-async function withSettings(reader: Asker, part: RolePart, pairs: readonly string[]): Promise<RolePart> {
-  if (pairs.length === 0) return part;
-  const table = (await reader.ask("type show", part.type)).privateProperties;
-  const { properties, privateProperties = {} } = readBags(commands["resource.create"], pairs, table);
-  // The directory of a program is a default, not an option.
-  const twice = Object.keys(privateProperties).find(
-    (name) => name !== "CurrentDirectory" && name in part.privateProperties,
-  );
-  if (twice !== undefined) throw invalid(twice, "it is given twice: as a property, and by an option or after --");
-  return {
-    ...part,
-    properties: { ...part.properties, ...properties },
-    privateProperties: { ...part.privateProperties, ...privateProperties },
-  };
 }
 
 /** Checks that a file server could join the domain of the cluster. @returns whether the role is to join one */
