@@ -323,7 +323,7 @@ New-NlbClusterIpv6Address | - | Choose an address of your network.
   table(
     "cluster.exe",
     `
-cluster /list | try list | Clusters on this machine. A cluster elsewhere is named with --connect.
+cluster /list | status | The cluster of this machine. A cluster elsewhere is named with --connect.
 cluster /create | cluster create NAME
 cluster /rename | cluster rename NAME
 cluster /quorum | quorum show; witness set fileShare SharePath=PATH
