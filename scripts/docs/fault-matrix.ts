@@ -28,7 +28,8 @@ export function faultMatrixPage(): Pages {
     [
       "* The *owner* runs the roles, the *coordinator* has the volume, and the *orderer* orders the cluster's log.",
       `* Pauses of up to ${rounded(GAP_MS)} are not shown.`,
-      "* *Nothing* is what the clients of this run saw. On a full disk, a program fails as soon as it needs more space.",
+      "* *Nothing* is what the clients of this run saw. " +
+        "On a full disk, a program fails as soon as it needs more space.",
       "* A row that *failed* broke a rule of the matrix, if only by an unneeded restart. The last section has each.",
       "* The estimate of `what-if` leaves out the start of programs. † marks one above twice the measured time.",
     ].join("\n"),
