@@ -109,7 +109,9 @@ function start(
     `--test-reporter=${reporters[at]}`,
     `--test-reporter-destination=${reporters[at + 1]}`,
   ]);
-  if (args.includes("--test") || args.includes(ONE_PROCESS)) args.unshift(...options);
+  // A suite that runs beside the others has a prefix before `node`.
+  const testsAt = args.findIndex((arg) => arg === "--test" || arg === ONE_PROCESS);
+  if (testsAt >= 0) args.splice(testsAt, 0, ...options);
   // The runner's own tests run it inside node:test. Hide that from the nested run.
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined, ...environment, [SUITE_VARIABLE]: mark };
   const child = spawn(program, args, { cwd: ROOT, env, stdio: ["ignore", "pipe", "pipe"] });
