@@ -8,6 +8,7 @@ import { POSTGRESQL_ROOT } from "../model/database-templates.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import type { Hypothesis } from "../model/explanations.ts";
 import { newRole } from "../model/new-role.ts";
+import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
 import type { ProcedureOptions } from "../model/procedures/request.ts";
 import { installedVersions } from "../platform/installed-versions.ts";
@@ -112,13 +113,19 @@ class CollectingClient extends ClusterClient {
     return this.whatIf([{ what: "command", command }]);
   }
 
-  /** A new role can be combined with other steps. Other procedures show their own dry run. */
+  /** A procedure whose dry run has no plan shows that dry run, and cannot be combined with other steps. */
   override async procedure<Name extends ProcedureName>(
     name: Name,
     input: InputOf<Name>,
     options?: ProcedureOptions,
   ): Promise<OutcomeOf<Name>> {
-    if (name !== "role create") return super.procedure(name, input, options);
+    if (name !== "role create") {
+      const outcome = await super.procedure(name, input, options);
+      const { commands } = outcome as ProcedureOutcome;
+      if (commands === undefined) return outcome;
+      return this.whatIf(commands.map((command) => ({ what: "command", command: command as Command })));
+    }
+    // An earlier step may free the name or the address, so the dry run of the service could refuse it.
     const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
     const role = await roleOf(this, input as InputOf<"role create">, postgresql);
     const creation = newRole(role);

@@ -53,6 +53,8 @@ export class Work {
   readonly #steps: string[] = [];
   readonly #warnings = new Set<string>();
   readonly #undos: (readonly [undo: Undo, ifItFails: string])[] = [];
+  /** The commands of the newest plan. */
+  #planned: readonly Command[] = [];
   #operation: ProcedureOperation | null = null;
   /** A cancellation takes effect at the next step. */
   #mayCancel = false;
@@ -95,7 +97,8 @@ export class Work {
 
   /** The answer, with the steps and warnings so far. */
   outcome(name: string, more: Omit<ProcedureOutcome, "name" | "steps" | "warnings"> = {}): ProcedureOutcome {
-    return { name, steps: this.#steps, warnings: [...this.#warnings], ...more };
+    const planned = more.plan && { commands: this.#planned };
+    return { name, steps: this.#steps, warnings: [...this.#warnings], ...more, ...planned };
   }
 
   /** false during an upgrade from a release that has neither these operations nor jobs. */
@@ -169,6 +172,7 @@ export class Work {
     trail.commands.push(command);
     await checkEffects(facade, request, command, COMMAND_MS);
     if (this.dryRun) {
+      this.#planned = [command];
       const { plan, error } = await facade.dryRun(command, runnerOf(request));
       if (error !== null) throw MusterError.fromBody(error);
       return { note: null, at: null, plan: plan! };
@@ -223,6 +227,7 @@ export class Work {
    */
   rehearse(commands: readonly Command[], { examine = true } = {}): Promise<Plan> {
     this.trail.commands.push(...commands);
+    this.#planned = commands;
     const steps = commands.map((command) => ({ what: "command", command }) as const);
     return this.facade.whatIf(steps, runnerOf(this.request), examine && isAdministrator(this.request));
   }

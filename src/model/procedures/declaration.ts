@@ -44,6 +44,8 @@ export interface ProcedureOutcome {
   readonly next?: readonly string[];
   /** The effect of a dry run on the roles. */
   readonly plan?: Plan;
+  /** With `plan`: the commands that were planned. They can be steps of a what-if. */
+  readonly commands?: readonly object[];
   /** The object as its query shows it, or as it was before its removal. */
   readonly object?: unknown;
   /** The last command, whose effect the client may wait for. */

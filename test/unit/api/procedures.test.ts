@@ -97,3 +97,14 @@ test("a role that is refused late is deleted, and the audit log does not quote i
   assert.match(facade.written.join(), /muster role create shop\. Refused: Environment: /);
   assert.doesNotMatch(facade.written.join(), /hunter22/);
 });
+
+test("what-if combines the commands of a procedure with other steps, and changes nothing", async () => {
+  const { client, muster, summary } = open();
+  await client.procedure("disk add", { name: "data", disk: "wwn:shared" });
+  await client.procedure("volume add", { disk: "data" });
+  await client.run("role move", { group: "data volume", node: "n1" });
+  const before = summary();
+  const printed = await muster("what-if volume move data --to n2 then node n2 down".split(" "));
+  assert.match(printed, /from n1 to n2[^]*from n2 to n[13]/);
+  assert.equal(summary(), before);
+});
