@@ -8,7 +8,8 @@ const HANG_TIMEOUTS_MAX = 10;
 /**
  * Decides when a corosync that runs, but keeps this node from the others, is restarted. The node is out of every
  * membership by then, so the restart takes nothing from it. If the ring has stopped on all nodes, it is the only
- * remedy.
+ * remedy. The same holds if corosync still lists a closed connection of this process, as it can after a hang: it then
+ * answers every join with CS_ERR_TRY_AGAIN.
  */
 export class StuckWatch {
   #alone = new RunningTime(0);
