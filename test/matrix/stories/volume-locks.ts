@@ -77,7 +77,13 @@ async function round(
   await untilWorks(HOSTS, Date.now());
   const faultMs = Date.now();
   await fault.begin(cluster, victim, others);
-  if (fault.end !== undefined) await ownerOfRole(lab, others[0]!, victim);
+  if (fault.end !== undefined) {
+    // A host that is back before its loss is noticed would still count as having the volume mounted.
+    await until(`${victim} is down`, async () =>
+      (await cluster.nodes(others[0]!)).some((node) => node.name === victim && node.state === "Down"),
+    );
+    await ownerOfRole(lab, others[0]!, victim);
+  }
   // An answer that was on its way does not count.
   await until("a moment has passed", () => Date.now() > faultMs + 2_000);
   await untilWorks(fault.end === undefined ? HOSTS : others, faultMs);
