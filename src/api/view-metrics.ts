@@ -48,6 +48,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...nodeFamilies(view, own),
     ...roleFamilies(view, own),
     ...readinessFamilies(view, own),
+    conditionFamily(view, own),
     copyFamily(view, own),
     ...iscsiFamilies(view, own),
     ...vmFamilies(view.vms, own),
@@ -58,6 +59,13 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...quorumFamilies(view, own),
     ...networkFamilies(view, own),
   ];
+}
+
+function conditionFamily({ groups }: ViewFigures, { cluster = "" }: Labels): string {
+  const samples = groups.flatMap(({ name: group, conditions = [] }) =>
+    conditions.map(({ resource, kind }): Sample => [{ cluster, group, resource, kind }, 1]),
+  );
+  return family("muster_resource_condition", "gauge", "1 for each lasting condition, such as a paused guest.", samples);
 }
 
 function copyFamily({ disks }: ViewFigures, { cluster = "" }: Labels): string {

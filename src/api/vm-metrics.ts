@@ -12,7 +12,9 @@ export function vmFamilies(vms: readonly VmView[], { cluster = "" }: Labels): st
     return family(name, "gauge", help, samples);
   };
   return [
-    gauge("muster_vm_running", "1 = the guest runs.", ({ state }) => Number(state === "Online")),
+    gauge("muster_vm_running", "1 = the guest runs: it is neither paused nor asleep.", ({ state, conditions = [] }) =>
+      Number(state === "Online" && !conditions.some(({ kind }) => kind === "guestPaused" || kind === "guestAsleep")),
+    ),
     gauge("muster_vm_moving", "1 = it is moving to another node.", ({ movingTo }) => Number(movingTo !== null)),
     gauge("muster_vm_restart_pending", "1 = it runs with other hardware than is configured.", ({ restartPending }) =>
       Number(restartPending.length > 0),

@@ -1,3 +1,5 @@
+import type { WithConditions } from "../model/conditions.ts";
+import { CONDITION_LABELS, isConditionKind, shownState } from "../model/conditions.ts";
 import type { GroupView } from "../model/views.ts";
 
 /** The nodes that a role runs on: mostly one. */
@@ -16,14 +18,10 @@ export function whereIs(role: GroupView, nowhere = "-"): string {
   return role.state === "StateUnknown" ? `${nodes} (last known)` : nodes;
 }
 
-/** A state in a table: the API keeps Windows' names, and has none for a node that is up and about to stop. */
-export function stateWord({
-  state,
-  stopping = false,
-}: {
-  readonly state: string;
-  readonly stopping?: boolean;
-}): string {
-  if (stopping && state === "Up") return "Stopping";
+/** A state in a table: the API keeps Windows' names, and has none for a condition or a node that is about to stop. */
+export function stateWord(view: WithConditions & { readonly state: string; readonly stopping?: boolean }): string {
+  const state = shownState(view);
+  if (view.stopping === true && state === "Up") return "Stopping";
+  if (isConditionKind(state)) return CONDITION_LABELS[state];
   return state === "StateUnknown" ? "Unknown" : state;
 }

@@ -112,6 +112,12 @@ export const EventCatalogue = {
   HealthCheckFailed: { code: 20026, level: "warning", title: "a health check failed, and the resource still runs" },
   HealthCheckPassed: { code: 20027, level: "information", title: "a health check passes again" },
   ResourceWarning: { code: 20028, level: "warning", title: "a resource was repaired in place, or has another warning" },
+  ConditionBegan: {
+    code: 20200,
+    level: "warning",
+    title: "a resource has a lasting condition, such as a paused guest",
+  },
+  ConditionEnded: { code: 20201, level: "information", title: "a lasting condition of a resource is over" },
   StopFailed: { code: 20029, level: "warning", title: "the orderly stop of a resource failed" },
   MonitorSeparated: {
     code: 20025,

@@ -1,4 +1,5 @@
 import type { Command } from "./commands/index.ts";
+import type { WithConditions } from "./conditions.ts";
 import type { ErrorBody } from "./errors.ts";
 import type { ClusterEvent } from "./events.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
@@ -23,7 +24,7 @@ export interface QuorumExplanation {
   readonly command: string | null;
 }
 
-export interface Explanation {
+export interface Explanation extends WithConditions {
   readonly group: string;
   readonly state: GroupState;
   readonly known: KnownView | null;
@@ -76,7 +77,7 @@ export interface ExplainedNode {
   readonly reason: string;
 }
 
-export interface ExplainedResource {
+export interface ExplainedResource extends WithConditions {
   readonly resource: string;
   readonly state: ResourceState;
   readonly reason: string;

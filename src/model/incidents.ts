@@ -32,6 +32,7 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
     closes: ["HealthCheckPassed", "GroupOnline", "GroupOffline"],
     per: ["group", "subject"],
   },
+  condition: { opens: ["ConditionBegan"], closes: ["ConditionEnded"], per: ["resource", "subject"] },
   copies: { opens: ["DiskCopyIncomplete"], closes: ["DiskCopiesComplete"], per: ["resource"] },
   readiness: { opens: ["RoleNotReady"], closes: ["RoleReady"], per: ["node", "group"] },
   finding: { opens: ["NodeProblem"], closes: ["NodeProblemOver"], per: ["node", "subject"], check: "finding" },

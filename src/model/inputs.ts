@@ -1,5 +1,6 @@
 import type { Requester } from "./audit.ts";
 import type { Command, CommandOf } from "./commands/index.ts";
+import type { Condition } from "./conditions.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
 import type { LoadReport } from "./load.ts";
@@ -245,6 +246,8 @@ export interface ReportedStatus {
   readonly checkFailed?: boolean;
   /** It still runs, and its storage does not answer. Cores below level 6 ignore it. */
   readonly storageStalled?: boolean;
+  /** All its lasting conditions. Cores below level 6 ignore them. */
+  readonly conditions?: readonly Condition[];
   /** Data that its type needs at the next start, on any node. */
   readonly memo?: string;
   /** The newest warning since it was started. */

@@ -1,4 +1,5 @@
 import type { ObjectChange } from "./changes.ts";
+import type { WithConditions } from "./conditions.ts";
 import type { HealthView } from "./health.ts";
 import type { GroupState, NodeDrainStatus, NodeState } from "./states.ts";
 import type { HoldView } from "./views.ts";
@@ -55,7 +56,7 @@ export interface OverviewNode extends Glance {
   readonly faultDomain: readonly string[];
 }
 
-export interface OverviewRole extends Glance {
+export interface OverviewRole extends Glance, WithConditions {
   readonly state: GroupState;
   readonly wantedState: "Online" | "Offline";
   /** The owner; of several instances the main one. */

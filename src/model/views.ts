@@ -1,4 +1,5 @@
 import type { CheckpointsView } from "./checkpoints.ts";
+import type { WithConditions } from "./conditions.ts";
 import type { HealthLine, HealthView } from "./health.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "./property-definition.ts";
@@ -133,7 +134,7 @@ export interface InstanceView {
   readonly reason: ReasonView;
 }
 
-export interface GroupView {
+export interface GroupView extends WithConditions {
   readonly id: string;
   readonly name: string;
   readonly state: GroupState;
@@ -168,7 +169,7 @@ export interface GroupView {
   readonly properties: Readonly<Record<string, PropertyValue>>;
 }
 
-export interface ResourceView {
+export interface ResourceView extends WithConditions {
   readonly id: string;
   readonly name: string;
   readonly group: string;

@@ -1,3 +1,4 @@
+import type { WithConditions } from "./conditions.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import type { PendingChange } from "./restart-pending.ts";
 import type { ResourceState } from "./states.ts";
@@ -6,7 +7,7 @@ import type { VmDisk, VmSpec } from "./vms.ts";
 
 /** Virtual machines as the API shows them, and its requests to the nodes about them. */
 
-export interface VmView {
+export interface VmView extends WithConditions {
   /** The name of its role. */
   readonly name: string;
   readonly resource: string;

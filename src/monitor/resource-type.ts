@@ -1,3 +1,4 @@
+import type { Condition, ConditionKind } from "../model/conditions.ts";
 import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
 import type { DiskConsent } from "../model/disks.ts";
 import type { ExceededLimit, ReportedStatus } from "../model/inputs.ts";
@@ -194,6 +195,13 @@ export interface ResourceContext {
    * @throws Error naming an unknown flag
    */
   setStatus(status: TypeStatus): void;
+  /**
+   * Reports a lasting condition, which every view shows until it is set to null or the stop of the resource begins. One
+   * that is set during a stop lasts until the resource is offline. Setting the same again costs nothing.
+   *
+   * @throws Error for an unknown kind. A text is cut to 400 characters, and a longer command is left out.
+   */
+  setCondition(kind: ConditionKind, condition: Omit<Condition, "kind"> | null): void;
   /**
    * Has the cluster store a text for the next start. That takes a moment, and is lost if the node fails meanwhile.
    *

@@ -169,6 +169,8 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "UpdateMissed",
   "ClusterStarting",
   "ClusterStopping",
+  "ConditionBegan",
+  "ConditionEnded",
   "DuplicateAddress",
   "HealthCheckFailed",
   "HealthCheckPassed",

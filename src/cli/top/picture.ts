@@ -45,9 +45,9 @@ const RANKS = { bad: 0, warning: 1, moving: 2, plain: 3, dim: 4 } as const;
 const MARKS = { bad: "!", warning: "*", moving: ">", plain: " ", dim: "-" } as const;
 type Concern = keyof typeof RANKS;
 
-function concernOfRole({ state, wantedState, movingTo, known }: GroupView): Concern {
+function concernOfRole({ state, wantedState, movingTo, known, conditions }: GroupView): Concern {
   if (known !== null || state === "StateUnknown") return "warning";
-  if (state === "Failed" || state === "PartialOnline") return "bad";
+  if (state === "Failed" || state === "PartialOnline" || conditions !== undefined) return "bad";
   if (movingTo !== null || state === "Pending") return "moving";
   if (state === "Offline") return wantedState === "Online" ? "bad" : "dim";
   return "plain";

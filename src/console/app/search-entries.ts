@@ -1,4 +1,5 @@
 import { cliName } from "../../model/commands/nouns.ts";
+import { shownState } from "../../model/conditions.ts";
 import type { SessionView } from "../../model/session.ts";
 import { isSettings } from "../actions/action.ts";
 import type { Choice, Values } from "../actions/action.ts";
@@ -8,11 +9,13 @@ import { actionsOf, actionsOn, labelOn } from "../actions/offered.ts";
 import type { Condition } from "../actions/offered.ts";
 import { ask } from "../data/api.ts";
 import { sections } from "../pages/index.ts";
+import type { Subject } from "../parts/Actions.tsx";
 import { hrefOf } from "./router.ts";
 
 /** Search entries: pages, objects, and the actions on them. */
 
 export interface Thing extends Condition {
+  readonly conditions?: Subject["conditions"];
   readonly kind: Kind;
   readonly name: string;
   readonly values?: Values;
@@ -32,8 +35,10 @@ const LISTED = ["vm", "disk", "volume", "network", "user", "alert", "rule", "ord
 /** All objects except roles and nodes, which the page has already. A list that the user may not read is left out. */
 export async function otherThings(): Promise<Thing[]> {
   const lists = LISTED.map(async (kind): Promise<Thing[]> => {
-    const all: readonly { name: string; state?: string; group?: string }[] = await ask(`${kind} list`);
-    return all.map(({ name, state, group }) => ({ kind, name, state, role: kind === "vm" ? name : group }));
+    const all: readonly (Subject & { group?: string })[] = await ask(`${kind} list`);
+    return all.map(({ name, state, conditions, group }) => {
+      return { kind, name, state, conditions, role: kind === "vm" ? name : group };
+    });
   });
   const shares = ask("share list").then((servers) =>
     servers
@@ -51,7 +56,8 @@ function* entriesOf(who: SessionView, things: readonly Thing[], terms: readonly 
   const hrefTo = ({ kind, name, values }: Thing, tab = ""): string => hrefOf(pathOf(kind, name, tab), values);
   if (terms.length > 0)
     for (const thing of things) {
-      const { name, kind, state } = thing;
+      const { name, kind, conditions = [] } = thing;
+      const state = thing.state && shownState({ state: thing.state, conditions });
       if (matches(name)) yield { title: name, note: kinds[kind].title, state, target: { href: hrefTo(thing) } };
     }
   for (const { title: section, pages, isForFull } of sections)

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { shownState } from "../../model/conditions.ts";
 import { kinds, pathOf } from "../actions/kinds.ts";
 import type { Kind } from "../actions/kinds.ts";
 import { hrefOf } from "../app/router.ts";
@@ -32,7 +33,7 @@ interface Props {
 
 /** The page of one object. Each has its state, its actions, and the tabs Overview, Settings, Logs and Events. */
 export function ObjectPage({ kind, subject, tab = "", where, children, more, settings, logs, events }: Props) {
-  const { name, state, values } = subject;
+  const { name, state, conditions = [], values } = subject;
   const contents = {
     Overview: children,
     ...more,
@@ -54,7 +55,7 @@ export function ObjectPage({ kind, subject, tab = "", where, children, more, set
           </a>
           <h1>{name}</h1>
         </div>
-        {state !== undefined && <StateMark state={state} />}
+        {state !== undefined && <StateMark state={shownState({ state, conditions })} />}
         <span class="quiet where">{where}</span>
         <Actions kind={kind} subjects={[subject]} />
       </div>

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { shownState } from "../../model/conditions.ts";
 import type { OverviewRole } from "../../model/overview.ts";
 import { fromCluster } from "../data/clock.ts";
 import type { Subject } from "./Actions.tsx";
@@ -16,8 +17,8 @@ interface Props {
   readonly isPart?: boolean;
 }
 
-export function roleSubject({ name, state, node, movingTo, isOnHold }: OverviewRole): Subject {
-  return { name, state, node, movingTo, isOnHold, role: name };
+export function roleSubject({ name, state, node, movingTo, isOnHold, conditions }: OverviewRole): Subject {
+  return { name, state, conditions, node, movingTo, isOnHold, role: name };
 }
 
 /** Where a role runs. */
@@ -56,7 +57,7 @@ export function RoleTable({ roles, empty, more = [], isPart = false }: Props) {
       empty={empty}
       isPart={isPart}
       objects={{ kind: "role", subjectOf: roleSubject }}
-      columns={[nameColumn("role"), stateColumn(({ state }) => state), ...rest]}
+      columns={[nameColumn("role"), stateColumn<OverviewRole>(shownState), ...rest]}
     />
   );
 }

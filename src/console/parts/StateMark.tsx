@@ -1,4 +1,5 @@
 import { CircleCheck, CircleHelp, CircleMinus, LoaderCircle, OctagonX, TriangleAlert } from "lucide-preact";
+import { CONDITION_LABELS } from "../../model/conditions.ts";
 
 /** States as icon, colour and word: each alone is sufficient, for those who cannot see one of them. */
 
@@ -35,6 +36,7 @@ const STATES_BY_VARIANT: Readonly<Record<Variant, Readonly<Record<string, string
     converging: "Converging",
   },
   warn: {
+    ...CONDITION_LABELS,
     PartialOnline: "Partly online",
     Paused: "Paused",
     Partitioned: "Partitioned",

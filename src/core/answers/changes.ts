@@ -1,5 +1,7 @@
 import type { ChangeKind, ChangeObject, ObjectChange } from "../../model/changes.ts";
 import type { GroupRecord, NetworkInterfaceRecord, NodeRecord, ResourceRecord } from "../../model/objects.ts";
+import { ResourceStatus } from "../../model/states.ts";
+import type { ResourceRow } from "../state/records.ts";
 import type { ClusterState } from "../state/state.ts";
 import type { TableName } from "../state/tables.ts";
 import { groupStateOf, nodeName, nodeStateOf } from "./describe.ts";
@@ -48,7 +50,7 @@ const watched: Partial<Readonly<Record<TableName, Watched>>> = {
       possibleOwners: "relations",
     },
   },
-  resourceRuntime: { object: "resource", fields: { state: "state" } },
+  resourceRuntime: { object: "resource", fields: { state: "state", conditions: "state" } },
   resourceTypes: { object: "type", fields: { properties: "properties", privateProperties: "properties" } },
   groupSets: { object: "order", fields: { ...named, groups: "relations", startsAfter: "relations" } },
   affinityRules: {
@@ -93,9 +95,17 @@ export function changesOf(state: ClusterState, touched: readonly Touched[]): Obj
       for (const [field, what] of Object.entries(fields)) if (differs(before, after, field)) add(object, key, what);
     // The state of a role is that of its resources.
     const role = table === "resourceRuntime" ? state.tables.resources.get(key)?.group : undefined;
-    if (role !== undefined && differs(before, after, "state")) add("role", role, "state");
+    if (role === undefined) continue;
+    const hasStallChanged = stallOf(before) !== stallOf(after);
+    if (hasStallChanged) add("resource", key, "state");
+    if (hasStallChanged || differs(before, after, "state") || differs(before, after, "conditions"))
+      add("role", role, "state");
   }
   return [...found.values()];
+}
+
+function stallOf(row: object | undefined): number {
+  return ((row as ResourceRow | undefined)?.status ?? 0) & ResourceStatus.StorageStalled;
 }
 
 function differs(before: object | undefined, after: object | undefined, field: string): boolean {

@@ -45,6 +45,7 @@ import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state
 import { claimWaitOf } from "../storage/claims.ts";
 import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
+import { withConditions } from "./conditions.ts";
 import { nameOfLastOwner, placementBits, quarantinedUntil, rulesOf } from "./placement.ts";
 import { nowOf } from "./query-context.ts";
 import { isolationReason, waitsForIsolatedNode } from "./resiliency.ts";
@@ -196,7 +197,8 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
         (isolationOfRole(state, group.id) === null ? 0 : GroupStatus.Unmonitored),
     },
   };
-  return groupAsSeen(state, view, state.resourceIdsOf(group.id));
+  const parts = state.resourceIdsOf(group.id);
+  return groupAsSeen(state, withConditions(state, view, parts), parts);
 }
 
 /** Always show a hold: if it is forgotten, the role has no failover. */
@@ -297,7 +299,7 @@ function viewOfResource(state: ClusterState, resource: ResourceRecord): Resource
     checkpoints: describeCheckpoints(state, resource),
     ...pendingOfResource(state, resource),
   };
-  return resourceAsSeen(state, view, nameOfLastOwner(state, group));
+  return resourceAsSeen(state, withConditions(state, view, [resource.id]), nameOfLastOwner(state, group));
 }
 
 function shownProperties(table: PropertyTable, bag: PropertyBag): Readonly<Record<string, PropertyValue>> {

@@ -51,6 +51,7 @@ export function explainRole(state: ClusterState, name: string): Explanation {
     ...why,
     group: view.name,
     state: view.state,
+    ...(view.conditions && { conditions: view.conditions }),
     known: view.known,
     ownerNode: view.ownerNode,
     summary: `'${view.name}': ${view.reason.text}`,

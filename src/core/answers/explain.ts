@@ -18,7 +18,6 @@ import { ifNodeFails } from "./losses.ts";
 import { contextOf, untilMs } from "./query-context.ts";
 import { hasCheckedRole } from "./readiness.ts";
 import { explainResiliency } from "./resiliency.ts";
-import { stalledStorageOf } from "./stalled-storage.ts";
 import { pausedVolume, volumeAdvice } from "./volumes.ts";
 
 /** "Why?": the state of a group, the rule that made it so, the facts, and what would change it. */
@@ -32,13 +31,11 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   const isOwnReason = view.known !== null || view.reason.rule === "unmanaged copy";
   const why = (isOwnReason ? undefined : waits?.row.reason.text) ?? view.reason.text;
   const volume = isOwnReason || waits === undefined ? null : volumeAdvice(state, group);
-  const paused =
-    view.known === null && view.state === "Online"
-      ? (stalledStorageOf(state, group) ?? pausedVolume(state, group))
-      : null;
+  const { conditions } = view;
+  const paused = view.known === null && view.state === "Online" ? pausedVolume(state, group) : null;
   const isAllThere = view.reason.rule === "online" && resources.every((resource) => resource.state === "Online");
   const cutOff = view.known === null ? whyOnFailedAdapter(contextOf(state), group) : null;
-  const facts = isAllThere ? "" : view.reason.text;
+  const facts = isAllThere && conditions === undefined ? "" : view.reason.text;
   const hold =
     isOnHold(state, group) && !facts.includes("on hold") ? "It is on hold: it is neither restarted nor moved." : "";
   const summary =
@@ -52,6 +49,7 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   return {
     group: group.name,
     state: view.state,
+    ...(conditions && { conditions }),
     known: view.known,
     ownerNode: view.ownerNode,
     summary,
@@ -116,8 +114,9 @@ function withoutMajority(state: ClusterState, sight: Sight, group: GroupRecord, 
 
 function explainResources(state: ClusterState, group: GroupRecord): ExplainedResource[] {
   return resourcesOf(state, group.id).map(({ record }) => {
-    const { name, state: now, reason, failures, nextAttemptMs } = describeResource(state, record.id);
-    return { resource: name, state: now, reason: reason.text, sinceMs: reason.sinceMs, failures, nextAttemptMs };
+    const { name, state: now, reason, failures, nextAttemptMs, conditions } = describeResource(state, record.id);
+    const shown = { resource: name, state: now, ...(conditions && { conditions }) };
+    return { ...shown, reason: reason.text, sinceMs: reason.sinceMs, failures, nextAttemptMs };
   });
 }
 

@@ -15,12 +15,12 @@ import { nodesOfRun, runningUpdate } from "../state/updates.ts";
 import { witnessState } from "../votes/votes.ts";
 import { guestsWithoutNetwork } from "./bridges.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
+import { conditionLines } from "./conditions.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, incompleteDisks } from "./disks.ts";
 import { lossyLinks, trafficOnFallbacks } from "./fallbacks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
-import { stalledStorage } from "./stalled-storage.ts";
 import { singlePointsOf } from "./storage-risks.ts";
 import { unhealthyVolumes } from "./volumes.ts";
 
@@ -75,7 +75,7 @@ export function brokenThings(
   return [
     ...brokenNodes(nodes),
     ...brokenRoles(groups),
-    ...stalledStorage(state),
+    ...conditionLines(state),
     ...guestsWithoutNetwork(state),
     ...failedInside(state, groups),
     ...incompleteDisks(state),

@@ -60,6 +60,7 @@ function roleAtAGlance(state: ClusterState, view: GroupView): OverviewRole {
     id,
     name,
     state: view.state,
+    ...(view.conditions && { conditions: view.conditions }),
     ...whyOf(known, reason),
     wantedState,
     node,

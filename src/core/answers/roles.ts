@@ -46,15 +46,18 @@ function withInstances(state: ClusterState, view: GroupView): GroupView {
     .filter((one) => role.instances !== "all" || isSomewhere(one));
   const groupState = stateOfAll([...instances, ...(primary === null ? [] : [primary])].map((one) => one.state));
   const lastStates = [...all, ...(primary === null ? [] : [primary])].flatMap(({ known }) => known?.lastState ?? []);
+  const conditions = [...all, ...(primary === null ? [] : [primary])].flatMap((one) => one.conditions ?? []);
+  const ailing = groupState === "Online" ? [...all, primary].find((one) => one?.conditions !== undefined) : undefined;
   return {
     ...view,
+    ...(conditions.length > 0 && { conditions }),
     state: groupState,
     known: view.known && { ...view.known, lastState: stateOfAll(lastStates as GroupState[]) },
     instances,
     resources: sortedText([...view.resources, ...(primary?.resources ?? [])]),
     ownerNode: mainNode(instances, primary),
     movingTo: [...(primary === null ? [] : [primary]), ...all].find((one) => one.movingTo !== null)?.movingTo ?? null,
-    reason: withHold(state, role, reasonOf(instances, primary, groupState) ?? view.reason),
+    reason: withHold(state, role, ailing?.reason ?? reasonOf(instances, primary, groupState) ?? view.reason),
   };
 }
 
@@ -181,11 +184,14 @@ function withCopies(state: ClusterState, view: ResourceView): ResourceView {
     placed.find(isUnknownOne) ??
     placed.find((one) => one.state !== view.wantedState) ??
     placed.find((one) => one.reason.rule === "restart") ??
+    placed.find((one) => one.conditions !== undefined) ??
     placed[0] ??
     view;
   const { known, ownerNode, processId, reason, failures, nextAttemptMs } = shown;
   const nodes = sortedText(placed.flatMap((one) => one.nodes));
-  return { ...view, state: shown.state, known, ownerNode, nodes, processId, reason, failures, nextAttemptMs };
+  const conditions = placed.flatMap((one) => one.conditions ?? []);
+  const all = { ...view, ...(conditions.length > 0 && { conditions }) };
+  return { ...all, state: shown.state, known, ownerNode, nodes, processId, reason, failures, nextAttemptMs };
 }
 
 /** It is still online while it waits for its turn, or for a role that follows it to leave. */

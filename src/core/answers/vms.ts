@@ -48,6 +48,7 @@ function viewOf(state: ClusterState, record: ResourceRecord): VmView {
     name: role.name,
     resource: resource.name,
     state: resource.state,
+    ...(role.conditions && { conditions: role.conditions }),
     ownerNode: role.ownerNode,
     movingTo: role.movingTo,
     reason: role.reason,

@@ -1,4 +1,5 @@
 import { quoteWord } from "../../model/command-line.ts";
+import type { Condition } from "../../model/conditions.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import type { ClusterEvent, ClusterEventName } from "../../model/events.ts";
 import { generationAt, ordinalId } from "../../model/identifiers.ts";
@@ -149,6 +150,30 @@ export class StepContext {
       ...(ends ? { ...unpromised, servedUntilMs: this.now } : before),
       ...change,
     });
+    const { state = before.state } = change;
+    if (before.conditions !== undefined && state !== before.state && state !== "Online") this.setConditions(id, []);
+  }
+
+  /** Replaces the lasting conditions of a resource, with an event for each that is new or over. */
+  setConditions(id: ResourceId, reported: readonly Condition[]): void {
+    const { conditions: before = [], ...row } = this.resource(id);
+    const resource = this.state.tables.resources.get(id);
+    if (resource === undefined || before.length + reported.length === 0) return;
+    const node = this.group(resource.group).owner;
+    const group = this.state.tables.groups.get(resource.group)?.name ?? "";
+    const about = { node, group, resource: resource.name };
+    const title = `Resource '${resource.name}'${node === null ? "" : ` on ${this.nodeName(node)}`}`;
+    const how = row.state === "Online" ? "no longer reports" : "is not online, and so no longer reports";
+    for (const { kind, text } of before.filter((old) => !reported.some((one) => one.kind === old.kind)))
+      this.event("ConditionEnded", { ...about, subject: kind, text: `${title} ${how} this: ${text}.` });
+    const conditions = reported.map((one) => {
+      const old = before.find(({ kind }) => kind === one.kind);
+      const next = one.command ?? `muster role log ${quoteWord(group)}`;
+      if (old === undefined)
+        this.event("ConditionBegan", { ...about, subject: one.kind, text: `${title}: ${one.text}.`, next });
+      return { ...one, command: next, sinceMs: old?.sinceMs ?? this.now };
+    });
+    this.state.tables.resourceRuntime.put(id, conditions.length === 0 ? row : { ...row, conditions });
   }
 
   /** Log an event, so that an administrator learns that unattended work was not finished. */

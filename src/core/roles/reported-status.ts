@@ -47,6 +47,8 @@ export function noteStatus(
     context.requests.push({ verb: "group.offline", group: resource.group });
   if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
     noteWarning(context, resource, warning, source.node);
+  const conditions = status.conditions?.map((one) => ({ ...one, text: trimEnd(one.text) }));
+  if (conditions !== undefined) context.setConditions(row.id, conditions);
   const { score, freezeProblem } = status;
   if (freezeProblem !== undefined && freezeProblem !== row.freezeProblem && row.state === "Online")
     context.setResource(row.id, { freezeProblem });
@@ -57,6 +59,8 @@ export function noteStatus(
   const bits = withReported(row.status, heeded);
   if (bits === row.status) return;
   const failed = (bits & ~row.status & ResourceStatus.EmbeddedFailure) !== 0;
+  if ((bits & ~row.status & ResourceStatus.StorageStalled) !== 0)
+    context.setResource(row.id, { stalledSinceMs: context.now });
   const cleared = row.status & ~bits;
   if ((cleared & ResourceStatus.CheckFailed) !== 0) checkPassed(context, resource, source.node);
   const isOver = (cleared & UNHEALTHY) !== 0 && (bits & UNHEALTHY) === 0 && row.state === "Online";

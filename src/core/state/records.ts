@@ -1,5 +1,6 @@
 import type { AuditEntry } from "../../model/audit.ts";
 import type { Uplinks } from "../../model/bridges.ts";
+import type { Condition } from "../../model/conditions.ts";
 import type { Refusal } from "../../model/errors.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
@@ -302,6 +303,10 @@ export interface ResourceRow extends ResourceRuntime {
   readonly score?: Score | null;
   /** As it was last reported while it is online: `ReportedStatus`. */
   readonly freezeProblem?: string;
+  /** Its lasting conditions, with the cluster time at which each was first reported; absent = none. */
+  readonly conditions?: readonly (Required<Condition> & { readonly sinceMs: number })[];
+  /** Cluster time at which its storage last stopped answering. */
+  readonly stalledSinceMs?: number;
   /** Its last start, on any node, has failed. */
   readonly hasFailedStart?: boolean;
   /** Number of the newest warning of this start that has become an event; absent = none. */

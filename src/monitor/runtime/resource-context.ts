@@ -1,3 +1,5 @@
+import type { Condition, ConditionKind } from "../../model/conditions.ts";
+import { CONDITION_TEXT_MAX, CONDITION_LABELS, isConditionKind } from "../../model/conditions.ts";
 import type { DiskConsent } from "../../model/disks.ts";
 import type { Generation } from "../../model/identifiers.ts";
 import { MEMO_LENGTH_MAX } from "../../model/inputs.ts";
@@ -5,6 +7,7 @@ import type { ExceededLimit, ReportedStatus } from "../../model/inputs.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
+import { printable } from "../../model/untrusted.ts";
 import type { MonitorOptions } from "../options.ts";
 import { noteRemainder } from "../processes/remainders.ts";
 import type {
@@ -32,6 +35,8 @@ export interface ContextOptions {
   readonly storageVerdict: () => ResourceContext["storageVerdict"];
   /** The type reports a new status. */
   readonly onStatus: (change: ReportedStatus, reason: string | null) => void;
+  /** A lasting condition has begun or changed; null = it is over. */
+  readonly onCondition: (kind: ConditionKind, condition: Condition | null) => void;
 }
 
 /** The services of a resource lifecycle for its type. Values that can change are read on each use. */
@@ -112,6 +117,7 @@ export function resourceContext(
       lifecycle.fail(typeof failure === "string" ? { reason: failure } : failure, exceeded),
     reportCopy: ({ processId, startTicks }) => lifecycle.reportCopy({ processId, startTicks }),
     setStatus: (status) => onStatus(checkStatus(status), null),
+    setCondition: (kind, condition) => options.onCondition(kind, checkCondition(kind, condition)),
     setMemo: (text) => {
       if (typeof text !== "string" || text.length > MEMO_LENGTH_MAX)
         throw new Error(`setMemo: a string of at most ${MEMO_LENGTH_MAX} characters is required`);
@@ -141,4 +147,15 @@ function checkStatus(status: TypeStatus): ReportedStatus {
     if (typeof value !== "boolean") throw new Error(`setStatus: '${name}' must be true or false`);
   }
   return status;
+}
+
+/** Validates and bounds a condition from a third-party module. @throws Error naming what is wrong */
+function checkCondition(kind: ConditionKind, condition: Omit<Condition, "kind"> | null): Condition | null {
+  if (!isConditionKind(kind))
+    throw new Error(`setCondition: '${String(kind)}' is not one of ${Object.keys(CONDITION_LABELS).join(", ")}`);
+  if (condition === null) return null;
+  if (typeof condition?.text !== "string" || condition.text === "") throw new Error("setCondition: a text is required");
+  const { text, command } = condition;
+  const hasCommand = typeof command === "string" && command.length <= CONDITION_TEXT_MAX;
+  return { kind, text: printable(text, CONDITION_TEXT_MAX), ...(hasCommand && { command }) };
 }

@@ -1,3 +1,4 @@
+import type { Condition, ConditionKind } from "../../model/conditions.ts";
 import type { EffectId, Generation, ResourceId } from "../../model/identifiers.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedState, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
@@ -16,7 +17,7 @@ export type OnlineOrder = Extract<MonitorOrder, { kind: "online" }>;
 /** The options of a lifecycle, other than its runner's callbacks. */
 export type LifecycleOfOrder = Omit<
   IncarnationOptions,
-  "onFailure" | "onLingering" | "onStatus" | "onWaiting" | "onWarning"
+  "onFailure" | "onLingering" | "onStatus" | "onCondition" | "onWaiting" | "onWarning"
 >;
 
 export interface RunnerOptions {
@@ -220,6 +221,7 @@ export class ResourceRunner {
         onWarning: (warning) => this.#warn(lifecycle, warning),
         onLingering: (problem) => this.#lingers(lifecycle, problem),
         onStatus: (change, reason) => this.#report(lifecycle, change, reason),
+        onCondition: (kind, condition) => this.#noteCondition(lifecycle, kind, condition),
         onWaiting: (reason) => {
           if (this.#lifecycle === lifecycle && this.#state === "onlinePending") this.#startNews.note(reason);
         },
@@ -266,7 +268,8 @@ export class ResourceRunner {
     // one.
     outcome.effect ??= this.#outcome?.effect ?? this.#effect;
     this.#outcome = outcome;
-    this.#status = {};
+    const { conditions } = this.#status;
+    this.#status = first || conditions === undefined ? {} : { conditions };
     this.#statusReason = null;
     const gone = lifecycle.end(graceful, outcome.reason);
     // The core would take a failure that follows "offlinePending" for the end of a stop that it had ordered.
@@ -295,10 +298,21 @@ export class ResourceRunner {
     const warning = { number: ++this.#warnings, source, text };
     if (this.#outcome === null)
       return this.#report(lifecycle, source === "check" ? { warning, checkFailed: true } : { warning }, null);
-    // A stopping resource has no other status, but a warning such as "the guest is turned off" must become an event.
+    // A stopping resource has no flags, but a warning such as "the guest is turned off" must become an event.
     if (this.#lifecycle !== lifecycle || this.#state !== "offlinePending" || source !== "type") return;
-    this.#status = { warning };
+    this.#status = { ...this.#status, warning };
     this.reportLevel();
+  }
+
+  /** Also during a stop, which may be what makes no progress. */
+  #noteCondition(lifecycle: ResourceLifecycle, kind: ConditionKind, condition: Condition | null): void {
+    const before = this.#status.conditions ?? [];
+    const old = before.find((one) => one.kind === kind) ?? null;
+    if (this.#lifecycle !== lifecycle || JSON.stringify(old) === JSON.stringify(condition)) return;
+    const conditions = [...before.filter((one) => one !== old), ...(condition === null ? [] : [condition])];
+    this.#status = { ...this.#status, conditions };
+    // Otherwise a failed resource is being stopped, and the report would show it as online.
+    if (this.#outcome === null || this.#state === "offlinePending") this.reportLevel();
   }
 
   /** Level-triggered like the state: sent when it changes, and with every later report of this lifecycle. */

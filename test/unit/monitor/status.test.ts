@@ -28,6 +28,7 @@ export default {
     rmSync(path);
     if (word === "embedded") context.signalEmbeddedFailure(rest.join(" "));
     else if (word === "well") context.signalEmbeddedFailure(null);
+    else if (word === "condition") context.setCondition(rest[0], rest.length > 1 ? { text: rest[1] } : null);
     else if (word === "late") setTimeout(() => context.setStatus({ locked: true }), 300);
     else context.setStatus({ [word.replace("!", "")]: word === "number" ? 5 : !word.startsWith("!") });
     return true;
@@ -107,6 +108,14 @@ describe("the status that a type reports beside the state", () => {
     assert.deepEqual([healthy.status, healthy.reason], [{ embeddedFailure: false }, "test"]);
   });
 
+  test("a condition is reported until the type clears it", async () => {
+    await node.bringOnline(bench.online(resource("s9")));
+    const conditions = [{ kind: "degraded", text: "worn" }];
+    assert.deepEqual((await reports("s9", "condition degraded worn")).status, { conditions });
+    assert.deepEqual((await reports("s9", "busy")).status, { conditions, busy: true });
+    assert.deepEqual((await reports("s9", "condition degraded")).status, { conditions: [], busy: true });
+  });
+
   test("a check that only warns is shown until one passes, and stops nothing", async () => {
     const properties = { ...resource("s8").properties, HealthCheckThreshold: 1 };
     await node.bringOnline(bench.online({ ...resource("s8"), properties }));
@@ -121,6 +130,7 @@ describe("the status that a type reports beside the state", () => {
     for (const [id, word, problem] of [
       ["s3", "sleepy", /setStatus: 'sleepy' .*locked/],
       ["s4", "embeddedFailure", /setStatus: 'embeddedFailure' /],
+      ["s10", "condition tired very", /setCondition: 'tired' .*degraded/],
       ["s5", "number", /setStatus: 'number'/],
     ] as const) {
       const properties = { ...resource(id).properties, HealthCheckThreshold: 1 };

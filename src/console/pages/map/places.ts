@@ -1,4 +1,5 @@
 import { computed } from "@preact/signals";
+import { shownState } from "../../../model/conditions.ts";
 import type { Plan } from "../../../model/explanations.ts";
 import type { OverviewNode, OverviewRole } from "../../../model/overview.ts";
 import { roles } from "../../data/live.ts";
@@ -19,14 +20,14 @@ let last: ReadonlyMap<string, readonly Placed[]> = new Map();
 
 export const placed = computed(() => {
   const found = new Map<string, Placed[]>();
-  const put = (role: OverviewRole, { node, state }: Pick<OverviewRole, "node" | "state">): void => {
+  const put = (role: OverviewRole, { node, state }: { node: string | null; state: string }): void => {
     const one = { role, state, isMoved: false };
     const here = found.get(node ?? NOWHERE);
     if (here === undefined) found.set(node ?? NOWHERE, [one]);
     else here.push(one);
   };
   for (const role of roles.value)
-    if (role.instances.length === 0) put(role, role);
+    if (role.instances.length === 0) put(role, { node: role.node, state: shownState(role) });
     else for (const instance of role.instances) put(role, instance);
   last = new Map([...found].map(([node, list]) => [node, isSame(list, last.get(node)) ? last.get(node)! : list]));
   return last;

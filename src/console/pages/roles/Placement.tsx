@@ -1,3 +1,4 @@
+import { shownState } from "../../../model/conditions.ts";
 import type { ExplainedNode, Explanation } from "../../../model/explanations.ts";
 import type { OverviewRole } from "../../../model/overview.ts";
 import { useAnswer } from "../../data/answers.ts";
@@ -38,8 +39,8 @@ export function Where({ role }: { readonly role: OverviewRole }) {
 
 export function Status({ why }: { readonly why: Answered<Explanation> }) {
   if (why.value === null) return <Waiting of={why} />;
-  const { state, summary, command } = why.value;
-  return <Summary state={state} text={summary} command={command} />;
+  const { summary, command } = why.value;
+  return <Summary state={shownState(why.value)} text={summary} command={command} />;
 }
 
 /** For each node, why it can or cannot have the role. */

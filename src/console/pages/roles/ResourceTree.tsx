@@ -1,3 +1,4 @@
+import { shownState } from "../../../model/conditions.ts";
 import { PHYSICAL_DISK } from "../../../model/disks.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import { Actions } from "../../parts/Actions.tsx";
@@ -10,8 +11,9 @@ export function needsOf({ dependency }: ResourceView): string[] {
   return [...dependency.matchAll(/\[([^\]]+)\]/g)].map(([, name]) => name!);
 }
 
-export function resourceSubject({ name, state, group, properties, checkpoints }: ResourceView): Subject {
-  return { name, state, role: group, isOnHold: properties["OnHold"] === 1, hasCheckpoints: checkpoints !== null };
+export function resourceSubject({ name, state, group, properties, checkpoints, conditions }: ResourceView): Subject {
+  const isOnHold = properties["OnHold"] === 1;
+  return { name, state, conditions, role: group, isOnHold, hasCheckpoints: checkpoints !== null };
 }
 
 /** Below each resource stands what it depends on, which is started first. */
@@ -36,9 +38,9 @@ function Branch({ all, names }: { readonly all: readonly ResourceView[]; readonl
             <span>
               <Link kind={one.type === PHYSICAL_DISK ? "disk" : "resource"} name={one.name} />{" "}
               <span class="quiet">{one.type}</span>
-              {one.state !== "Online" && <span class="reason">{one.reason.text}</span>}
+              {shownState(one) !== "Online" && <span class="reason">{one.reason.text}</span>}
             </span>
-            <StateMark state={one.state} />
+            <StateMark state={shownState(one)} />
             <Actions kind="resource" subjects={[resourceSubject(one)]} inRow={0} />
           </div>
           {needsOf(one).length > 0 && <Branch all={all} names={needsOf(one)} />}

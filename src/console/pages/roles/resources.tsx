@@ -1,4 +1,5 @@
 import { Boxes } from "lucide-preact";
+import { shownState } from "../../../model/conditions.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";
@@ -31,7 +32,7 @@ export function List() {
         objects={{ kind: "resource", subjectOf: resourceSubject }}
         columns={[
           nameColumn("resource"),
-          stateColumn(({ state }) => state),
+          stateColumn(shownState),
           linkColumn("Role", "role", ({ group }) => group),
           { name: "Type", value: ({ type }) => type, isMinor: true },
           linkColumn("Node", "node", ({ nodes }) => nodes),
@@ -71,7 +72,7 @@ export function One({ params: { name = "", tab } }: PageProps) {
       logs={<RoleLog role={resource.group} resources={[resource.name]} />}
       events={{ resource: resource.name }}
     >
-      <Summary state={resource.state} text={resource.reason.text} command={resource.reason.command} />
+      <Summary state={shownState(resource)} text={resource.reason.text} command={resource.reason.command} />
       {pending}
       <Overview resource={resource} />
     </ObjectPage>

@@ -1,4 +1,5 @@
 import { Monitor } from "lucide-preact";
+import { shownState } from "../../../model/conditions.ts";
 import { roundedSize } from "../../../model/sizes.ts";
 import type { VmView } from "../../../model/vm-requests.ts";
 import { useAnswer } from "../../data/answers.ts";
@@ -10,9 +11,9 @@ import { Empty } from "../../parts/Empty.tsx";
 import { Table } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 
-export function vmSubject({ name, state, ownerNode, movingTo }: VmView): Subject {
+export function vmSubject({ name, state, ownerNode, movingTo, conditions }: VmView): Subject {
   const isOnHold = roles.peek().find((role) => role.name === name)?.isOnHold;
-  return { name, state, node: ownerNode, movingTo, role: name, isOnHold };
+  return { name, state, conditions, node: ownerNode, movingTo, role: name, isOnHold };
 }
 
 export const memoryOf = ({ hardware }: VmView): string =>
@@ -31,7 +32,7 @@ export function List() {
         objects={{ kind: "vm", subjectOf: vmSubject }}
         columns={[
           nameColumn("vm"),
-          stateColumn(({ state }) => state),
+          stateColumn(shownState),
           linkColumn("Node", "node", ({ ownerNode }) => ownerNode),
           { name: "Processors", value: ({ hardware }) => hardware?.processors ?? 0, isMinor: true },
           { name: "Memory", value: ({ hardware }) => hardware?.memoryMib ?? 0, cell: memoryOf, isMinor: true },

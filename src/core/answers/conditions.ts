@@ -1,0 +1,79 @@
+import type { ConditionView, WithConditions } from "../../model/conditions.ts";
+import { diskOf } from "../../model/disks.ts";
+import type { HealthLine } from "../../model/health.ts";
+import type { ResourceId } from "../../model/identifiers.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { ResourceStatus } from "../../model/states.ts";
+import type { ReasonView } from "../../model/views.ts";
+import { isStalled, lacksStorage } from "../state/stalled-storage.ts";
+import type { ClusterState } from "../state/state.ts";
+import { runningSpecOf } from "../state/vms.ts";
+import { nowOf } from "./query-context.ts";
+
+/** Lasting conditions as people see them. Every view takes them from here. Reads only. */
+
+/** None on a node without a majority, whose knowledge is old. */
+export function conditionsOf(state: ClusterState, id: ResourceId): ConditionView[] {
+  const row = state.tables.resourceRuntime.get(id);
+  const stalled = isStalled(state, id);
+  if (state.sight !== null || row === undefined || (row.conditions === undefined && !stalled)) return [];
+  const resource = state.tables.resources.get(id)!;
+  const found = (row.conditions ?? []).map((one): ConditionView => {
+    // A clause may begin with a path or a name, which keeps its case.
+    const text = `${one.text.replace(/^(?=(its?|the|an?) )./, (letter) => letter.toUpperCase())}.`;
+    return { ...one, resource: resource.name, text };
+  });
+  return stalled ? [...found, stallOf(state, resource, row.stalledSinceMs ?? row.reason.sinceMs)] : found;
+}
+
+function stallOf(state: ClusterState, resource: ResourceRecord, sinceMs: number): ConditionView {
+  const { nodes, groupRuntime } = state.tables;
+  const images = runningSpecOf(state, resource)?.disks.flatMap(({ kind, source }) => (kind === "rbd" ? [source] : []));
+  const storage = diskOf(resource)?.id ?? images?.join(", ") ?? resource.type;
+  const names = state
+    .nodeIds()
+    .filter((node) => node === groupRuntime.get(resource.group)?.owner || lacksStorage(state, resource, node))
+    .map((node) => nodes.get(String(node))!.name);
+  const text = `The storage of '${resource.name}' (${storage}) does not answer on ${names.join(", ")}.`;
+  return {
+    kind: "storageStalled",
+    resource: resource.name,
+    text: `${text} The role waits for it.`,
+    command: "muster node check",
+    sinceMs,
+  };
+}
+
+/** A view with the conditions of these resources. They replace a reason that only repeats the state. */
+export function withConditions<View extends WithConditions & { readonly reason: ReasonView }>(
+  state: ClusterState,
+  view: View,
+  resources: readonly ResourceId[],
+): View {
+  const conditions = resources.flatMap((id) => conditionsOf(state, id));
+  const [first] = conditions;
+  if (first === undefined) return view;
+  const { reason } = view;
+  const texts = new Set(conditions.map(({ text }) => text));
+  const isPlain = reason.rule === "online" && reason.command === null && !resources.some((id) => isUnwell(state, id));
+  const since = isPlain && { sinceMs: first.sinceMs, forMs: Math.max(0, nowOf(state) - first.sinceMs) };
+  const text = [...(isPlain ? [] : [reason.text]), ...texts].join(" ");
+  return { ...view, conditions, reason: { ...reason, ...since, text, command: first.command } };
+}
+
+/** Its reason then describes the failure. */
+function isUnwell(state: ClusterState, id: ResourceId): boolean {
+  const bits = state.tables.resourceRuntime.get(id)?.status ?? 0;
+  return (bits & (ResourceStatus.EmbeddedFailure | ResourceStatus.CheckFailed)) !== 0;
+}
+
+/** For `status`: one problem for each condition. */
+export function conditionLines(state: ClusterState): HealthLine[] {
+  const { resources, groups } = state.tables;
+  return resources.keys().flatMap((id) =>
+    conditionsOf(state, id).map(({ resource, text, command }) => {
+      const role = groups.get(resources.get(id)!.group)!.name;
+      return { text: `'${resource}' of role ${role}: ${text}`, command };
+    }),
+  );
+}
