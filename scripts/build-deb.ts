@@ -181,7 +181,7 @@ function copyPlatform(): void {
   copy(join(packaging, "debian", "needrestart.conf"), NEEDRESTART, 0o644);
   for (const [shell, path] of Object.entries(COMPLETIONS))
     write(path, completionScripts[shell as keyof typeof completionScripts]);
-  for (const file of ["prometheus/rules.yml", "grafana/muster.json"])
+  for (const file of ["prometheus/rules.yml", "prometheus/nlb-rules.yml", "grafana/muster.json"])
     copy(join(packaging, file), join(SHARE, file), 0o644);
   // Where Ansible looks for roles.
   for (const part of ["defaults", "meta", "tasks"])

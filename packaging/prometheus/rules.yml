@@ -1,8 +1,31 @@
 # Alert rules for Prometheus. Each has the command that helps first in its annotation "command".
 # Prometheus reads them by "rule_files" in its configuration.
+# Give each cluster a job of its own, with a name that begins with "muster".
 groups:
   - name: muster
     rules:
+      # All other rules need a sample from a node, so they are quiet when no node answers.
+      - alert: MusterClusterSilent
+        expr: 'max by (job) (up{job=~"muster.*"}) == 0'
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No node of job {{ $labels.job }} can be scraped: the cluster is down, or the token has expired.'
+          command: 'muster status'
+      - alert: MusterNodeSilent
+        expr: 'up{job=~"muster.*"} == 0 and on (job) max by (job) (up) == 1'
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The node {{ $labels.instance }} of job {{ $labels.job }} cannot be scraped.'
+          command: 'muster node list'
+      - alert: MusterNotScraped
+        expr: 'absent(up{job=~"muster.*"})'
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus has no target in a job whose name begins with "muster", so it would not notice a silent cluster.'
+          command: 'muster node list'
       - alert: MusterNoMajority
         expr: 'max by (cluster) (muster_view_active) == 0'
         for: 1m
@@ -11,12 +34,12 @@ groups:
           summary: 'No node of cluster {{ $labels.cluster }} is in a majority: no role runs.'
           command: 'muster why quorum'
       - alert: MusterRoleNotOnline
-        expr: 'max by (cluster, group) (muster_group_wanted) == 1 unless max by (cluster, group) (muster_group_online) == 1'
+        expr: 'max by (cluster, role, group) (muster_group_wanted) == 1 unless max by (cluster, role, group) (muster_group_online) == 1'
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: 'Role {{ $labels.group }} of cluster {{ $labels.cluster }} is not online.'
-          command: 'muster why ''{{ $labels.group }}'''
+          summary: 'Role {{ $labels.role }} of cluster {{ $labels.cluster }} is not online.'
+          command: 'muster why ''{{ $labels.role }}'''
       - alert: MusterNodeDown
         expr: 'max by (cluster, member) (muster_node_up) == 0'
         for: 5m
@@ -60,19 +83,19 @@ groups:
           summary: 'The witness of cluster {{ $labels.cluster }} does not answer.'
           command: 'muster witness show'
       - alert: MusterLastFailover
-        expr: 'max by (cluster, group) (muster_group_failovers) >= max by (cluster, group) (muster_group_failovers_allowed) > 0'
+        expr: 'max by (cluster, role, group) (muster_group_failovers) >= max by (cluster, role, group) (muster_group_failovers_allowed) > 0'
         for: 0m
         labels: { severity: warning }
         annotations:
-          summary: 'Role {{ $labels.group }} of cluster {{ $labels.cluster }} has used up its failovers: the next failure leaves it failed.'
-          command: 'muster role log ''{{ $labels.group }}'''
+          summary: 'Role {{ $labels.role }} of cluster {{ $labels.cluster }} has used up its failovers: the next failure leaves it failed.'
+          command: 'muster role log ''{{ $labels.role }}'''
       - alert: MusterRoleMovesOften
-        expr: 'max by (cluster, group) (increase(muster_group_outages_total[1h])) > 3'
+        expr: 'max by (cluster, role, group) (increase(muster_group_outages_total[1h])) > 3'
         for: 0m
         labels: { severity: warning }
         annotations:
-          summary: 'Role {{ $labels.group }} of cluster {{ $labels.cluster }} was away more than three times within an hour.'
-          command: 'muster events --role ''{{ $labels.group }}'''
+          summary: 'Role {{ $labels.role }} of cluster {{ $labels.cluster }} was away more than three times within an hour.'
+          command: 'muster events --role ''{{ $labels.role }}'''
       - alert: MusterNetworkDown
         expr: 'max by (cluster, network) (muster_network_up) == 0'
         for: 5m
@@ -115,3 +138,66 @@ groups:
         annotations:
           summary: 'The nodes of cluster {{ $labels.cluster }} run different versions.'
           command: 'muster node list'
+      - alert: MusterClusterDiskFull
+        expr: 'max by (cluster, disk) (muster_cluster_disk_free_bytes / muster_cluster_disk_size_bytes) < 0.1'
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Disk {{ $labels.disk }} of cluster {{ $labels.cluster }} is more than 90 % full.'
+          command: 'muster disk show ''{{ $labels.disk }}'''
+      - alert: MusterDiskCopyIncomplete
+        expr: 'max by (cluster, disk, member) (muster_disk_copy_complete) == 0'
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The copy of disk {{ $labels.disk }} on node {{ $labels.member }} of cluster {{ $labels.cluster }} is not complete.'
+          command: 'muster disk show ''{{ $labels.disk }}'''
+      - alert: MusterVolumeFull
+        expr: 'max by (cluster, volume) (muster_volume_free_ratio) < 0.1'
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} is more than 90 % full.'
+          command: 'muster volume show ''{{ $labels.volume }}'''
+      - alert: MusterVolumeNotActive
+        expr: 'max by (cluster, volume, member) (muster_volume_state{state="Active"}) == 0 and on (cluster, member) muster_node_up == 1 and on (cluster, volume) muster_volume_wanted == 1'
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Volume {{ $labels.volume }} of cluster {{ $labels.cluster }} does not work on node {{ $labels.member }}.'
+          command: 'muster volume show ''{{ $labels.volume }}'''
+      - alert: MusterIscsiDiskFailed
+        expr: 'max by (cluster, role, target, disk) (muster_iscsi_disk_failed) == 1'
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The virtual disk {{ $labels.disk }} of iSCSI target {{ $labels.target }} in cluster {{ $labels.cluster }} has failed.'
+          command: 'muster role log ''{{ $labels.role }}'''
+      - alert: MusterVmMovingLong
+        expr: 'max by (cluster, role) (muster_vm_moving) == 1'
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'Virtual machine {{ $labels.role }} of cluster {{ $labels.cluster }} has been moving for an hour.'
+          command: 'muster why ''{{ $labels.role }}'''
+      - alert: MusterVmRestartPending
+        expr: 'max by (cluster, role) (muster_vm_restart_pending) == 1'
+        for: 1d
+        labels: { severity: info }
+        annotations:
+          summary: 'Virtual machine {{ $labels.role }} of cluster {{ $labels.cluster }} runs with other hardware than is configured.'
+          command: 'muster vm show ''{{ $labels.role }}'''
+      - alert: MusterUpdateFailed
+        expr: 'max by (cluster) (muster_update_failed) == 1'
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The last update run of cluster {{ $labels.cluster }} has failed.'
+          command: 'muster update report'
+      - alert: MusterUpdateRunsLong
+        expr: 'max by (cluster) (muster_update_running) == 1'
+        for: 12h
+        labels: { severity: warning }
+        annotations:
+          summary: 'An update run of cluster {{ $labels.cluster }} has been running for 12 hours.'
+          command: 'muster update status'

@@ -2,7 +2,7 @@ import { createApi } from "../../src/api/server.ts";
 import { exitCodes } from "../../src/cli/exit-codes.ts";
 import type { ApiServer } from "../../src/http/http-server.ts";
 import { ErrorCatalogue } from "../../src/model/errors.ts";
-import { EventCatalogue } from "../../src/model/events.ts";
+import { callsPerson, EventCatalogue } from "../../src/model/events.ts";
 import { createNlbApi } from "../../src/nlb/api/server.ts";
 import type { NlbFacade } from "../../src/nlb/host/facade.ts";
 import type { ServiceFacade } from "../../src/service/facade.ts";
@@ -31,7 +31,7 @@ function events(): string {
   const rows = Object.entries(EventCatalogue).map(([name, one]) => [
     String(one.code),
     code(name),
-    one.level,
+    callsPerson(one.code) ? `${one.level}, needs a person` : one.level,
     one.title,
   ]);
   return page(

@@ -96,7 +96,7 @@ function iscsiFamilies({ iscsiTargets }: ViewFigures, { cluster = "" }: Labels):
   ];
 }
 
-function volumeFamilies({ volumes }: ViewFigures, { cluster = "" }: Labels): string[] {
+function volumeFamilies({ volumes, groups }: ViewFigures, { cluster = "" }: Labels): string[] {
   const each = (value: (volume: VolumeView) => number | null): Sample[] =>
     volumes.flatMap((volume): Sample[] => {
       const known = value(volume);
@@ -109,6 +109,14 @@ function volumeFamilies({ volumes }: ViewFigures, { cluster = "" }: Labels): str
   );
   return [
     family("muster_volume_state", "gauge", "1 for the state that the shared volume has on the member.", states),
+    family(
+      "muster_volume_wanted",
+      "gauge",
+      "1 = the shared volume is set to online, and is not in maintenance.",
+      each(({ role, isInMaintenance }) =>
+        Number(!isInMaintenance && groups.some(({ name, wantedState }) => name === role && wantedState === "Online")),
+      ),
+    ),
     family(
       "muster_volume_maintenance",
       "gauge",
@@ -182,6 +190,11 @@ function nodeFamilies({ nodes, isOnHold }: ViewFigures, own: Labels): string[] {
   ];
 }
 
+/** Every series names a role by `role`. Those that had `group` in release 0.4.0 keep it, for existing queries. */
+function roleLabels(role: string): Labels {
+  return { role, group: role };
+}
+
 function readinessFamilies({ readiness }: ViewFigures, { cluster = "" }: Labels): string[] {
   return [
     family(
@@ -195,7 +208,10 @@ function readinessFamilies({ readiness }: ViewFigures, { cluster = "" }: Labels)
       "gauge",
       "1 for each member that could not start the role, or could not check that.",
       readiness.flatMap(({ node, problems }) =>
-        [...new Set(problems.map(({ role }) => role))].map((group): Sample => [{ cluster, group, member: node }, 1]),
+        [...new Set(problems.map(({ role }) => role))].map((group): Sample => [
+          { cluster, ...roleLabels(group), member: node },
+          1,
+        ]),
       ),
     ),
   ];
@@ -204,10 +220,10 @@ function readinessFamilies({ readiness }: ViewFigures, { cluster = "" }: Labels)
 function roleFamilies({ groups, resources, outagesOf }: ViewFigures, own: Labels): string[] {
   const { cluster = "" } = own;
   const each = (value: (group: GroupView) => number): Sample[] =>
-    groups.map((group) => [{ cluster, group: group.name }, value(group)]);
+    groups.map((group) => [{ cluster, ...roleLabels(group.name) }, value(group)]);
   // Each node counts what it has seen.
   const seen = (value: (outages: Outages) => number): Sample[] =>
-    groups.map(({ name }) => [{ ...own, group: name }, value(outagesOf(name))]);
+    groups.map(({ name }) => [{ ...own, ...roleLabels(name) }, value(outagesOf(name))]);
   return [
     family("muster_groups", "gauge", "Roles by state.", byState(own, Object.keys(GroupState), groups)),
     family(
@@ -227,7 +243,7 @@ function roleFamilies({ groups, resources, outagesOf }: ViewFigures, own: Labels
       "gauge",
       "1 for the member that owns the role, online or not.",
       groups.flatMap(({ name, ownerNode }): Sample[] =>
-        ownerNode === null ? [] : [[{ cluster, group: name, member: ownerNode }, 1]],
+        ownerNode === null ? [] : [[{ cluster, ...roleLabels(name), member: ownerNode }, 1]],
       ),
     ),
     family(
@@ -261,6 +277,12 @@ function roleFamilies({ groups, resources, outagesOf }: ViewFigures, own: Labels
       seen(({ lastMs }) => lastMs / 1_000),
     ),
     family("muster_resources", "gauge", "Resources by state.", byState(own, Object.keys(ResourceState), resources)),
+    family(
+      "muster_resource_online",
+      "gauge",
+      "1 = the resource is online.",
+      resources.map(({ group, name, state }) => [{ cluster, role: group, resource: name }, Number(state === "Online")]),
+    ),
   ];
 }
 

@@ -98,7 +98,11 @@ const Cluster: ObjectDeclaration = {
     LeaveDomain: { command: "cluster leave-domain", fields: ["force"], answers: "DomainOutcome" },
     ChangeDomainPassword: { command: "cluster change-domain-password", fields: [], answers: "DomainOutcome" },
     Validate: { command: "cluster validate", fields: ["fix"], answers: "ValidationReport" },
-    ImportVirtualMachine: { command: "vm import", fields: ["xml", "name", "path"], answers: "ProcedureOutcome" },
+    ImportVirtualMachine: {
+      command: "vm import",
+      fields: ["xml", "name", "path", "acceptedLosses"],
+      answers: "ProcedureOutcome",
+    },
     SetUpdateOptions: { command: "update set", fields: ["properties"] },
     StartUpdateScan: { command: "update scan", fields: ["properties"] },
     StartUpdateRun: { command: "update run", fields: ["properties"] },

@@ -140,12 +140,13 @@ export interface Cluster extends Everything {
   /**
    * Take a stopped domain over from libvirt, with its disks where they are. `xml`: libvirt's domain XML; the command
    * line also takes the name of a domain. `name`: default: the domain's name. `path`: a directory on shared storage for
-   * its saved memory; default: the volume of its disks.
+   * its saved memory; default: the volume of its disks. `acceptedLosses`: import it although it loses this.
    */
   ImportVirtualMachine(
     xml: FieldsOf<"vm import">["xml"],
     name?: FieldsOf<"vm import">["name"],
     path?: FieldsOf<"vm import">["path"],
+    acceptedLosses?: FieldsOf<"vm import">["acceptedLosses"],
   ): Promise<ProcedureOutcome>;
   /** Set the options of all later update runs, and their schedule. `properties`: properties, as NAME=VALUE. */
   SetUpdateOptions(properties?: FieldsOf<"update set">["properties"]): Promise<void>;

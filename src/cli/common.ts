@@ -66,17 +66,18 @@ export function waiting(command: Program): Program {
 
 /** The --check option of `muster status` and `muster nlb status`. */
 export function checkOption(): Option {
-  return new Option("--check [level]", "exit 1 if the cluster is not healthy; with --check=risk, also if it is at risk")
-    .choices(["broken", "risk"])
-    .preset("broken");
+  const description =
+    "exit 1 if the cluster is not healthy; with --check=risk, also if it is at risk; " +
+    "with --check=nagios, print one line and exit as a Nagios plug-in does";
+  return new Option("--check [level]", description).choices(["broken", "risk", "nagios"]).preset("broken");
 }
 
 /** @throws MusterError naming the option */
-export function timeoutMs({ timeout = WAIT_DEFAULT }: ChangeOptions): number {
+export function timeoutMs({ timeout = WAIT_DEFAULT }: ChangeOptions, field = "--timeout"): number {
   const ms = readDuration(timeout);
   if (ms === null || ms <= 0 || ms > WAIT_MAX_MS)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
-      field: "--timeout",
+      field,
       problem: "a duration with a unit, up to 15m, such as 30s",
     });
   return ms;

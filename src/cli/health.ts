@@ -1,8 +1,10 @@
 import type { HealthLevel } from "../model/health.ts";
+import type { PluginResult } from "./nagios.ts";
+import { data, json } from "./output.ts";
 
 /** Health wording, advice and exit codes shared by `muster status` and `muster nlb status`. */
 
-export type CheckLevel = "broken" | "risk";
+export type CheckLevel = "broken" | "risk" | "nagios";
 
 /** The exit code when it is not as asked for. */
 const UNHEALTHY_EXIT_CODE = 1;
@@ -19,6 +21,13 @@ export const LEVEL_LABELS: Readonly<Record<HealthLevel, string>> = {
 export function exitAsChecked(check: CheckLevel | undefined, level: HealthLevel): void {
   if (check === undefined) return;
   if (level === "broken" || (check === "risk" && level !== "well")) process.exitCode = UNHEALTHY_EXIT_CODE;
+}
+
+/** @param answer printed instead of the line if JSON is asked for */
+export function printForNagios({ line, exitCode }: PluginResult, isJson: boolean | undefined, answer: unknown): void {
+  if (isJson === true) json(answer);
+  else data(line);
+  process.exitCode = exitCode;
 }
 
 export function nextHelp(command: string | null): string[] {

@@ -6,22 +6,24 @@ import { quoteWord } from "../model/command-line.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { duration } from "../model/durations.ts";
 import { invalid } from "../model/errors.ts";
-import type { HealthView } from "../model/health.ts";
+import type { HealthLine, HealthView } from "../model/health.ts";
 import { pendingLines } from "../model/restart-pending.ts";
 import type { GroupView, HoldView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import type { CommonOptions } from "./common.ts";
 import { askNodeItself, connectAndSee } from "./connect.ts";
-import { exitAsChecked, healthPart, LEVEL_LABELS, nextHelp } from "./health.ts";
+import { exitAsChecked, healthPart, LEVEL_LABELS, nextHelp, printForNagios } from "./health.ts";
 import type { CheckLevel } from "./health.ts";
+import { pluginResult } from "./nagios.ts";
+import type { PluginResult } from "./nagios.ts";
 import { data, json, list, table } from "./output.ts";
 import { upgradeLines } from "./upgrade-lines.ts";
 
 /** A node that is down may still report a reason. */
 type AskedNode = NodeAnswer & { readonly says: string | null };
 
-/** How long to wait for the risk check that follows each change. */
-const CHECKED_MS = { shown: 2_000, needed: 30_000 } as const;
+/** How long to wait for the risk check that follows each change. NRPE waits 10 s for a plug-in. */
+const CHECKED_MS: Readonly<Record<CheckLevel, number>> = { broken: 2_000, risk: 30_000, nagios: 5_000 };
 const ASK_AGAIN_MS = 200;
 
 type StatusOptions = CommonOptions & {
@@ -46,10 +48,36 @@ export async function showStatus(options: StatusOptions): Promise<void> {
       says: node.state === "Down" ? await askNodeItself(options, node.name) : null,
     })),
   );
+  if (options.check === "nagios")
+    return printForNagios(nagiosResult(cluster, nodes, groups), options.json, { cluster, nodes, groups });
   if (options.json) json({ cluster, nodes, groups });
   else data(statusText(cluster, nodes, groups));
-  const isOnHold = cluster.hold !== null && cluster.hold.phase !== "over";
-  exitAsChecked(options.check, isOnHold ? "broken" : cluster.health.level);
+  exitAsChecked(options.check, isOnHold(cluster) ? "broken" : cluster.health.level);
+}
+
+function isOnHold({ hold }: ClusterAnswer): boolean {
+  return hold !== null && hold.phase !== "over";
+}
+
+/** An outage is named before its cause, and a hold is a warning: everything runs, but nothing would be repaired. */
+function nagiosResult(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): PluginResult {
+  const { answeredBy, health } = cluster;
+  if (answeredBy.phase !== "active") {
+    const text = `No quorum: ${answeredBy.node} is in no active view (${answeredBy.reason ?? answeredBy.phase}).`;
+    const broken = [{ text, command: "muster why quorum" }];
+    return pluginResult({ level: "broken", broken, risks: [] }, "", [["quorum", 0, 1]]);
+  }
+  const linesOf = (texts: readonly string[]): HealthLine[] => texts.map((text) => ({ text, command: null }));
+  const isAboutRole = ({ text }: HealthLine): number => Number(text.startsWith("Role "));
+  const broken = [...linesOf(stopLines(cluster)), ...health.broken.toSorted((a, b) => isAboutRole(b) - isAboutRole(a))];
+  const risks = [...linesOf(isOnHold(cluster) ? holdLines(cluster.hold) : []), ...health.risks];
+  const level = broken.length > 0 ? "broken" : risks.length > 0 ? "atRisk" : health.level;
+  const { up, roles } = countsOf(cluster, nodes, groups);
+  return pluginResult({ level, broken, risks }, headline(cluster, nodes, groups), [
+    ["quorum", 1, 1],
+    ["nodes_up", up, cluster.nodes],
+    ["roles_online", cluster.groupsOnline, roles],
+  ]);
 }
 
 /** Right after a change, the risks have not been computed yet. */
@@ -59,7 +87,7 @@ async function checkedCluster(
   { check }: StatusOptions,
 ): Promise<ClusterAnswer> {
   // Node loads its own "performance" when it is first read, which takes a tenth of the time of this command.
-  const untilMs = monotonicMs() + (check === "risk" ? CHECKED_MS.needed : CHECKED_MS.shown);
+  const untilMs = monotonicMs() + CHECKED_MS[check ?? "broken"];
   let cluster = seen ?? (await client.ask("cluster show"));
   while (cluster.health.level === "checking" && monotonicMs() <= untilMs) {
     await sleepMs(ASK_AGAIN_MS);
@@ -102,21 +130,28 @@ function stopLines({ stop = null }: Partial<Pick<ClusterAnswer, "stop">>): strin
   return [`${what} Start it: muster cluster start`];
 }
 
-function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
-  const { answeredBy, health } = cluster;
-  const { groupsOnline } = cluster;
+function countsOf(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]) {
   // Unused disks are offline by design.
   const roles =
     cluster.groups - Number(groups.some((one) => one.name === AVAILABLE_STORAGE && one.state === "Offline"));
-  const up = nodes.filter(({ state }) => state === "Up" || state === "Paused");
-  const counts = `${up.length} of ${cluster.nodes} nodes up, ${groupsOnline} of ${roles} roles online`;
+  return { roles, up: nodes.filter(({ state }) => state === "Up" || state === "Paused").length };
+}
+
+function headline(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
+  const { name, answeredBy, health, groupsOnline } = cluster;
+  if (answeredBy.phase !== "active") return `Cluster ${name} is not healthy: ${answeredBy.node} is in no active view.`;
+  const { up, roles } = countsOf(cluster, nodes, groups);
+  const counts = `${up} of ${cluster.nodes} nodes up, ${groupsOnline} of ${roles} roles online`;
+  return `Cluster ${name} ${LEVEL_LABELS[health.level]}: ${counts}.`;
+}
+
+function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
+  const { health } = cluster;
   const parts = [
     ...holdLines(cluster.hold),
     ...stopLines(cluster),
     ...upgradeLines(cluster),
-    answeredBy.phase === "active"
-      ? `Cluster ${cluster.name} ${LEVEL_LABELS[health.level]}: ${counts}.`
-      : `Cluster ${cluster.name} is not healthy: ${answeredBy.node} is in no active view.`,
+    headline(cluster, nodes, groups),
     tableOfStates(
       ["NODE", "STATE", "ROLES"],
       nodes.map((node) => [node.name, stateWord(node), list(node.groups), whyOfNode(node)]),

@@ -38,7 +38,14 @@ interface EventDefinition {
   readonly code: number;
   readonly level: EventLevel;
   readonly title: string;
+  readonly needsPerson?: true;
 }
+
+/**
+ * For an event after which something stays down, undone or wrong until a person acts. It is an error, the compiler asks
+ * for its command, and alerts never suppress it as a repeat.
+ */
+const NEEDS_PERSON = { level: "error", needsPerson: true } as const;
 
 /** Every event there is. Codes are never reused; own codes start at 20000. */
 export const EventCatalogue = {
@@ -46,14 +53,14 @@ export const EventCatalogue = {
   QuorumLost: { code: 1177, level: "critical", title: "a node has no majority and runs no roles" },
   ResourceFailed: { code: 1069, level: "error", title: "a resource failed" },
   MonitorDied: { code: 1146, level: "error", title: "a resource monitor exited and is being restarted" },
-  GroupNotOnline: { code: 1205, level: "error", title: "a role could not be brought completely online" },
+  GroupNotOnline: { code: 1205, ...NEEDS_PERSON, title: "a role could not be brought completely online" },
   FailoverThresholdExceeded: {
     code: 1254,
-    level: "error",
+    ...NEEDS_PERSON,
     title: "a role exceeded its failover threshold and is left failed",
   },
   DrainMoveFailed: { code: 1137, level: "error", title: "a role could not be moved off a draining node" },
-  DrainFailed: { code: 1677, level: "error", title: "a node drain failed" },
+  DrainFailed: { code: 1677, ...NEEDS_PERSON, title: "a node drain failed" },
   EmbeddedFailure: { code: 1250, level: "error", title: "an application inside a resource failed" },
   WorkInterrupted: { code: 20031, level: "warning", title: "a run of a task was interrupted" },
   OperationBlocked: { code: 1071, level: "warning", title: "an operation waits for a locked resource" },
@@ -69,7 +76,7 @@ export const EventCatalogue = {
   InterfaceUnreachable: { code: 1125, level: "warning", title: "a network interface does not reach others" },
   NetworkPartitioned: { code: 1129, level: "error", title: "a network is partitioned" },
   NetworkDown: { code: 1130, level: "error", title: "a network is down" },
-  DuplicateAddress: { code: 1049, level: "error", title: "a machine has the address of a role as its own" },
+  DuplicateAddress: { code: 1049, ...NEEDS_PERSON, title: "a machine has the address of a role as its own" },
   LevelRaised: { code: 1594, level: "information", title: "the functional level of the cluster was raised" },
   NodeEvicted: { code: 1011, level: "warning", title: "a node was evicted" },
   ViewActive: { code: 20001, level: "information", title: "a view became active" },
@@ -90,7 +97,9 @@ export const EventCatalogue = {
   GroupFailover: { code: 20012, level: "warning", title: "a role fails over to another node" },
   GroupOnline: { code: 20013, level: "information", title: "a role is online" },
   GroupOffline: { code: 20014, level: "information", title: "a role is offline" },
-  GroupWaiting: { code: 20015, level: "warning", title: "no node is allowed to run a role" },
+  GroupWaiting: { code: 20015, level: "warning", title: "a role waits for something that is expected soon" },
+  GroupBlocked: { code: 20240, ...NEEDS_PERSON, title: "a role does not start, because it may still run elsewhere" },
+  GroupHasNoNode: { code: 20241, ...NEEDS_PERSON, title: "no node is allowed to run a role" },
   GroupMoveGivenUp: { code: 20016, level: "warning", title: "a move was abandoned and the role stays" },
   GroupWaitsToStart: { code: 20017, level: "information", title: "a role waits for its turn to start" },
   GroupDependencyTimeout: {
@@ -103,7 +112,7 @@ export const EventCatalogue = {
     level: "information",
     title: "after a cold start, roles wait until an absent node cannot be running them",
   },
-  GroupStartsByHand: { code: 20019, level: "information", title: "a role is started by hand only" },
+  GroupStartsByHand: { code: 20019, ...NEEDS_PERSON, title: "a role is started by hand only" },
   ResourceOnline: { code: 20020, level: "information", title: "a resource is online" },
   ResourceOffline: { code: 20021, level: "information", title: "a resource is offline" },
   ResourceRestart: { code: 20022, level: "warning", title: "a resource is restarted on its node" },
@@ -126,7 +135,12 @@ export const EventCatalogue = {
   },
   CorosyncRestarted: { code: 20190, level: "warning", title: "corosync hung and is being restarted" },
   QuarantineEnded: { code: 20060, level: "information", title: "a node is no longer quarantined" },
-  UpdatesDiscarded: { code: 5396, level: "critical", title: "a forced start discarded changes of another partition" },
+  UpdatesDiscarded: {
+    code: 5396,
+    ...NEEDS_PERSON,
+    level: "critical",
+    title: "a forced start discarded changes of another partition",
+  },
   ForcedStart: { code: 20040, level: "critical", title: "the cluster was started by force" },
   ForcedOver: { code: 20041, level: "information", title: "a forced cluster has a majority again" },
   VotesChanged: { code: 20042, level: "information", title: "votes were assigned again" },
@@ -158,13 +172,13 @@ export const EventCatalogue = {
   DiskCopiesComplete: { code: 20141, level: "information", title: "both copies of a replicated disk are complete" },
   MigrationNotLive: { code: 20170, level: "warning", title: "a virtual machine is stopped to be moved" },
   OperationSucceeded: { code: 20142, level: "information", title: "an operation has succeeded" },
-  OperationFailed: { code: 20143, level: "error", title: "an operation has failed" },
+  OperationFailed: { code: 20143, ...NEEDS_PERSON, title: "an operation has failed" },
   UpdateStarted: { code: 20160, level: "information", title: "an update run has started" },
   UpdateMissed: { code: 20161, level: "warning", title: "a scheduled update run was skipped" },
   UpdateSlow: { code: 20162, level: "warning", title: "an update run takes longer than WarnAfter" },
   NodeRestartsForUpdate: { code: 20163, level: "information", title: "a node restarts for an update run" },
   NodeUpdated: { code: 20164, level: "information", title: "a node was updated" },
-  NodeUpdateFailed: { code: 20165, level: "error", title: "a node could not be updated" },
+  NodeUpdateFailed: { code: 20165, ...NEEDS_PERSON, title: "a node could not be updated" },
   VolumePaused: { code: 5120, level: "warning", title: "a shared volume does not answer a node, and its I/O waits" },
   VolumeUnavailable: { code: 5142, level: "error", title: "a node cannot mount a shared volume" },
   VolumeActive: { code: 20144, level: "information", title: "a shared volume works on a node again" },
@@ -231,6 +245,20 @@ export const EventCatalogue = {
 } as const satisfies Record<string, EventDefinition>;
 
 export type EventName = keyof typeof EventCatalogue;
+
+/** Events that need a person. */
+export type CallName = {
+  [Name in EventName]: (typeof EventCatalogue)[Name] extends { needsPerson: true } ? Name : never;
+}[EventName];
+
+const CALL_CODES: ReadonlySet<number> = new Set(
+  Object.values<EventDefinition>(EventCatalogue).flatMap(({ code, needsPerson }) => (needsPerson ? code : [])),
+);
+
+/** Whether the event with this code needs a person. */
+export function callsPerson(code: number): boolean {
+  return CALL_CODES.has(code);
+}
 
 /** Local events of a node. They are not in the replicated log, so the core never creates them. */
 export const OWN_EVENTS = [

@@ -4,7 +4,7 @@ import type { EventId } from "./identifiers.ts";
 /** Alerts report incidents, not events: one message when something goes wrong, and one when it is over. */
 
 export interface IncidentKind {
-  /** The first of these is reported. Further ones belong to the same incident. */
+  /** The first of these is reported. Further ones belong to its incident, and are reported if they need a person. */
   readonly opens: readonly EventName[];
   readonly closes: readonly EventName[];
   /** The fields of these events that distinguish one incident of this kind from another. */
@@ -26,7 +26,10 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
   node: { opens: ["NodeDown", "QuorumLost", "ServiceLeft"], closes: ["NodeUp"], per: ["node"], check: "node" },
   role: { opens: ["ResourceFailed", "ResourceRestart", "GroupFailover", "GroupWaiting", "GroupPreempted"], ...OF_ROLE },
   // The cluster has given up, which is news for an administrator who was notified that it is recovering.
-  roleFailed: { opens: ["GroupNotOnline", "FailoverThresholdExceeded"], ...OF_ROLE },
+  roleFailed: {
+    opens: ["GroupNotOnline", "FailoverThresholdExceeded", "GroupBlocked", "GroupHasNoNode", "GroupStartsByHand"],
+    ...OF_ROLE,
+  },
   healthCheck: {
     opens: ["HealthCheckFailed"],
     closes: ["HealthCheckPassed", "GroupOnline", "GroupOffline"],

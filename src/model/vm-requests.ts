@@ -90,6 +90,9 @@ export interface VmOrders {
   resize(order: VmDisks & VmFiles & { readonly sizeBytes: number; readonly dryRun: boolean }): null;
   /** Fails if libvirt runs the domain. @returns the steps that keep libvirt from starting it */
   leaveLibvirt(order: { readonly domain: string; readonly dryRun: boolean }): readonly string[];
+  /** Why this file cannot hold the UEFI variables of a VM, as a clause; null = it can. */
+  checkVariables(order: { readonly path: string }): string | null;
+  copyVariables(order: { readonly path: string; readonly directory: string }): null;
 }
 
 export type VmOrderName = keyof VmOrders;
@@ -100,3 +103,7 @@ export const LONG_ORDERS: readonly VmOrderName[] = ["create", "remove", "snapsho
 export type VmOrder<Name extends VmOrderName> = Parameters<VmOrders[Name]>[0];
 export type VmResult<Name extends VmOrderName> = ReturnType<VmOrders[Name]>;
 export type VmAnswer<Name extends VmOrderName> = { readonly result: VmResult<Name> } | { readonly problem: string };
+
+/** What an import can take from a guest. Each kind must be accepted by its name. */
+export const IMPORT_LOSS_KINDS = ["isolation", "boot", "keys", "devices"] as const;
+export type ImportLossKind = (typeof IMPORT_LOSS_KINDS)[number];

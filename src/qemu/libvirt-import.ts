@@ -4,10 +4,13 @@ import { quoteWord } from "../model/quote.ts";
 import { RBD_PREFIX } from "../model/rbd.ts";
 import { printable } from "../model/untrusted.ts";
 import { withDisk, withNetwork } from "../model/vm-plans.ts";
+import type { ImportLossKind } from "../model/vm-requests.ts";
 import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX, vmValue } from "../model/vms.ts";
 import type { VmSpec } from "../model/vms.ts";
 import { readXml } from "../providers/xml/reader.ts";
 import type { XmlElement } from "../providers/xml/reader.ts";
+import { bootOrderLoss, childOf, consequenceOf, isEmptyDrive } from "./libvirt-losses.ts";
+import type { ImportLoss } from "./libvirt-losses.ts";
 
 /**
  * Reads libvirt's domain XML. Whatever is not read here, or not known to be the same in Muster, is named in the
@@ -18,8 +21,12 @@ export interface ImportedDomain {
   readonly name: string;
   /** Its `machineType` may be q35 or pc, and its `cpuModel` is "" unless the domain names one. */
   readonly spec: VmSpec;
-  /** One sentence for each element or attribute that is dropped or changed. */
-  readonly notCarried: readonly string[];
+  /** The file with its UEFI variables; null = it names none. */
+  readonly variables: string | null;
+  /** What is dropped or changed, and harms the guest. */
+  readonly losses: readonly ImportLoss[];
+  /** Every other element or attribute that is dropped or changed, in a few words each. */
+  readonly changes: readonly string[];
 }
 
 export interface ImportChoices {
@@ -34,24 +41,15 @@ const IMPLIED: Readonly<Record<string, Readonly<Record<string, RegExp>>>> = {
   "features/apic": {},
   "features/pae": {},
   clock: { offset: /^utc$/ },
-  "os/boot": { dev: /^(hd|cdrom)$/ },
+  // The order is judged as a whole.
+  "os/boot": {},
   "devices/emulator": {},
   "devices/controller": { type: /^(pci|usb|sata|ide|virtio-serial|scsi)$/ },
   "devices/input": { type: /^(mouse|keyboard|tablet)$/ },
   "devices/audio": { type: /^none$/ },
   "devices/memballoon": { model: /^none$/ },
   "devices/rng": { model: /^virtio/ },
-  "devices/watchdog": { model: /^i6300esb$/ },
   "devices/panic": { model: /^isa$/ },
-};
-const REPLACED: Readonly<Record<string, string>> = {
-  on_poweroff: "the property ShutdownAction decides",
-  on_reboot: "a guest that reboots is restarted",
-  on_crash: "the role's restart policy decides",
-  "devices/graphics": "use muster vm console --vnc",
-  "devices/interface/filterref": "Muster filters the adapter itself, unless it is in UnfilteredNetworks",
-  "devices/video": "the guest gets standard VGA",
-  "os/nvram": "the UEFI variables start empty, so the guest must boot from EFI/BOOT/BOOTX64.EFI",
 };
 const UNIT_POWERS = "bkmgt";
 /** A real domain loses some dozen parts. */
@@ -62,8 +60,13 @@ const LABEL_LENGTH_MAX = 32;
 
 /** Remembers what has been read. */
 class Reader {
-  readonly notes: string[] = [];
+  readonly losses: ImportLoss[] = [];
+  readonly changes: string[] = [];
   readonly #read = new Map<XmlElement, Set<string> | "whole">();
+
+  lose(kind: ImportLossKind, text: string): void {
+    this.losses.push({ kind, text });
+  }
 
   all(parent: XmlElement | undefined, name: string): XmlElement[] {
     return parent?.children.filter((one) => one.name === name) ?? [];
@@ -105,12 +108,22 @@ class Reader {
     const shown = left.map(([name, value]) => ` ${name}='${value}'`).join("");
     const implied = Object.hasOwn(IMPLIED, key) ? Object.entries(IMPLIED[key]!) : null;
     const isImplied = implied?.every(([name, value]) => value.test(element.attributes.get(name) ?? "")) === true;
-    const reason = Object.hasOwn(REPLACED, key) ? `: ${REPLACED[key]}` : "";
-    if (read === undefined && !isImplied) return void this.notes.push(`<${path}${shown}> is dropped${reason}.`);
+    if (read === undefined && !isImplied) {
+      const loss = consequenceOf(key, element);
+      if (loss === null) this.changes.push(`<${path}>`);
+      else this.lose(loss[0], `<${path}${shown}> is dropped: ${loss[1]}.`);
+      return;
+    }
     if (isImplied && key !== "clock") return;
-    if (!isImplied && left.length > 0) this.notes.push(`<${path || "domain"}> loses${shown}.`);
+    if (!isImplied && left.length > 0) this.changes.push(`${shown.trim()} of <${path || "domain"}>`);
+    const counts = new Map<string, number>();
     for (const one of element.children) {
-      const label = one.children.find(({ name }) => name === "target")?.attributes.get("dev");
+      // Equal devices are numbered, so that each has a line of its own.
+      const count = counts.set(one.name, (counts.get(one.name) ?? 0) + 1).get(one.name)!;
+      const label =
+        childOf(one, "mac")?.attributes.get("address") ??
+        childOf(one, "target")?.attributes.get("dev") ??
+        (count > 1 ? String(count) : undefined);
       const step = `${path === "" ? "" : "/"}${one.name}`;
       this.noteRest(
         one,
@@ -154,14 +167,26 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
     disks: [],
     networks: [],
   };
-  const spec = readDevices(reader, reader.child(domain, "devices"), bare, choices);
+  const [os, devices] = [childOf(domain, "os"), reader.child(domain, "devices")];
+  const spec = readDevices(reader, devices, bare, choices);
+  const nvram = bare.firmware === "uefi" ? childOf(os, "nvram") : undefined;
+  reader.whole(nvram);
+  const variables = nvram && (childOf(nvram, "source")?.attributes.get("file") ?? nvram.text.trim());
+  const order = bootOrderLoss(os, devices);
+  if (order !== null) reader.losses.push(order);
   reader.noteRest(domain, "", "");
-  if (reader.notes.length > NOTES_MAX)
+  if (reader.losses.length + reader.changes.length > NOTES_MAX)
     throw invalid(
       "xml",
       `more than ${NOTES_MAX} of its parts would be dropped. Remove those that the guest does not need`,
     );
-  return { name, spec, notCarried: reader.notes.map((note) => printable(note, NOTE_LENGTH_MAX)) };
+  return {
+    name,
+    spec,
+    variables: variables || null,
+    losses: reader.losses.map(({ kind, text }) => ({ kind, text: printable(text, NOTE_LENGTH_MAX) })),
+    changes: reader.changes.map((text) => printable(text, NOTE_LENGTH_MAX)),
+  };
 }
 
 function mibOf(reader: Reader, element: XmlElement | undefined): number | null {
@@ -196,12 +221,15 @@ function readBoot(reader: Reader, os: XmlElement | undefined): Pick<VmSpec, "mac
   const given = reader.attribute(type, "machine") || "pc";
   const isKnown = /^(q35|pc|pc-(q35|i440fx)-\d+\.\d+)$/.test(given);
   const machineType = isKnown ? given : given.includes("q35") ? "q35" : "pc";
-  if (!isKnown) reader.notes.push(`<os/type machine='${given}'> becomes the newest version of ${machineType}.`);
+  if (!isKnown) reader.changes.push(`machine='${given}' becomes the newest ${machineType}`);
   const [loader] = reader.all(os, "loader");
   const isUefi = reader.attribute(os, "firmware") === "efi" || loader?.attributes.get("type") === "pflash";
   if (isUefi) reader.whole(loader);
-  if (loader?.attributes.get("secure") === "yes")
-    reader.notes.push("<os/loader secure='yes'> is dropped: there is no Secure Boot.");
+  const hasSecureBoot = reader
+    .all(childOf(os, "firmware"), "feature")
+    .some(({ attributes }) => attributes.get("name") === "secure-boot" && attributes.get("enabled") === "yes");
+  if (hasSecureBoot || loader?.attributes.get("secure") === "yes")
+    reader.lose("keys", "Secure Boot is dropped: the firmware no longer checks what it boots.");
   const path = reader.text(os, "kernel");
   const kernel =
     path === "" ? null : { path, initrd: reader.text(os, "initrd"), arguments: reader.text(os, "cmdline") };
@@ -215,7 +243,7 @@ function readDevices(reader: Reader, devices: XmlElement | undefined, bare: VmSp
     (disk.attributes.get("device") === "cdrom" ? 2e6 : 1e6);
   const disks = reader
     .all(devices, "disk")
-    .filter((disk) => reader.all(disk, "source").length > 0 && disk.attributes.get("device") !== "floppy");
+    .filter((disk) => childOf(disk, "source") && !isEmptyDrive(disk) && disk.attributes.get("device") !== "floppy");
   const addresses = new Map<string, XmlElement | undefined>();
   for (const disk of disks.map((one) => ({ one, order: orderOf(one) })).sort((a, b) => a.order - b.order)) {
     spec = withDisk(spec, readDisk(reader, disk.one));
@@ -234,7 +262,8 @@ function readDevices(reader: Reader, devices: XmlElement | undefined, bare: VmSp
     const { name } = spec.networks.at(-1)!;
     const model = reader.attribute(reader.child(adapter, "model"), "type");
     if (!model.startsWith("virtio"))
-      reader.notes.push(
+      reader.lose(
+        "devices",
         `<devices/interface> ${name} becomes virtio instead of ${model || "rtl8139"}: the guest needs its driver.`,
       );
     addresses.set(name, reader.child(adapter, "address"));
@@ -246,7 +275,20 @@ function readDevices(reader: Reader, devices: XmlElement | undefined, bare: VmSp
   }
   for (const channel of reader.all(devices, "channel"))
     if (reader.all(channel, "target")[0]?.attributes.get("name") === "org.qemu.guest_agent.0") reader.whole(channel);
+  for (const watchdog of reader.all(devices, "watchdog")) readWatchdog(reader, watchdog);
   return withSlots(reader, spec, addresses);
+}
+
+/** Muster's watchdog fails the role, which restarts the guest. */
+function readWatchdog(reader: Reader, watchdog: XmlElement): void {
+  reader.whole(watchdog);
+  const [model, action = "reset"] = [watchdog.attributes.get("model"), watchdog.attributes.get("action")];
+  if (action !== "reset")
+    reader.lose(
+      "devices",
+      `<devices/watchdog action='${action}'> becomes Muster's watchdog, which restarts the guest.`,
+    );
+  else if (model !== "i6300esb") reader.changes.push(`the watchdog ${model} becomes an i6300esb`);
 }
 
 /** The slots are kept if all of them can be. */
@@ -261,9 +303,10 @@ function withSlots(reader: Reader, spec: VmSpec, addresses: ReadonlyMap<string, 
   }
   const onPci = [...addresses].filter(([, address]) => address?.attributes.get("type") === "pci").map(([name]) => name);
   if (onPci.some((name) => !slots.has(name))) {
-    reader.notes.push(
-      `<address> of ${onPci.join(", ")} changes: a guest that names adapters by their slot gives them new names.`,
-    );
+    const adapters = spec.networks.map(({ name }) => name).filter((name) => onPci.includes(name));
+    const effect = "a guest that names adapters by their slot gives them new names, and has no network";
+    if (adapters.length > 0) reader.lose("devices", `<address> of ${adapters.join(", ")} changes: ${effect}.`);
+    else reader.changes.push(`<address> of ${onPci.join(", ")}`);
     return spec;
   }
   let free: number = DEVICE_SLOTS.first;
@@ -304,11 +347,16 @@ function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>
       source: `${ISCSI_PREFIX}${portalOf(address, Number(port))}/${path}${path.includes("/") ? "" : "/0"}`,
     };
   }
-  if (media === "cdrom") reader.child(disk, "readonly");
-  else if (["readonly", "shareable", "transient"].some(has))
+  if (media === "cdrom") {
+    reader.child(disk, "readonly");
+    if (bus !== "scsi") reader.changes.push(`${label} becomes a CD drive on virtio-scsi instead of ${bus}`);
+  } else if (["readonly", "shareable", "transient"].some(has))
     throw refuse("is read-only, shareable or transient, and Muster would write to it");
   else if (bus !== "virtio")
-    reader.notes.push(`<devices/disk> ${label} becomes virtio instead of ${bus}: the guest needs its driver to boot.`);
+    reader.lose(
+      "boot",
+      `<devices/disk> ${label} becomes virtio instead of ${bus}: the guest needs its driver to boot.`,
+    );
   if (protocol === "rbd") {
     if (has("snapshot")) throw refuse("is a snapshot");
     const user = reader.attribute(reader.child(disk, "auth") ?? reader.child(source, "auth"), "username");

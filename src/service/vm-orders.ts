@@ -6,6 +6,7 @@ import { qemuCapabilities } from "../qemu/capabilities.ts";
 import { changeSnapshot, listSnapshots, resizeDisk } from "../qemu/disk-changes.ts";
 import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
+import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
 type Monitor = Pick<MonitorHost, "examine">;
@@ -32,6 +33,8 @@ const handlers: Handlers = {
   snapshot: (order, _monitor, control) => changeSnapshot(order, control),
   resize: resizeDisk,
   leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
+  checkVariables: ({ path }) => whyVariablesUnusable(path),
+  copyVariables: ({ path, directory }) => copyVariables(path, directory),
 };
 
 /** Does this node's part of a `muster vm` command. Never throws: a failure is the answer's `problem`. */

@@ -6,7 +6,6 @@ import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Launcher } from "./support/launcher.ts";
 import { Sandbox } from "./support/sandbox.ts";
-import { until } from "./support/until.ts";
 
 const ADDRESS = "127.0.31.1";
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -93,8 +92,26 @@ test("a playbook brings the cluster to the state it describes, and changes nothi
   assert.match(checked, /muster resource create till-program .*DB_PASSWORD=\(set\)/);
   assert.equal((await launcher.muster("role", "show", "till")).exitCode, 105);
   assert.match(await run(), /changed=1 .*failed=0/);
-  await until("the new role is online", async () => (await launcher.group("till")).state === "Online");
+  assert.equal((await launcher.group("till")).state, "Online");
   assert.match(await run(), /changed=0 .*failed=0/);
+});
+
+test("a playbook fails while a restart is pending, and restarts the resource if it is allowed to", async () => {
+  const other = `CommandLine: sleep 2000000, Environment: [DB_PASSWORD=${SECRET}-3]`;
+  const stored = await run(other);
+  assert.match(stored, /changed=1 .*failed=1/);
+  assert.match(stored, /Restart pending: CommandLine sleep 1000000 .* sleep 2000000[^]*set muster_restart: true/);
+  const restarted = await run(other, "-e", "muster_restart=true");
+  assert.match(restarted, /"muster resource restart till-program"[^]*changed=1 .*failed=0/);
+  assert.equal((await launcher.group("till")).restartPending, undefined);
+});
+
+test("a playbook fails if a role does not stay online, also when it changes nothing", async () => {
+  const exits = "CommandLine: /bin/false, RestartAction: 0";
+  assert.match(await run(exits, "-e", "muster_restart=true"), /changed=1 .*failed=1/);
+  const again = await run(exits);
+  assert.match(again, /changed=0 .*failed=1/);
+  assert.match(again, /till.*exit/);
 });
 
 test("a playbook shows why a configuration is refused, without its secrets", async () => {

@@ -287,6 +287,9 @@ async function isolate(launcher: Launcher): Promise<void> {
     return status.exitCode === 1 && /n2, n3/.test(status.stdout);
   });
   await showsWhatItKnows(alone.connect);
+  const plugin = await sandbox.muster(["status", "--check=nagios", "--connect", alone.connect]);
+  assert.match(plugin.stdout, /^MUSTER CRITICAL - No quorum: .* quorum=0;;;0;1\n$/);
+  assert.equal(plugin.exitCode, 2);
   const late = await sandbox.muster([
     "database",
     "set",

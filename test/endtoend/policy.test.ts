@@ -99,6 +99,9 @@ test(
     assert.equal(status.exitCode, 1);
     assert.match(status.stdout, /short/);
     assert.match(status.stdout, /^short +Failed/m);
+    const plugin = await launcher.muster("status", "--check=nagios");
+    assert.match(plugin.stdout, /^MUSTER CRITICAL - Role short is Failed: .* Next: muster role log short \| .*\n$/);
+    assert.equal(plugin.exitCode, 2);
     const why = await launcher.muster("why", "short");
     assert.match(why.stdout, /muster role start short/);
     const explained = await launcher.json<Explanation>("why", "short");

@@ -251,7 +251,8 @@ fuzz(
   (xml) => {
     const tookMs = processorMs(() => {
       try {
-        const { name, spec, notCarried } = readDomain(xml.slice(0, XML_LENGTH_MAX), CHOICES);
+        const { name, spec, losses, changes } = readDomain(xml.slice(0, XML_LENGTH_MAX), CHOICES);
+        const notCarried = [...losses.map(({ text }) => text), ...changes];
         const slots = [...spec.disks, ...spec.networks].map(({ slot }) => slot);
         for (const number of [spec.memoryMib, spec.processors, ...slots]) assert.ok(Number.isSafeInteger(number));
         assert.doesNotMatch(name, /[/\p{Cc}]/u);

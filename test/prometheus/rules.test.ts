@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -11,7 +11,10 @@ import { parseCommandLine } from "../../src/model/command-line.ts";
 
 /** The alert rules of the package, judged by Prometheus' own tool. */
 
-const RULES = fileURLToPath(new URL("../../packaging/prometheus/rules.yml", import.meta.url));
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+const RULES = ["rules.yml", "nlb-rules.yml"].map((name) => join(ROOT, "packaging/prometheus", name));
+/** A series that has been there, and is gone. */
+const GONE = "1 1 1 stale";
 
 interface Rule {
   readonly alert: string;
@@ -23,22 +26,49 @@ interface Rule {
 type Series = Readonly<Record<string, string>>;
 
 const own = '{cluster="shop",node="n1"';
+const [UP_1, UP_2] = ['up{job="muster",instance="n1"}', 'up{job="muster",instance="n2"}'];
+const [HOST_1, HOST_2] = ['{cluster="www",instance="h1"', '{cluster="www",instance="h2"'];
 const AT_REST: Series = {
+  [UP_1]: "1",
+  [UP_2]: "1",
+  'up{job="printers",instance="p1"}': "0",
+  [`muster_cluster_disk_free_bytes${own},disk="data"}`]: "500",
+  [`muster_cluster_disk_size_bytes${own},disk="data"}`]: "1000",
+  'muster_disk_copy_complete{cluster="shop",disk="data",member="n2"}': "1",
+  'muster_volume_free_ratio{cluster="shop",volume="vms"}': "0.5",
+  'muster_volume_wanted{cluster="shop",volume="vms"}': "1",
+  'muster_volume_state{cluster="shop",volume="vms",member="n2",state="Active"}': "1",
+  'muster_volume_wanted{cluster="shop",volume="idle"}': "0",
+  'muster_volume_state{cluster="shop",volume="idle",member="n2",state="Active"}': "0",
+  'muster_iscsi_disk_failed{cluster="shop",role="san",target="t",disk="d"}': "0",
+  'muster_vm_moving{cluster="shop",role="guest"}': "0",
+  'muster_vm_restart_pending{cluster="shop",role="guest"}': "0",
+  'muster_update_failed{cluster="shop"}': "0",
+  'muster_update_running{cluster="shop"}': "0",
+  [`muster_nlb_member${HOST_1}}`]: "1",
+  [`muster_nlb_member${HOST_2}}`]: "1",
+  [`muster_nlb_lease_open${HOST_1}}`]: "1",
+  [`muster_nlb_lease_open${HOST_2}}`]: "0",
+  [`muster_nlb_rule_healthy${HOST_1},rule="80"}`]: "1",
+  [`muster_nlb_health${HOST_1},level="broken"}`]: "0",
+  [`muster_nlb_converged${HOST_1}}`]: "1",
+  [`muster_nlb_convergences_total${HOST_1}}`]: "3",
+  'node_textfile_mtime_seconds{instance="h1",file="/var/lib/muster-nlb.prom"}': "0+300",
   [`muster_view_active${own}}`]: "1",
   'muster_view_active{cluster="shop",node="n2"}': "1",
-  'muster_group_wanted{cluster="shop",group="web"}': "1",
-  'muster_group_online{cluster="shop",group="web"}': "1",
-  'muster_group_wanted{cluster="shop",group="idle"}': "0",
-  'muster_group_online{cluster="shop",group="idle"}': "0",
+  'muster_group_wanted{cluster="shop",role="web",group="web"}': "1",
+  'muster_group_online{cluster="shop",role="web",group="web"}': "1",
+  'muster_group_wanted{cluster="shop",role="idle",group="idle"}': "0",
+  'muster_group_online{cluster="shop",role="idle",group="idle"}': "0",
   'muster_node_up{cluster="shop",member="n2"}': "1",
   'muster_node_paused{cluster="shop",member="n2"}': "0",
   [`muster_health${own},level="broken"}`]: "0",
   [`muster_health${own},level="atRisk"}`]: "0",
   [`muster_node_problem${own},problem="disk"}`]: "0",
   [`muster_witness_up${own},kind="daemon"}`]: "1",
-  'muster_group_failovers{cluster="shop",group="web"}': "0",
-  'muster_group_failovers_allowed{cluster="shop",group="web"}': "1",
-  [`muster_group_outages_total${own},group="web"}`]: "0",
+  'muster_group_failovers{cluster="shop",role="web",group="web"}': "0",
+  'muster_group_failovers_allowed{cluster="shop",role="web",group="web"}': "1",
+  [`muster_group_outages_total${own},role="web",group="web"}`]: "0",
   'muster_network_up{cluster="shop",network="Network 1"}': "1",
   [`muster_disk_free_bytes${own}}`]: "900",
   [`muster_disk_size_bytes${own}}`]: "1000",
@@ -48,13 +78,55 @@ const AT_REST: Series = {
   [`muster_node_info${own},version="1"}`]: "1",
 };
 
+function allGone(prefix: string): Series {
+  return Object.fromEntries(Object.keys(AT_REST).flatMap((name) => (name.startsWith(prefix) ? [[name, GONE]] : [])));
+}
+
+/** The case of a rule that names all labels of one series. */
+function withValue(series: string, value: string): [changes: Series, labels: Series] {
+  const labels = [...series.matchAll(/(\w+)="(.*?)"/g)].map(([, name, text]) => [name!, text!] as const);
+  return [{ [series]: value }, Object.fromEntries(labels)];
+}
+
 /** What makes each rule fire, and the labels that it names. */
 const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>> = {
+  MusterClusterSilent: [{ ...allGone("muster_"), [UP_1]: "0", [UP_2]: "0" }, { job: "muster" }],
+  MusterNodeSilent: [{ [UP_2]: "0" }, { job: "muster", instance: "n2" }],
+  MusterNotScraped: [{ [UP_1]: GONE, [UP_2]: GONE }, {}],
+  MusterClusterDiskFull: [
+    { [`muster_cluster_disk_free_bytes${own},disk="data"}`]: "90" },
+    { cluster: "shop", disk: "data" },
+  ],
+  MusterDiskCopyIncomplete: withValue('muster_disk_copy_complete{cluster="shop",disk="data",member="n2"}', "0"),
+  MusterVolumeFull: withValue('muster_volume_free_ratio{cluster="shop",volume="vms"}', "0.05"),
+  MusterVolumeNotActive: [
+    { 'muster_volume_state{cluster="shop",volume="vms",member="n2",state="Active"}': "0" },
+    { cluster: "shop", volume: "vms", member: "n2" },
+  ],
+  MusterIscsiDiskFailed: withValue('muster_iscsi_disk_failed{cluster="shop",role="san",target="t",disk="d"}', "1"),
+  MusterVmMovingLong: withValue('muster_vm_moving{cluster="shop",role="guest"}', "1"),
+  MusterVmRestartPending: withValue('muster_vm_restart_pending{cluster="shop",role="guest"}', "1"),
+  MusterUpdateFailed: withValue('muster_update_failed{cluster="shop"}', "1"),
+  MusterUpdateRunsLong: withValue('muster_update_running{cluster="shop"}', "1"),
+  MusterNlbClusterSilent: [allGone("muster_nlb_"), { cluster: "www" }],
+  MusterNlbHostSilent: [{ [`muster_nlb_member${HOST_2}}`]: GONE }, { cluster: "www", instance: "h2" }],
+  MusterNlbMetricsOld: [
+    { 'node_textfile_mtime_seconds{instance="h1",file="/var/lib/muster-nlb.prom"}': "0" },
+    { instance: "h1" },
+  ],
+  MusterNlbNotServing: [{ [`muster_nlb_member${HOST_1}}`]: "0" }, { cluster: "www" }],
+  MusterNlbRuleDown: [{ [`muster_nlb_rule_healthy${HOST_1},rule="80"}`]: "0" }, { cluster: "www", rule: "80" }],
+  MusterNlbUnhealthy: [{ [`muster_nlb_health${HOST_1},level="broken"}`]: "1" }, { cluster: "www" }],
+  MusterNlbNotConverged: [{ [`muster_nlb_converged${HOST_1}}`]: "0" }, { cluster: "www" }],
+  MusterNlbFlapping: [{ [`muster_nlb_convergences_total${HOST_1}}`]: "0+2" }, { cluster: "www" }],
   MusterNoMajority: [
     { [`muster_view_active${own}}`]: "0", 'muster_view_active{cluster="shop",node="n2"}': "0" },
     { cluster: "shop" },
   ],
-  MusterRoleNotOnline: [{ 'muster_group_online{cluster="shop",group="web"}': "0" }, { cluster: "shop", group: "web" }],
+  MusterRoleNotOnline: [
+    { 'muster_group_online{cluster="shop",role="web",group="web"}': "0" },
+    { cluster: "shop", role: "web", group: "web" },
+  ],
   MusterNodeDown: [{ 'muster_node_up{cluster="shop",member="n2"}': "0" }, { cluster: "shop", member: "n2" }],
   MusterNodeWithoutMajority: [{ [`muster_view_active${own}}`]: "0" }, { cluster: "shop", node: "n1" }],
   MusterNotWell: [{ [`muster_health${own},level="broken"}`]: "1" }, { cluster: "shop" }],
@@ -65,12 +137,12 @@ const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>
   ],
   MusterWitnessDown: [{ [`muster_witness_up${own},kind="daemon"}`]: "0" }, { cluster: "shop", kind: "daemon" }],
   MusterLastFailover: [
-    { 'muster_group_failovers{cluster="shop",group="web"}': "1" },
-    { cluster: "shop", group: "web" },
+    { 'muster_group_failovers{cluster="shop",role="web",group="web"}': "1" },
+    { cluster: "shop", role: "web", group: "web" },
   ],
   MusterRoleMovesOften: [
-    { [`muster_group_outages_total${own},group="web"}`]: "0+1" },
-    { cluster: "shop", group: "web" },
+    { [`muster_group_outages_total${own},role="web",group="web"}`]: "0+1" },
+    { cluster: "shop", role: "web", group: "web" },
   ],
   MusterNetworkDown: [
     { 'muster_network_up{cluster="shop",network="Network 1"}': "0" },
@@ -83,7 +155,9 @@ const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>
   MusterVersionsDiffer: [{ 'muster_node_info{cluster="shop",node="n2",version="2"}': "1" }, { cluster: "shop" }],
 };
 
-const { groups } = parse(readFileSync(RULES, "utf8")) as { readonly groups: readonly { readonly rules: Rule[] }[] };
+const groups = RULES.flatMap(
+  (path) => (parse(readFileSync(path, "utf8")) as { readonly groups: readonly { readonly rules: Rule[] }[] }).groups,
+);
 const rules = groups.flatMap((group) => group.rules);
 const fill = (text: string, labels: Series): string =>
   text.replace(/\{\{ \$labels\.(\w+) \}\}/g, (_, label: string) => labels[label] ?? "");
@@ -94,9 +168,13 @@ function promtool(...args: readonly string[]): void {
 }
 
 test("the rules are right, none fires at rest, and each does when it should, with its time", (context) => {
-  promtool("check", "rules", RULES);
+  promtool("check", "rules", ...RULES);
   const series = (changes: Series): unknown =>
-    Object.entries({ ...AT_REST, ...changes }).map(([name, value]) => ({ series: name, values: `${value}x400` }));
+    Object.entries({ ...AT_REST, ...changes }).map(([name, value]) => ({
+      series: name,
+      values: value === GONE ? value : `${value}x400`,
+    }));
+  assert.deepEqual(rules.map(({ alert }) => alert).sort(), Object.keys(CASES).sort());
   const tests = rules.map(({ alert, for: after, labels, annotations }) => {
     const [changes, named] = CASES[alert]!;
     const expected = {
@@ -116,12 +194,23 @@ test("the rules are right, none fires at rest, and each does when it should, wit
   writeFileSync(
     file,
     JSON.stringify({
-      rule_files: [RULES],
+      rule_files: RULES,
       evaluation_interval: "5m",
       tests: [{ interval: "5m", input_series: series({}), alert_rule_test: quiet }, ...tests],
     }),
   );
   promtool("test", "rules", file);
+});
+
+test("every metric in the rules and the dashboard is one that is served", () => {
+  const namesIn = (paths: readonly string[]): string[] =>
+    paths.flatMap((path) => readFileSync(path, "utf8").match(/\bmuster_[a-z_]+/g) ?? []);
+  const served = namesIn(globSync(join(ROOT, "src/**/*metrics.ts")));
+  const used = namesIn([...RULES, join(ROOT, "packaging/grafana/muster.json")]);
+  assert.deepEqual(
+    used.filter((name) => !served.includes(name)),
+    [],
+  );
 });
 
 test("the command in each rule is one that this release has", () => {

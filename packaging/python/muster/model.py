@@ -171,12 +171,15 @@ class Cluster(Root):
         name."""
         return self._run("cluster validate", {"fix": fix})
 
-    def ImportVirtualMachine(self, xml, name=None, path=None):
+    def ImportVirtualMachine(self, xml, name=None, path=None, acceptedLosses=None):
         """Take a stopped domain over from libvirt, with its disks where they are. `xml`:
         libvirt's domain XML; the command line also takes the name of a domain. `name`: default:
         the domain's name. `path`: a directory on shared storage for its saved memory; default:
-        the volume of its disks."""
-        return self._run("vm import", {"xml": xml, "name": name, "path": path})
+        the volume of its disks. `acceptedLosses`: import it although it loses this."""
+        return self._run(
+            "vm import",
+            {"xml": xml, "name": name, "path": path, "acceptedLosses": acceptedLosses},
+        )
 
     def SetUpdateOptions(self, properties=None):
         """Set the options of all later update runs, and their schedule. `properties`:

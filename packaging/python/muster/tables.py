@@ -174,7 +174,7 @@ COMMANDS = {
 DIRECT = {
     "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "volumes", "port", "user", "program", "unit", "agent", "script", "template", "settings", "ou", "domain", "fix", "force"], []],
     "vm create": [["name", "memoryMib", "processors", "volume", "clusterDisk", "path", "sizeBytes", "image", "iso", "bridges", "uefi", "sshKeys", "userData", "networkConfig", "rbdPool", "cephUser", "cephConf", "disks", "cpuModel", "machineType", "kernel", "initrd", "kernelArguments", "preferredOwners", "start", "force"], []],
-    "vm import": [["xml", "name", "path", "cpuModel", "force"], []],
+    "vm import": [["xml", "name", "path", "cpuModel", "acceptedLosses", "force"], []],
     "vm set": [["group", "memoryMib", "processors", "cpuModel", "addDiskBytes", "attachDisk", "addSharedDisk", "removeDisk", "addNetwork", "removeNetwork", "iso", "eject", "force"], []],
     "vm resize": [["group", "disk", "sizeBytes"], []],
     "vm snapshot create": [["group", "snapshot"], []],

@@ -10,6 +10,7 @@ import { asking, changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { REHEARSED_MAX } from "../declared.ts";
+import { requireInForce } from "../in-force.ts";
 import { data, json, printNote } from "../output.ts";
 import { restartPending } from "../restart-pending.ts";
 
@@ -25,6 +26,7 @@ export function documentCommands(cluster: Program): void {
   asking(cluster.command("diff").argument("<file>", FILE))
     .description("show the commands that would make the cluster match a file; exit 1 if there are any")
     .option("--delete", "also delete objects that are not in the file")
+    .option("--in-force <time>", "also fail if a restart is pending, or a role is not online within this time")
     .action(diff);
   changing(cluster.command("apply").argument("<file>", FILE))
     .description("apply a configuration file")
@@ -87,11 +89,15 @@ export function readInput(file: string): string {
   }
 }
 
-async function diff(file: string, options: DiffOptions): Promise<void> {
-  const changes = await changesOf(await connect(options), readInput(file), options);
+async function diff(file: string, options: DiffOptions & { readonly inForce?: string }): Promise<void> {
+  const limitMs = options.inForce === undefined ? null : timeoutMs({ timeout: options.inForce }, "--in-force");
+  const client = await connect(options);
+  const text = readInput(file);
+  const changes = await changesOf(client, text, options);
+  if (limitMs !== null && changes.commands.length === 0) await requireInForce(client, readYaml(text), changes, limitMs);
   warn(changes);
   if (options.json === true) json(changes);
-  else for (const { words: text } of changes.commands) data(text);
+  else for (const { words: line } of changes.commands) data(line);
   printOthers(changes, options);
   for (const line of pendingLines(changes.restartPending)) printNote(line);
   if (changes.commands.length > 0) process.exitCode = DIFFERS_EXIT_CODE;

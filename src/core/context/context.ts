@@ -1,7 +1,7 @@
 import { quoteWord } from "../../model/command-line.ts";
 import type { Condition } from "../../model/conditions.ts";
 import { EventCatalogue } from "../../model/events.ts";
-import type { ClusterEvent, ClusterEventName } from "../../model/events.ts";
+import type { CallName, ClusterEvent, ClusterEventName } from "../../model/events.ts";
 import { generationAt, ordinalId } from "../../model/identifiers.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { CoreRequest, Effect, Stamp } from "../../model/inputs.ts";
@@ -24,6 +24,9 @@ export interface OwnerChange {
   readonly from: NodeId | null;
   readonly to: NodeId | null;
 }
+
+/** An event that needs a person carries its command. */
+type CommandFor<Name> = [Extract<Name, CallName>] extends [never] ? unknown : { readonly next: string };
 
 export interface EventFields {
   readonly node?: NodeId | null;
@@ -265,7 +268,7 @@ export class StepContext {
     return command === undefined ? { text, rule, sinceMs: this.now } : { text, rule, sinceMs: this.now, command };
   }
 
-  event(name: ClusterEventName, fields: EventFields): EventId {
+  event<Name extends ClusterEventName>(name: Name, fields: EventFields & CommandFor<Name>): EventId {
     const definition = EventCatalogue[name];
     const id = ordinalId(this.stamp.epoch, this.stamp.index, this.events.length + 1);
     const subject = fields.subject ?? (fields.group?.includes("#") === true ? fields.group : undefined);

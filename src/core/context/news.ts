@@ -1,4 +1,4 @@
-import type { ClusterEventName } from "../../model/events.ts";
+import type { CallName, ClusterEventName } from "../../model/events.ts";
 import type { EventId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
@@ -7,7 +7,7 @@ import type { EventFields, StepContext } from "./context.ts";
 
 /** A role's current activity, without its name: "moves from n1 to n2: an administrator asked for it." */
 export interface GroupNews extends Omit<EventFields, "group" | "text"> {
-  readonly event: ClusterEventName;
+  readonly event: Exclude<ClusterEventName, CallName>;
   readonly rule: ReasonRule;
   readonly what: string;
 }

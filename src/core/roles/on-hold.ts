@@ -3,9 +3,11 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { quoteWhole } from "../context/text.ts";
 import { isPending, isRunning } from "../state/group-state.ts";
+import { titleOf } from "../state/instances.ts";
 import { clusterHold, isOnHold, mayRunOn, resourceOnHold, roleOnHold, unheardOwner } from "../state/on-hold.ts";
 import { isolationOfRole } from "../state/resiliency.ts";
 import type { ClusterState } from "../state/state.ts";
+import { wantsAnything } from "../state/wanted.ts";
 import { ownerLost } from "./moving.ts";
 import { endOwnerWait } from "./owner-wait.ts";
 
@@ -36,8 +38,16 @@ function logUnheard(context: StepContext, group: GroupRecord, node: NodeId): voi
     `${name} may still be running it: it has been unreachable since the cluster was on hold. ` +
     `If the machine is off, declare it off, and the role starts elsewhere.`;
   const { reason } = context.group(group.id);
-  if (reason.text !== text)
-    context.setGroup(group.id, { reason: context.reason("on hold", text, `muster node declare-off ${name}`) });
+  if (reason.text === text) return;
+  const next = `muster node declare-off ${name}`;
+  context.setGroup(group.id, { reason: context.reason("on hold", text, next) });
+  if (wantsAnything(context.state, group.id))
+    context.event("GroupBlocked", {
+      node,
+      group: group.name,
+      text: `${titleOf(context.state, group)} waits. ${text}`,
+      next,
+    });
 }
 
 /** The first check after the hold began: starts, stops and moves in progress are allowed to finish. */

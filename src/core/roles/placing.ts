@@ -9,10 +9,10 @@ import { makesPlace } from "../placement/companions.ts";
 import { obstacleFor, obstacleOf } from "../placement/eligibility.ts";
 import { followedBy } from "../placement/following.ts";
 import { isComing, partyWith } from "../placement/obstacles.ts";
-import { choose, whyNowhere } from "../placement/placement.ts";
+import { bestNode, choose, whyNowhere } from "../placement/placement.ts";
 import { isElected, scoreOn } from "../placement/primary.ts";
 import { unitOf } from "../placement/units.ts";
-import { instancesOf, roleOf, titleOf } from "../state/instances.ts";
+import { instancesOf, isOfPrimary, roleOf, titleOf } from "../state/instances.ts";
 import { lastOwner } from "../state/last-owner.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { PREEMPTED, WAITING } from "../state/placement-indices.ts";
@@ -89,26 +89,54 @@ function whyChosen(context: StepContext, group: GroupRecord, to: NodeId, last: N
     : "it has the fewest roles of the nodes that can run it";
 }
 
-/** No node may host it: logged once, and shown until one can. */
+const NODE_LIST = "muster node list";
+/** Obstacles that go away by themselves, or that another role or a volume reports. */
+const PASSING: readonly string[] = ["joining", "stopping", "noInstance", "noVolume", "score"];
+
+/** A role with instances still works without one of them. */
+function needsPerson(context: StepContext, group: GroupRecord): boolean {
+  if (!isOfPrimary(group) && hasOtherInstance(context, group)) return false;
+  const isSoonFree = (node: NodeId): boolean =>
+    isComing(context, node) || PASSING.includes(obstacleFor(context, group, node)?.code ?? "");
+  const nodes = context.state.nodeIds();
+  return nodes.some((node) => context.node(node).state !== "Down") && !nodes.some(isSoonFree);
+}
+
+/** Whether another instance has a node, or is about to get one. */
+function hasOtherInstance(context: StepContext, group: GroupRecord): boolean {
+  const { groups } = context.state.tables;
+  const others = instancesOf(context.state, roleOf(group)).filter((id) => id !== group.id);
+  const hasNode = (id: GroupId): boolean =>
+    context.group(id).owner !== null || bestNode(context, groups.get(id)!, null) !== null;
+  return others.some(hasNode);
+}
+
+/** No node may host it: shown until one can. Logged once, and again when it turns out to need a person. */
 export function logWaiting(context: StepContext, group: GroupRecord): void {
   const row = context.group(group.id);
   // Stop waiting for a node that never sends its inventory.
   if (row.lookAtMs === null && context.state.nodeIds().some((node) => isComing(context, node)))
     context.setGroup(group.id, { lookAtMs: context.now + INVENTORY_WAIT_MS });
   const text = `No node can run it: ${whyNowhere(context, group, null)}.`;
-  if (row.reason.rule === WAITING) {
-    if (row.reason.text !== text)
-      context.setGroup(group.id, { reason: { ...row.reason, text, command: commandThatHelps(context, group) } });
-    return;
-  }
-  const event = context.event("GroupWaiting", {
+  const isKnown = row.reason.rule === WAITING;
+  if (isKnown && row.reason.text !== text)
+    context.setGroup(group.id, { reason: { ...row.reason, text, command: commandThatHelps(context, group) } });
+  if (isKnown && row.hasCalled === true) return;
+  const hasCalled = needsPerson(context, group);
+  if (isKnown && !hasCalled) return;
+  const command = commandThatHelps(context, group);
+  const event = context.event(hasCalled ? "GroupHasNoNode" : "GroupWaiting", {
     node: row.owner,
     group: group.name,
     text: `${titleOf(context.state, group)} waits. ${text}`,
-    next: `muster why ${quote(group.name)}`,
+    next: hasCalled && command !== NODE_LIST ? command : `muster why ${quote(group.name)}`,
     cause: row.cause,
   });
-  context.setGroup(group.id, { cause: event, reason: context.reason(WAITING, text, commandThatHelps(context, group)) });
+  context.setGroup(group.id, {
+    cause: event,
+    hasCalled,
+    ...(!isKnown && { reason: context.reason(WAITING, text, command) }),
+  });
 }
 
 /** The group has waited on its node, which can run it again. */
@@ -167,7 +195,7 @@ function commandThatHelps(context: StepContext, group: GroupRecord): string {
     if (node !== null) return `muster role move ${quote(other.name)} --to ${context.nodeName(node)}`;
   }
   const paused = context.state.nodeIds().find((id) => obstacleFor(context, group, id)?.code === "paused");
-  return paused === undefined ? "muster node list" : `muster node resume ${context.nodeName(paused)}`;
+  return paused === undefined ? NODE_LIST : `muster node resume ${context.nodeName(paused)}`;
 }
 
 /** Rechecks the groups that had no possible node, after their obstacles have changed. Returns whether there are any. */

@@ -1,6 +1,7 @@
 import type { GroupId, ResourceId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
+import { quote } from "../context/text.ts";
 import { titleOf } from "../state/instances.ts";
 import { blockingCopy, isCheckedForCopies, isToBeStarted, uncheckedNodes } from "../state/unmanaged-copies.ts";
 
@@ -28,11 +29,11 @@ export function waitForCopies(context: StepContext, group: GroupRecord, id: Reso
   // During a check the resource keeps its reason, which shows whether this is a restart.
   if (blocking === null || hasReason(id)) return;
   if (!context.state.someResourceOf(group.id, hasReason))
-    context.event("GroupWaiting", {
+    context.event("GroupBlocked", {
       node: context.group(group.id).owner,
       group: group.name,
       text: `${titleOf(context.state, group)} waits. ${blocking.text}`,
-      next: blocking.command ?? null,
+      next: blocking.command ?? `muster why ${quote(group.name)}`,
       cause: context.group(group.id).cause,
     });
   context.setResource(id, { reason: context.reason("waits", blocking.text, blocking.command) });

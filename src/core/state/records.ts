@@ -218,6 +218,8 @@ export interface GroupRow extends GroupRuntime {
   readonly gateSinceMs: number | null;
   /** When its turn must be checked again; null = nothing depends on time. */
   readonly lookAtMs: number | null;
+  /** While it waits for a node or a claim: whether an event has called a person for that. */
+  readonly hasCalled?: boolean;
   /** Ids of the groups and group sets it waits for. */
   readonly waitsFor: readonly string[];
   /** When it was given its start; null = it is offline. */

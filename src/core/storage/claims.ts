@@ -3,7 +3,9 @@ import type { DiskHolder } from "../../model/disks.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ReleasedMember } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { UNSET } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
+import { nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
 import { hasRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
@@ -26,12 +28,16 @@ import { forgetPromise, resetTimeOf } from "./watchdogs.ts";
 
 /** A request can get lost with the orderer's queue. */
 const ASK_AGAIN_MS = 1_000;
+/** After FenceDelay, a fence agent has this long to report that a node is off. Then a person is called. */
+const FENCE_AGENT_MS = 120_000;
 
 /** Why a role waits for a claim. */
 export interface ClaimWait {
   /** Whole sentences. */
   readonly text: string;
   readonly command: string;
+  /** For so long, it waits for a fence agent or a watchdog. 0 = it needs a person. */
+  readonly patienceMs: number;
 }
 
 /** The id of the claim that the resource needs: a disk without a fence, or a machine with files on such storage. */
@@ -256,7 +262,7 @@ function roleWait(state: ClusterState, group: GroupRecord, awaited: readonly str
   const [why, harm] = ["It has RequireFencing=1", "two copies may run"];
   if (awaited.length > 0) return waitForNodes(why, awaited, harm);
   const name = lostHolder(state, group, roleClaimId(group.id));
-  return name === null ? null : waitForHolder(`${why}, and ${name} may still be running it.`, name, harm);
+  return name === null ? null : waitForHolder(state, `${why}, and ${name} may still be running it.`, name, harm);
 }
 
 function diskWait(
@@ -275,16 +281,21 @@ function diskWait(
     return {
       text: `${why}. The role starts when the watchdog of ${name} has reset it.`,
       command: `muster why ${name}`,
+      patienceMs: Number.POSITIVE_INFINITY,
     };
-  return waitForHolder(`${why}, and ${name} may still be writing to it.`, name, harm);
+  return waitForHolder(state, `${why}, and ${name} may still be writing to it.`, name, harm);
 }
 
-function waitForHolder(why: string, name: string, harm: string): ClaimWait {
+function waitForHolder(state: ClusterState, why: string, name: string, harm: string): ClaimWait {
+  const node = state.nodeIds().find((id) => state.tables.nodes.get(String(id))!.name === name);
+  const hasAgent = node !== undefined && nodeText(state, node, "FenceAgent") !== "";
+  const delayS = hasAgent ? nodeNumber(state, node, "FenceDelay") : UNSET;
   return {
     text:
       `${why} The role starts when ${name} is back, or when a fence agent reports that it is off. Declare ${name} ` +
       `off only after you have checked that the machine is powered off, or ${harm}.`,
     command: `muster node declare-off ${name}`,
+    patienceMs: hasAgent ? (delayS === UNSET ? 0 : delayS * 1_000) + FENCE_AGENT_MS : 0,
   };
 }
 
@@ -295,14 +306,27 @@ function waitForNodes(why: string, nodes: readonly string[], harm: string): Clai
       `The role starts when these nodes are up or declared off: ${nodes.join(", ")}. Declare a node off only after ` +
       `you have checked that the machine is powered off, or ${harm}.`,
     command: `muster node declare-off ${nodes.join(" ")}`,
+    patienceMs: 0,
   };
 }
 
 function logWaiting(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
   const wait = claimWaitOf(context.state, group);
-  if (wait === null || context.resource(resource.id).reason.text === wait.text) return;
-  context.setResource(resource.id, { reason: context.reason("waits", wait.text, wait.command) });
-  const { owner, cause } = context.group(group.id);
+  if (wait === null) return;
+  const isNew = context.resource(resource.id).reason.text !== wait.text;
+  if (isNew) context.setResource(resource.id, { reason: context.reason("waits", wait.text, wait.command) });
+  const { owner, cause, hasCalled, lookAtMs: checkAtMs } = context.group(group.id);
+  const callAtMs = context.resource(resource.id).reason.sinceMs + wait.patienceMs;
+  const calls = context.now >= callAtMs;
+  if (!calls && callAtMs < (checkAtMs ?? Number.POSITIVE_INFINITY)) context.setGroup(group.id, { lookAtMs: callAtMs });
+  if (!isNew && (!calls || hasCalled === true)) return;
+  context.setGroup(group.id, { hasCalled: calls });
   const text = `${titleOf(context.state, group)} waits. ${wait.text}`;
-  context.event("GroupWaiting", { node: owner, group: group.name, text, next: wait.command, cause });
+  context.event(calls ? "GroupBlocked" : "GroupWaiting", {
+    node: owner,
+    group: group.name,
+    text,
+    next: wait.command,
+    cause,
+  });
 }

@@ -1,5 +1,6 @@
-import { as, flag, name, names, optional } from "../commands/field.ts";
+import { as, choice, flag, name, names, optional } from "../commands/field.ts";
 import { IMAGE_BYTES } from "../rbd.ts";
+import { IMPORT_LOSS_KINDS } from "../vm-requests.ts";
 import { procedure } from "./declaration.ts";
 import { cephFields } from "./disks.ts";
 import { content, integer, line, mebibytes, negated, path, repeated, shownAs, size, source } from "./field.ts";
@@ -65,6 +66,9 @@ export const vmProcedures = {
       name: optional(line("default: the domain's name")),
       path: optional(path("a directory on shared storage for its saved memory; default: the volume of its disks")),
       cpuModel: optional(as("cpu", shownAs("model", line("a named model of QEMU, instead of the domain's")))),
+      acceptedLosses: optional(
+        as("accept-loss", repeated(choice("import it although it loses this", IMPORT_LOSS_KINDS))),
+      ),
       force,
     },
   }),

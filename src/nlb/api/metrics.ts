@@ -1,13 +1,16 @@
 import { family } from "../../http/prometheus.ts";
 import type { Sample } from "../../http/prometheus.ts";
+import { healthLevels } from "../../model/health.ts";
 import { HOST_STATES } from "../core/states.ts";
 import type { NlbStatus } from "../host/facade.ts";
+import { nlbHealth } from "../host/health.ts";
 
 /** For Prometheus, in its text format: pure. */
 export function metricsText(status: NlbStatus): string {
   const cluster = status.cluster.name;
   const own = status.hosts.find(({ id }) => id === status.self);
   return [
+    healthFamily(status),
     family(
       "muster_nlb_host_state",
       "gauge",
@@ -71,4 +74,10 @@ export function metricsText(status: NlbStatus): string {
       Object.entries(status.heartbeats.refused).map(([reason, count]): Sample => [{ cluster, reason }, count]),
     ),
   ].join("");
+}
+
+function healthFamily(status: NlbStatus): string {
+  const { level: now } = nlbHealth(status);
+  const samples = healthLevels.map((level): Sample => [{ cluster: status.cluster.name, level }, Number(level === now)]);
+  return family("muster_nlb_health", "gauge", "1 for the level that muster nlb status shows.", samples);
 }

@@ -1,4 +1,4 @@
-import { EVENT_LEVELS, EventCatalogue } from "../../model/events.ts";
+import { callsPerson, EVENT_LEVELS, EventCatalogue } from "../../model/events.ts";
 import type { ClusterEvent, EventLevel } from "../../model/events.ts";
 import {
   INCIDENT_KINDS,
@@ -57,11 +57,11 @@ export function reportOfEvents(
     const before = latest(key);
     const isRepeated = before !== undefined && !before.isEnded;
     if (isRepeated) put({ ...before, end: null });
-    const isNews = !isRepeated || nowMs - before.reportedMs >= REMINDER_MS;
+    const isNews = !isRepeated || callsPerson(event.code) || nowMs - before.reportedMs >= REMINDER_MS;
     if (isNews && rank(event.level) <= rank(level) && !news.has(incidentKey(key)))
       news.set(incidentKey(key), { key, event });
   }
-  const [first, ...others] = [...news.values()].sort((left, right) => rank(left.event.level) - rank(right.event.level));
+  const [first, ...others] = [...news.values()].sort((left, right) => urgency(left.event) - urgency(right.event));
   if (first === undefined) return { report: null, changed: [...changed.values()] };
   const { key, event } = first;
   const related = known.find((one) => isOpen(one) && (incidentKey(one) === incidentKey(key) || isOfSameRole(one, key)));
@@ -74,8 +74,20 @@ export function reportOfEvents(
   }
   const hasEnd = [...news.keys()].some((one) => isOpen(changed.get(one)!));
   const status = related !== undefined ? "update" : hasEnd ? "problem" : "event";
-  const more = limited(others.map((one) => one.event.text));
-  return { report: { event, status, incident: status === "event" ? null : id, more }, changed: [...changed.values()] };
+  const call = [first, ...others].find((one) => callsPerson(one.event.code))?.event;
+  const more = limited(others.map((one) => lineOf(one.event, call)));
+  const report = { event, status, incident: status === "event" ? null : id, more, ...(call && { call }) } as const;
+  return { report, changed: [...changed.values()] };
+}
+
+/** Lower comes first: by level, and within a level what needs a person. */
+function urgency({ level, code }: ClusterEvent): number {
+  return 2 * rank(level) - Number(callsPerson(code));
+}
+
+/** @param call its command is the last line of the message, so it is not repeated */
+function lineOf({ code, text, next }: ClusterEvent, call: ClusterEvent | undefined): string {
+  return callsPerson(code) && next !== call?.next ? `${text} Next: ${next}` : text;
 }
 
 /**

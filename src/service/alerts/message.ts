@@ -1,3 +1,4 @@
+import { callsPerson } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 
 /** The content of one message. */
@@ -13,11 +14,13 @@ export interface Report {
   readonly incident: string | null;
   /** Further sentences for people. */
   readonly more: readonly string[];
+  /** The first of its events that needs a person. Its command is that of the message. */
+  readonly call?: ClusterEvent;
 }
 
 /** The report of an event that is sent as it is. */
 export function reportOf(event: ClusterEvent): Report {
-  return { event, status: "event", incident: null, more: [] };
+  return { event, status: "event", incident: null, more: [], ...(callsPerson(event.code) && { call: event }) };
 }
 
 /** A report as it is sent, in JSON. It is documented in docs/how-to/alerts.md. */
@@ -30,6 +33,8 @@ export interface AlertMessage extends Pick<Report, "status" | "incident"> {
   readonly event: string;
   /** The command that helps; null = nothing has to be done. */
   readonly next: string | null;
+  /** The cluster has given up: nothing improves until a person runs that command. */
+  readonly needsPerson: boolean;
   /** The node, role and resource that it is about. */
   readonly node: string | null;
   readonly role: string | null;
@@ -43,8 +48,13 @@ export interface AlertMessage extends Pick<Report, "status" | "incident"> {
   readonly sentBy: string;
 }
 
-export function messageOf({ event, status, incident, more }: Report, cluster: string, sentBy: string): AlertMessage {
-  const { id, code, level, text, next, node, group, resource, wallTimeMs } = event;
+export function messageOf(
+  { event, status, incident, more, call }: Report,
+  cluster: string,
+  sentBy: string,
+): AlertMessage {
+  const { id, code, level, text, node, group, resource, wallTimeMs } = event;
+  const { next } = call ?? event;
   const heading = `${cluster}, ${status === "resolved" ? status : level}: ${text}`;
   return {
     text: [heading, ...more, ...(next === null ? [] : [`Next: ${next}`])].join("\n"),
@@ -54,6 +64,7 @@ export function messageOf({ event, status, incident, more }: Report, cluster: st
     incident,
     event: text,
     next,
+    needsPerson: call !== undefined,
     node,
     role: group,
     resource,

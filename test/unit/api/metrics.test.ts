@@ -238,8 +238,8 @@ describe("metrics of the cluster", () => {
     );
     assert.deepEqual(
       [
-        samples.get('muster_group_online{cluster="test",group="web"}'),
-        samples.get('muster_group_online{cluster="test",group="idle"}'),
+        samples.get('muster_group_online{cluster="test",role="web",group="web"}'),
+        samples.get('muster_group_online{cluster="test",role="idle",group="idle"}'),
         samples.get('muster_node_up{cluster="test",member="n3"}'),
       ],
       [1, 0, 1],
@@ -249,7 +249,13 @@ describe("metrics of the cluster", () => {
       owners.some((name) => /group="web",member="n[123]"/.test(name)),
       owners.join("\n"),
     );
-    assert.equal(samples.get('muster_group_wanted{cluster="test",group="idle"}'), 0);
+    assert.equal(samples.get('muster_group_wanted{cluster="test",role="idle",group="idle"}'), 0);
+    const names = [...samples.keys()];
+    assert.deepEqual(
+      names.filter((name) => name.includes("group=") && !name.includes("role=")),
+      [],
+    );
+    assert.ok(names.some((name) => name.startsWith('muster_resource_online{cluster="test",role="web",resource=')));
     assert.equal(samples.get('muster_node_votes{cluster="test",member="n3"}'), 1);
     assert.equal(own("muster_on_hold"), 0);
     assert.notEqual(own("muster_quorum_votes_needed"), undefined);

@@ -25,6 +25,8 @@ const KEY_FILE = file("key", `# mine\n${KEY}\n`);
 const DOMAIN =
   "<domain type='kvm'><name>old</name><memory unit='MiB'>512</memory><vcpu>1</vcpu>" +
   "<os><type arch='x86_64' machine='q35'>hvm</type></os><devices/></domain>";
+const WITH_TPM = DOMAIN.replace("<devices/>", "<devices><tpm/></devices>");
+const WITH_UEFI = DOMAIN.replace("<os>", "<os firmware='efi'>");
 
 const vmRows: Rows = {
   "vm create": [
@@ -58,6 +60,24 @@ const vmRows: Rows = {
       form: [null, { xml: DOMAIN, name: "new" }],
       input: { xml: DOMAIN, name: "new" },
       warning: /virsh undefine/,
+    },
+    {
+      line: `${file("tpm.xml", WITH_TPM)} --accept-loss keys`,
+      form: [null, { xml: WITH_TPM, "accept-loss": "keys" }],
+      input: { xml: WITH_TPM, acceptedLosses: ["keys"] },
+      warning: /Loss of keys: <devices\/tpm>/,
+    },
+    {
+      line: `${file("tpm.xml", WITH_TPM)} --accept-loss boot`,
+      form: [null, { xml: WITH_TPM, "accept-loss": "boot" }],
+      input: { xml: WITH_TPM, acceptedLosses: ["boot"] },
+      error: /Loss of keys: <devices\/tpm>/,
+    },
+    {
+      line: file("uefi.xml", WITH_UEFI),
+      form: [null, { xml: WITH_UEFI }],
+      input: { xml: WITH_UEFI },
+      error: /add --path/,
     },
     { line: file("bad.xml", "<a/>"), form: [null, { xml: "<a/>" }], input: { xml: "<a/>" }, error: /domain/ },
   ],

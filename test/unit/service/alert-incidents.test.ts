@@ -4,9 +4,11 @@ import type { TestContext } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { events } from "../../../src/core/index.ts";
 import { selectEvents } from "../../../src/history/events.ts";
-import { EVENT_LEVELS, EventCatalogue } from "../../../src/model/events.ts";
-import type { ClusterEvent, EventLevel } from "../../../src/model/events.ts";
+import { callsPerson, EVENT_LEVELS, EventCatalogue } from "../../../src/model/events.ts";
+import type { ClusterEvent, EventLevel, EventName } from "../../../src/model/events.ts";
 import { INCIDENT_KINDS } from "../../../src/model/incidents.ts";
+import { reportOfEvents } from "../../../src/service/alerts/incidents.ts";
+import { messageOf } from "../../../src/service/alerts/message.ts";
 import type { AlertMessage } from "../../../src/service/alerts/message.ts";
 import { AlertSender } from "../../../src/service/alerts/sender.ts";
 import { Driver } from "../core/driver.ts";
@@ -149,10 +151,86 @@ test("a role that stays failed is one incident, which is closed when the role is
     driver.fails("web-program");
     messages.push(...(await cluster.wait(round % 2 === 0 ? 5_000 : 60 * MINUTE_MS)));
   }
+  const givenUp = events(driver.state).filter(({ code }) => callsPerson(code));
+  assert.ok(givenUp.length > 1);
   driver.do({ verb: "group.delete", group: "web", force: true });
   messages.push(...(await cluster.wait(20 * MINUTE_MS)));
-  assert.deepEqual(statuses(messages), ["problem", "update", "resolved"]);
+  assert.deepEqual(statuses(messages), [
+    "problem",
+    ...Array.from({ length: givenUp.length }, () => "update"),
+    "resolved",
+  ]);
   assert.equal(new Set(messages.map(({ incident }) => incident)).size, 1);
+});
+
+/** The role db gets a disk without a fence, and runs on node3. */
+async function withPlainDisk(cluster: Cluster): Promise<void> {
+  const { driver } = cluster;
+  driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "plain" });
+  driver.do({ verb: "resource.move", resource: "data", group: "db" });
+  driver.do({ verb: "group.online", group: "db" });
+  for (const node of driver.up)
+    driver.step({ kind: "copies", from: driver.member(node), units: [], exited: [], checked: Number.MAX_SAFE_INTEGER });
+  await cluster.wait(MINUTE_MS);
+  assert.equal(driver.groupState("db"), "Online node3");
+}
+
+const calls = (messages: readonly AlertMessage[]): string[] =>
+  messages.filter(({ needsPerson }) => needsPerson).map(({ next }) => next!);
+
+test("a failover that waits for a person is reported with the command, also at the level error", async (context) => {
+  for (const level of ["warning", "error"] as const) {
+    const cluster = new Cluster(context, level);
+    await withPlainDisk(cluster);
+    cluster.down(3);
+    const messages = await cluster.wait(2 * MINUTE_MS);
+    assert.match(
+      messages.map(({ text }) => text).join("\n"),
+      /Disk 'data' has no fence[^]*Next: muster node declare-off/,
+    );
+    assert.deepEqual(calls(messages), ["muster node declare-off node3"]);
+    context.mock.timers.reset();
+  }
+});
+
+test("a person is called only when the fence agent has had its time", async (context) => {
+  const cluster = new Cluster(context);
+  cluster.driver.do({ verb: "node.set", node: "node3", properties: { FenceAgent: "fence_ipmilan", FenceDelay: 60 } });
+  await withPlainDisk(cluster);
+  cluster.down(3);
+  assert.deepEqual(calls(await cluster.wait(2 * MINUTE_MS)), []);
+  assert.deepEqual(calls(await cluster.wait(60 * MINUTE_MS)), ["muster node declare-off node3"]);
+});
+
+test("a role without a node, or on a node that was lost during a hold, calls a person", async (context) => {
+  const cluster = new Cluster(context, "error");
+  const { driver } = cluster;
+  driver.do({ verb: "group.offline", group: "web" });
+  driver.do({ verb: "cluster.hold" });
+  await cluster.wait(MINUTE_MS);
+  cluster.down(3);
+  driver.do({ verb: "cluster.release" });
+  assert.deepEqual(calls(await cluster.wait(MINUTE_MS)), ["muster node declare-off node3"]);
+  for (const node of ["node1", "node2"]) driver.do({ verb: "node.pause", node });
+  driver.do({ verb: "node.declareOff", node: "node3" });
+  assert.deepEqual(calls(await cluster.wait(MINUTE_MS)), ["muster node resume node1"]);
+});
+
+test("no event that needs a person is suppressed, or cut off by others of the same moment", () => {
+  const eventOf = (name: EventName, at: number, group: string): ClusterEvent => {
+    const { code, level } = EventCatalogue[name];
+    const about = { cause: null, wallTimeMs: 0, clusterTimeMs: 0, node: null, resource: null };
+    return { ...about, id: `1.1.${at}`, code, level, group, text: `${name}.`, next: `do ${name}` };
+  };
+  const names = (Object.keys(EventCatalogue) as EventName[]).filter((name) => callsPerson(EventCatalogue[name].code));
+  assert.ok(names.includes("OperationFailed") && names.includes("GroupStartsByHand"));
+  for (const name of names) {
+    const noise = Array.from({ length: 9 }, (_, at) => eventOf("ResourceFailed", at, `role${at}`));
+    const first = reportOfEvents([], [...noise, eventOf(name, 9, "db")], "error", 1);
+    const again = reportOfEvents(first.changed, [eventOf(name, 10, "db")], "error", 2);
+    for (const { report } of [first, again])
+      assert.match(messageOf(report!, "test", "node1").text, new RegExp(`${name}\\.[^]*Next: do ${name}$`));
+  }
 });
 
 test("the end of what a node without a majority has reported itself is reported too", async (context) => {

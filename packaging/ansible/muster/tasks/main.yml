@@ -31,6 +31,7 @@
   ansible.builtin.command:
     argv: >-
       {{ [muster_command, 'cluster', 'apply', '-'] + (['--delete'] if muster_delete else [])
+      + ['--timeout', muster_timeout] + (['--restart'] if muster_restart | bool else [])
       + (['--dry-run'] if ansible_check_mode else []) }}
     stdin: "{{ muster_configuration | to_nice_yaml }}"
   register: muster_applied
@@ -38,10 +39,10 @@
   changed_when: true
   failed_when: false
   no_log: true
-  when: muster_difference.rc == 1
+  when: muster_difference.rc == 1 or muster_restart | bool and 'Restart pending' in muster_difference.stderr
   run_once: true
 
-- name: Stop if the configuration is refused
+- name: Stop if the configuration is refused, or a restart fails
   ansible.builtin.fail:
     msg: "{{ (muster_applied.stderr | default('') or muster_applied.msg) | regex_replace(malformed, '(set)') }}"
   vars: *mask
@@ -51,6 +52,32 @@
 # Only now: Muster cannot recognize the secret in a property whose name is misspelled.
 - name: Show what differs
   ansible.builtin.debug:
-    msg: "{{ muster_difference.stdout_lines }}"
-  when: muster_difference.rc == 1
+    msg: "{{ muster_difference.stdout_lines + muster_notes | select('match', notable) | list }}"
+  vars:
+    muster_notes: "{{ muster_applied.stderr_lines | default(muster_difference.stderr_lines) }}"
+    notable: "Restart pending|muster resource restart|  "
+  when: muster_applied is not skipped or 'Restart pending' in muster_difference.stderr
+  run_once: true
+
+# Also when nothing has changed: a role that an earlier run has broken is still not in force.
+- name: Wait until the configuration is in force
+  ansible.builtin.command:
+    argv: >-
+      {{ [muster_command, 'cluster', 'diff', '-', '--in-force', muster_timeout]
+      + (['--delete'] if muster_delete else []) }}
+    stdin: "{{ muster_configuration | to_nice_yaml }}"
+  register: muster_verified
+  check_mode: false
+  changed_when: false
+  failed_when: false
+  no_log: true
+  when: muster_verify | bool and (muster_applied is skipped or not ansible_check_mode)
+  run_once: true
+
+- name: Stop if the configuration is not in force
+  ansible.builtin.fail:
+    msg: >-
+      {{ muster_verified.stdout_lines | default([]) + muster_verified.stderr_lines | default([])
+      + (['To let Ansible restart it, set muster_restart: true'] if 'Restart pending' in muster_verified.stderr else []) }}
+  when: muster_verified is not skipped and muster_verified.rc != 0
   run_once: true

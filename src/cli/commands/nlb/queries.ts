@@ -6,10 +6,11 @@ import type { Answer } from "../../../nlb/core/explain.ts";
 import { ruleKey } from "../../../nlb/core/parameters.ts";
 import type { Explanation, NlbEvent, NlbStatus } from "../../../nlb/host/facade.ts";
 import type { BalancedHost } from "../../../nlb/host/files.ts";
-import { nlbHealth } from "../../../nlb/host/health.ts";
+import { isServing, nlbHealth } from "../../../nlb/host/health.ts";
 import { checkOption, print } from "../../common.ts";
-import { exitAsChecked } from "../../health.ts";
+import { exitAsChecked, LEVEL_LABELS, printForNagios } from "../../health.ts";
 import type { CheckLevel } from "../../health.ts";
+import { pluginResult } from "../../nagios.ts";
 import { data, json } from "../../output.ts";
 import { printLink } from "../console.ts";
 import { ask, asksNlb, consoleLink, hostOf, hostQuery, isHost, nameOf, ruleOf, watch } from "./common.ts";
@@ -33,6 +34,11 @@ export function nlbQueryCommands(nlb: Program): void {
     .action(async (options: NlbOptions & { readonly check?: CheckLevel }) => {
       const status = await ask<NlbStatus>(options, "status");
       const health = nlbHealth(status);
+      if (options.check === "nagios") {
+        const summary = `Load balancing cluster ${status.cluster.name} ${LEVEL_LABELS[health.level]}.`;
+        const serving = ["hosts_serving", status.hosts.filter(isServing).length, status.hosts.length] as const;
+        return printForNagios(pluginResult(health, summary, [serving]), options.json, { ...status, health });
+      }
       print(
         options,
         { ...status, health },

@@ -48,6 +48,8 @@ const roleStates: Partial<Record<EventName, string>> = {
   ResourceFailed: "Pending",
   GroupNotOnline: "Failed",
   GroupWaiting: "Failed",
+  GroupBlocked: "Failed",
+  GroupHasNoNode: "Failed",
   FailoverThresholdExceeded: "Failed",
 };
 
