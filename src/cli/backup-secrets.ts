@@ -1,8 +1,8 @@
-import { readFileSync } from "node:fs";
 import type { ClusterBackup } from "../model/backup.ts";
-import { invalid, MusterError } from "../model/errors.ts";
+import { invalid } from "../model/errors.ts";
 import { SEALED_PREFIX, SECRET_MARK } from "../model/secrets.ts";
 import { Secrets } from "../security/secrets.ts";
+import { readInput } from "./files.ts";
 
 const SEALED = new RegExp(`${SEALED_PREFIX}[\\w-]+`, "g");
 
@@ -18,7 +18,7 @@ export function holdsSecrets({ document }: ClusterBackup): boolean {
  * @throws MusterError MUSTER_INVALID_ARGUMENT when that is not its key
  */
 export function openBackup(backup: ClusterBackup, keyFile: string): ClusterBackup {
-  const secrets = new Secrets(readKeyFile(keyFile), backup.clusterId);
+  const secrets = new Secrets(Buffer.from(readInput(keyFile, "--key"), "hex"), backup.clusterId);
   const open = (text: string): string => {
     const opened = secrets.open(text);
     if (opened === null) throw invalid("--key", `${keyFile} is not the key of the cluster that made the backup`);
@@ -32,16 +32,4 @@ export function openBackup(backup: ClusterBackup, keyFile: string): ClusterBacku
     return [section, JSON.parse(JSON.stringify(part), inside)];
   });
   return { ...backup, document: Object.fromEntries(opened) as ClusterBackup["document"] };
-}
-
-function readKeyFile(path: string): Buffer {
-  try {
-    return Buffer.from(readFileSync(path, "utf8"), "hex");
-  } catch (error) {
-    throw new MusterError(
-      "MUSTER_INVALID_ARGUMENT",
-      { field: "--key", problem: `${path} cannot be read: ${(error as Error).message}` },
-      { cause: error },
-    );
-  }
 }

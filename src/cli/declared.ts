@@ -1,5 +1,6 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
+import { startingWithRole } from "../client/added-resource.ts";
 import type { ClusterClient, Done } from "../client/cluster-client.ts";
 import { queries } from "../client/queries.ts";
 import type { QueryName } from "../client/queries.ts";
@@ -127,7 +128,8 @@ export async function runArgs(one: NamedCommand, args: readonly string[], option
   const needsTypes = args.some(isPair) && one.named.name.startsWith("resource ");
   const types = needsTypes ? await knownTypes(client, options["type"]) : NO_TYPES;
   if (one.named.name === "role set") await refuseResourceProperties(client, args);
-  await runCommands(client, one, commandsFor(one, args, options, types), options);
+  const commands = commandsFor(one, args, options, types).map((command) => startingWithRole(client, command));
+  await runCommands(client, one, await Promise.all(commands), options);
 }
 
 /** `role create` takes the properties of its program, so people try them with `role set`. */
@@ -234,8 +236,13 @@ export async function runCommands(
   };
   const sent: SentCommand[] = [];
   for (const command of commands) {
-    const expected = await expectedOf(client, command);
+    let expected = await expectedOf(client, command);
     const done = await attempt(() => client.command(command, { timeoutMs: limitMs }));
+    if (done !== null && command.verb === "resource.create" && command.start === true) {
+      const { wantedState } = await client.ask("role show", command.group);
+      if (wantedState === "Online")
+        expected = await expectedOf(client, { verb: "resource.online", resource: command.name });
+    }
     if (done !== null) sent.push({ command, done, pending: expected && { ...expected, at: done.at } });
   }
   const results: unknown[] = [];

@@ -4,6 +4,7 @@ import { isPair, namedCommands } from "../model/commands/syntax.ts";
 import { invalid } from "../model/errors.ts";
 import type { ResourceTypeRecord } from "../model/objects.ts";
 import { commandsFor } from "./declared.ts";
+import { reasonOf } from "./files.ts";
 
 /** Resource types from a local module that no cluster has loaded yet. */
 
@@ -18,7 +19,7 @@ export async function loadOwnType(file: string, option: string): Promise<OwnType
   const { loadModule } = await import("../monitor/type-loader.ts");
   const module = resolve(file);
   const record = await loadModule(module).catch((error: unknown) => {
-    throw invalid(option, `${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw invalid(option, `${file}: ${reasonOf(error)}`);
   });
   return { record, module };
 }

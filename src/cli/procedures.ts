@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { Option } from "commander";
 import type { Command as Program } from "commander";
@@ -15,6 +14,7 @@ import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { changing, planText, timeoutMs, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
+import { readInput } from "./files.ts";
 import { printWhenInterrupted } from "./interruption.ts";
 import { progressText } from "./operation-text.ts";
 import { data, json, printNote } from "./output.ts";
@@ -134,19 +134,10 @@ function optionFor(name: string, field: Field): Option {
 function valueOf(given: unknown, field: Field, option: string): unknown {
   if (given === undefined || typeof given === "boolean") return given;
   const texts = [given as string | string[]].flat().map((text) => {
-    if (field.written === "file") return readLocalFile(option, text);
+    if (field.written === "file") return readInput(text, option);
     return field.written === "path" && !/^($|rbd:|iscsi:)/.test(text) ? resolve(text) : text;
   });
   return readTexts(texts, field, option);
-}
-
-/** The text of a file on this host; "-" is the standard input. @throws MusterError naming the option */
-export function readLocalFile(option: string, path: string): string {
-  try {
-    return readFileSync(path === "-" ? 0 : path, "utf8");
-  } catch (error) {
-    throw invalid(option, (error as Error).message);
-  }
 }
 
 /**

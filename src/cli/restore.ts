@@ -43,11 +43,20 @@ export async function runRestore(client: ClusterClient, plan: RestorePlan, run: 
       ),
     );
   if (isWhole)
-    return printNote(plan.commands.length === 0 ? "The cluster matches the backup." : "Everything is restored.");
+    return printNote(plan.commands.length === 0 ? matchText(plan) : `Everything is restored${exceptionOf(plan)}.`);
   const missing = obstacles.filter(({ outcome }) => outcome.startsWith("not restored")).map(({ what }) => what);
   if (missing.length > 0) printNote(`Not restored: ${list(missing)}.`);
   printNote("The restore is incomplete. Fix what is listed, then repeat the command: it does only what is left.");
   process.exitCode = INCOMPLETE_EXIT_CODE;
+}
+
+/** For a plan without commands. */
+export function matchText(plan: RestorePlan): string {
+  return `The cluster matches the backup${exceptionOf(plan)}.`;
+}
+
+function exceptionOf({ warnings = [] }: RestorePlan): string {
+  return warnings.length === 0 ? "" : ", except for the newer values that are named above";
 }
 
 function isMissing(wanted: GroupView["wantedState"], state: GroupView["state"]): boolean {

@@ -4,6 +4,7 @@ import { quoteCommandLine } from "../model/command-line.ts";
 import { MusterError } from "../model/errors.ts";
 import { resolveVerb, resolveAliases } from "./aliases.ts";
 import { fullName, outputFullHelp } from "./everyday.ts";
+import { checkDirectory, withTypedPath } from "./files.ts";
 
 const USAGE_EXIT_CODE = 2;
 const SUGGESTIONS_MAX = 6;
@@ -20,6 +21,7 @@ export async function run(typed: readonly string[], create: () => Program): Prom
   const program = create();
   const listed = fullHelpTarget(program, args);
   if (listed !== undefined) return outputFullHelp(listed);
+  program.hook("preAction", (_program, command) => checkDirectory(command.opts()["directory"]));
   try {
     await program.parseAsync(args, { from: "user" });
   } catch (error) {
@@ -30,7 +32,7 @@ export async function run(typed: readonly string[], create: () => Program): Prom
       return;
     }
     if (error instanceof CommanderError && error.code === "commander.unknownCommand") refuseBareVerb(program, args);
-    const known = error instanceof CommanderError ? usageError(error) : MusterError.from(error);
+    const known = error instanceof CommanderError ? usageError(error) : MusterError.from(withTypedPath(error, args));
     throw withHelp(known, typedCommand(program, args));
   }
 }

@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { MusterError } from "../model/errors.ts";
+import { reasonOf } from "./files.ts";
 
 /** Reads secrets from files, because every user of the machine can see command lines. */
 
@@ -19,7 +20,7 @@ export function readSecret(path: string, field: string): string {
   } catch (error) {
     throw new MusterError(
       "MUSTER_INVALID_ARGUMENT",
-      { field, problem: `${path === "-" ? "the standard input" : path} cannot be read: ${(error as Error).message}` },
+      { field, problem: `${path === "-" ? "the standard input" : path} cannot be read: ${reasonOf(error)}` },
       { cause: error },
     );
   }

@@ -13,6 +13,7 @@ import type { BundleRequest } from "../support/parts.ts";
 import { print, timeoutMs } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
+import { reasonOf } from "./files.ts";
 import { INTERRUPTED, withInterruption } from "./interruption.ts";
 import { table, printNote } from "./output.ts";
 import { parseTime } from "./times.ts";
@@ -135,7 +136,7 @@ function writing<Value>(field: string, work: () => Value): Value {
   try {
     return work();
   } catch (error) {
-    throw invalid(field, `it cannot be written: ${(error as Error).message}`);
+    throw invalid(field, `it cannot be written: ${reasonOf(error)}`);
   }
 }
 

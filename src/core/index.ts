@@ -176,11 +176,11 @@ export function nextDeadline(state: ClusterState): number | null {
   const next = state.nextDeadline();
   return record === null || next === null ? (record ?? next) : Math.min(record, next);
 }
-export { shownLine, withStoredValues } from "./answers/command-values.ts";
+export { entryChangesText, shownLine, withStoredValues } from "./answers/command-values.ts";
 export { withoutUnits, withUnits } from "./answers/document-units.ts";
 export { pendingOfRole } from "./answers/restart-pending.ts";
 export { watchSettings } from "./answers/setting-changes.ts";
-export { runningAddressOf } from "./state/started-values.ts";
+export { asRunning, runningAddressOf } from "./state/started-values.ts";
 export { withAdvice } from "./answers/advice.ts";
 export { withWholeFields } from "./commands/list-fields.ts";
 export { ONLY } from "./state/state.ts";

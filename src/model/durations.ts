@@ -34,6 +34,8 @@ export function duration(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   if (seconds < 1) return `${Math.max(0, Math.floor(ms))} ms`;
   if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
-  return `${Math.floor(seconds / 3_600)} h ${Math.floor((seconds % 3_600) / 60)} min`;
+  const parts = (whole: number, unit: string, rest: number, smaller: string): string =>
+    `${whole} ${unit}${rest === 0 ? "" : ` ${rest} ${smaller}`}`;
+  if (seconds < 3_600) return parts(Math.floor(seconds / 60), "min", seconds % 60, "s");
+  return parts(Math.floor(seconds / 3_600), "h", Math.floor((seconds % 3_600) / 60), "min");
 }

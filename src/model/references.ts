@@ -12,7 +12,13 @@ export const DATA_REFERENCE = "%DATA%";
 export const DATA_DIRECTORY = "DataDirectory";
 
 const LOOPBACK = "127.0.0.1";
-const MAY_REFER: readonly string[] = ["HealthCheckUrl", "HealthCheckCommand", "CommandLine", "StopCommand"];
+const MAY_REFER: readonly string[] = [
+  "HealthCheckUrl",
+  "HealthCheckCommand",
+  "CommandLine",
+  "StopCommand",
+  "ConfigTestCommand",
+];
 
 /**
  * The values as a resource runs with them. A Generic Application also gets MUSTER_ADDRESS and PORT, unless its

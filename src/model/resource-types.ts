@@ -7,7 +7,7 @@ import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
 import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
-import { healthCheckProperties } from "./properties/health-checks.ts";
+import { configurationTestProperties, healthCheckProperties } from "./properties/health-checks.ts";
 import { networkNameProperties } from "./properties/network-name.ts";
 import { physicalDiskProperties } from "./properties/physical-disk.ts";
 import { portProperties } from "./properties/port.ts";
@@ -93,6 +93,14 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
         default: "",
         description: "A program that stops it, run instead of sending StopSignal. If it fails, the signal is sent.",
       },
+      {
+        name: "ReloadSignal",
+        type: "string",
+        default: "none",
+        oneOf: ["none", "SIGHUP", "SIGUSR1", "SIGUSR2"],
+        description: "Muster's own: the signal that 'muster role reload' sends. PostgreSQL gets SIGHUP without it.",
+      },
+      ...configurationTestProperties,
       ...programLimitProperties,
     ],
     protection: "process",

@@ -38,6 +38,8 @@ const READ_WHILE_RUNNING: ReadonlySet<string> = new Set([
   "StopTimeout",
   "StopSignal",
   "StopCommand",
+  "ConfigTestCommand",
+  "ReloadSignal",
   STOPS_OTHER_COPIES,
   "DeregisterOnOffline",
 ]);

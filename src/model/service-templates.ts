@@ -9,6 +9,8 @@ export interface ServiceTemplate {
   readonly settings: PropertyBag;
   /** It has data that a role on another node needs, and Muster knows where they are. */
   readonly keepsData: boolean;
+  /** Fails if its configuration files have a mistake; absent = it has no such test. */
+  readonly configurationTest?: readonly string[];
   /** Decisions left to the administrator, as whole sentences. */
   readonly advice: readonly string[];
 }
@@ -29,7 +31,7 @@ export const serviceTemplates: readonly ServiceTemplate[] = [
         "On every node, add 'requirepass PASSWORD' to /etc/redis/redis.conf. Then: muster role restart ROLE",
     ],
   },
-  { units: ["nginx"], settings: web, keepsData: false, advice: [] },
+  { units: ["nginx"], settings: web, configurationTest: ["nginx", "-t", "-q"], keepsData: false, advice: [] },
   { units: ["apache2", "httpd"], settings: web, keepsData: false, advice: [] },
   {
     units: ["kea-dhcp4-server", "kea-dhcp4"],

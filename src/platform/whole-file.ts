@@ -10,8 +10,13 @@ export function writeWhole(path: string, content: string | Uint8Array, mode = 0o
   const next = `${path}.next`;
   // A file left by a power failure may have other permissions.
   rmSync(next, { force: true });
-  writeFileSync(next, content, { mode, flag: "wx", flush: true });
-  renameSync(next, path);
+  try {
+    writeFileSync(next, content, { mode, flag: "wx", flush: true });
+    renameSync(next, path);
+  } catch (error) {
+    rmSync(next, { force: true });
+    throw error;
+  }
   const directory = openSync(dirname(path), "r");
   try {
     fsyncSync(directory);

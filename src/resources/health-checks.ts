@@ -117,6 +117,7 @@ export class HealthChecks {
 /** Checks the form of a resource's health check settings. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function validateHealthChecks(values: PrivateValues): void {
   parseCommandLine(text(values, "HealthCheckCommand"), "HealthCheckCommand");
+  parseCommandLine(text(values, "ConfigTestCommand"), "ConfigTestCommand");
   if (text(values, "HealthCheckUrl") !== "") parseHealthCheckUrl(text(values, "HealthCheckUrl"));
 }
 

@@ -92,6 +92,10 @@ export class RpcHandlers implements Rpc {
       machineChange: vmOrder,
       vmJob: (incarnation, about) => this.#vmJobs.answer(about, (...job) => vmOrder(incarnation, ...job)),
       shareSessions: async (_incarnation, order) => (await import("./share-sessions.ts")).sessionsHere(order),
+      controlProgram: async ({ node, monitor }, order) => {
+        const { controlProgram } = await import("./program-control.ts");
+        return { problem: await controlProgram(node.stateMachine.state, secrets, monitor, order) };
+      },
       fenceStep: ({ node }, step) => fenceStepHere(node, step),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about),
       agent: (_incarnation, about) => describeAgent(about),

@@ -30,6 +30,7 @@ import { Secrets } from "../security/secrets.ts";
 import { Reports } from "../validation/reports.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
 import { checkCommand, checkOfSteps, proofOf } from "./admission/command-check.ts";
+import { testBeforeRestart } from "./admission/configuration-test.ts";
 import { proposedBy, refuseNowhere } from "./admission/examination.ts";
 import type { Proposed } from "./admission/examination.ts";
 import { JoinedBatches } from "./admission/joined-batches.ts";
@@ -471,6 +472,7 @@ export class ClusterService implements ServiceFacade {
     if (refusal !== null && mayHoldSecrets) throw MusterError.fromBody(refusal);
     await (proofOf(this.state(), meant, this.configuration.clusterId) ??
       (refusal === null && this.#refuseNowhere(command)));
+    await testBeforeRestart(this.state(), this.rpc, command);
     await this.#awaitReadiness(command);
     return command;
   }
@@ -491,7 +493,8 @@ export class ClusterService implements ServiceFacade {
     this.#check(openCommand(this.state(), this.secrets, command));
     const sealed = sealCommand(this.state(), this.secrets, command);
     const outcome = await run(dryRunSliced(this.state(), sealed, registration));
-    if (outcome.error === null) await this.#refuseNowhere(sealed);
+    if (outcome.error === null)
+      await (this.#refuseNowhere(sealed) ?? testBeforeRestart(this.state(), this.rpc, sealed));
     return outcome;
   }
 

@@ -34,6 +34,8 @@ import { takeDown } from "./take-down.ts";
 const READ_LIMIT_MS = 5_000;
 const READINESS_LIMIT_MS = 20_000;
 const RISKS_LIMIT_MS = 15_000;
+/** For one disk. Each node takes it and is fenced, which starts many programs on every path. */
+const FENCE_TEST_LIMIT_MS = 90_000;
 const POLL_MS = 100;
 /** Each test takes seconds, and disks of one array behave alike. */
 const SPARE_DISKS_MAX = 2;
@@ -133,6 +135,7 @@ export class ClusterValidation {
       unfilteredMachines: describeUnfilteredVms(state),
       canFilter: levelOf(state) >= FILTER_LEVEL,
       reservedDisks,
+      hasNvmeDisks: describeDisks(state).some(({ driver }) => driver === "nvme"),
       volumeNetworks: describeVolumeNetworks(state),
       hypervisors: describeNodes(state).map(({ name, properties }) => ({
         node: name,
@@ -148,7 +151,7 @@ export class ClusterValidation {
     const spare = disks.filter(({ role, state }) => role === AVAILABLE_STORAGE && state === "Offline");
     const tests = new Map<string, Fact<FenceTest>>();
     for (const { name } of spare.slice(0, SPARE_DISKS_MAX))
-      tests.set(name, await attempt(() => testFence(this.#service, name, false)));
+      tests.set(name, await attempt(() => testFence(this.#service, name, false), FENCE_TEST_LIMIT_MS));
     return disks.map(({ name }) => ({ name, test: tests.get(name) ?? null }));
   }
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DATABASE_SERVERS } from "../../src/model/database-templates.ts";
 import type { DatabaseServer } from "../../src/model/database-templates.ts";
+import type { ResourceView } from "../../src/model/views.ts";
 import { checkSafety } from "../support/safety.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { sh } from "../support/sh.ts";
@@ -20,6 +21,8 @@ interface Client {
   /** Runs SQL as a client elsewhere. */
   readonly remote: string;
   readonly setUp: string;
+  /** Its configuration files, each with the refusal after a mistake in it. */
+  readonly files: Readonly<Record<string, RegExp>>;
 }
 
 const CLIENTS: Readonly<Record<DatabaseServer, Client>> = {
@@ -27,11 +30,16 @@ const CLIENTS: Readonly<Record<DatabaseServer, Client>> = {
     local: `cd /; runuser -u ${USER} -- psql -XAt -h ${PLACE}/postgresql postgres -c`,
     remote: `PGPASSWORD=secret psql -XAt -h ${ADDRESS} -U shop postgres -c`,
     setUp: "create user shop password 'secret'; create table orders (n int); grant all on orders to shop",
+    files: {
+      "postgresql.conf": /parameter "no_such_setting" in file .* line \d+/,
+      "pg_hba.conf": /pg_hba.conf, line \d+/,
+    },
   },
   mariadb: {
     local: `mariadb --no-defaults --socket=${PLACE}/mariadb/mariadb.sock -Ne`,
     remote: `mariadb --no-defaults -h ${ADDRESS} -u shop -psecret shop -Ne`,
     setUp: "create database shop; create table shop.orders (n int); grant all on shop.* to shop identified by 'secret'",
+    files: { "my.cnf": /unknown variable 'no_such_setting/ },
   },
 };
 
@@ -39,6 +47,29 @@ const CLIENTS: Readonly<Record<DatabaseServer, Client>> = {
 async function collideProcessIds({ cluster }: Site): Promise<void> {
   const other = await sh(cluster.host("n1"), `setpriv --reuid ${USER} sleep 600 >/dev/null 2>&1 & echo $!`);
   await sh(cluster.host("n2"), `sed -i '1s/.*/${other}/' ${PLACE}/postgresql/postmaster.pid; sync -f ${PLACE}`);
+}
+
+/** A typing error in a file must not cost the running server. */
+async function testConfiguration({ cluster }: Site, server: DatabaseServer): Promise<void> {
+  const host = cluster.host("n1");
+  const processId = async () => (await cluster.json<ResourceView>("n3", "resource", "show", "db database")).processId;
+  const before = await processId();
+  for (const [name, finding] of Object.entries(CLIENTS[server].files)) {
+    const file = `${PLACE}/${server}/${name}`;
+    await sh(host, `echo 'no_such_setting = 1' >> ${file}`);
+    for (const line of ["role restart db", "role restart db --dry-run", "resource restart data"])
+      assert.match((await cluster.refused("n3", ...line.split(" "))).message, finding, line);
+    await sh(host, `sed -i '$d' ${file}`);
+  }
+  if (server === "postgresql") {
+    await sh(host, `echo 'work_mem = 7MB' >> ${PLACE}/postgresql/postgresql.conf`);
+    await cluster.muster("n3", "role", "reload", "db");
+    const isRead = async () => (await sh(host, `${CLIENTS.postgresql.local} "show work_mem"`)) === "7MB";
+    await cluster.until("the server has the new value", isRead);
+  }
+  assert.equal(await processId(), before);
+  await cluster.muster("n3", "role", "restart", "db");
+  assert.notEqual(await processId(), before);
 }
 
 async function run(site: Site, server: DatabaseServer): Promise<void> {
@@ -54,6 +85,7 @@ async function run(site: Site, server: DatabaseServer): Promise<void> {
   await cluster.muster("n1", "role", "create", "db", ...args, "--preferred-owners", "n1,n2");
   await sh(cluster.host("n1"), `${local} "${setUp}"`);
   await query("insert into orders values (1)");
+  await testConfiguration(site, server);
 
   await cluster.muster("n1", "role", "move", "db", "--to", "n2");
   await query("insert into orders values (2)");

@@ -268,6 +268,8 @@ hosts:
     assert.match(cluster.muster(3, "export"), /h2:\n +tcp all:443-443:\n +handlingPriority: 40/);
     assert.match(cluster.muster(3, "diff", second!), /^$/);
     cluster.muster(1, "apply", first!);
+    assert.match(cluster.muster(3, "export"), /tcp all:443-443:\n +mode: single/, "a rule stays without --delete");
+    cluster.muster(1, "apply", first!, "--delete");
     await cluster.settled();
     assert.equal(cluster.muster(2, "export"), before);
     assert.deepEqual(broken(await burst(places[0]!)), []);

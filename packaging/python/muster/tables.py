@@ -126,6 +126,7 @@ COMMANDS = {
     "alert add": ["POST", "/alerts", [], {}],
     "alert set": ["PATCH", "/alerts/{alert}", ["alert"], {}],
     "alert delete": ["DELETE", "/alerts/{alert}", ["alert"], {}],
+    "role reload": ["POST", "/groups/{group}/reload", ["group"], {}],
     "vm create": ["POST", "/machines", [], {}],
     "vm import": ["POST", "/machine-imports", [], {}],
     "vm set": ["PATCH", "/machines/{group}", ["group"], {}],
@@ -173,6 +174,7 @@ COMMANDS = {
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
     "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "volumes", "port", "user", "program", "unit", "agent", "script", "template", "settings", "ou", "domain", "fix", "force"], []],
+    "role reload": [["group"], []],
     "vm create": [["name", "memoryMib", "processors", "volume", "clusterDisk", "path", "sizeBytes", "image", "iso", "bridges", "uefi", "sshKeys", "userData", "networkConfig", "rbdPool", "cephUser", "cephConf", "disks", "cpuModel", "machineType", "kernel", "initrd", "kernelArguments", "preferredOwners", "start", "force"], []],
     "vm import": [["xml", "name", "path", "cpuModel", "acceptedLosses", "force"], []],
     "vm set": [["group", "memoryMib", "processors", "cpuModel", "addDiskBytes", "attachDisk", "addSharedDisk", "removeDisk", "addNetwork", "removeNetwork", "iso", "eject", "force"], []],

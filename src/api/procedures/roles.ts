@@ -20,13 +20,17 @@ import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
 import { fixUnitsOnNodes } from "../units.ts";
 import type { Handlers } from "./handlers.ts";
+import { reloadRole } from "./reload.ts";
 import type { Work } from "./work.ts";
 
 /** `role create`: a role with its address, its disks and what it runs. */
 
 type Input = InputOf<"role create">;
 
-export const roleHandlers: Handlers<keyof typeof roleProcedures> = { "role create": createRole };
+export const roleHandlers: Handlers<keyof typeof roleProcedures> = {
+  "role create": createRole,
+  "role reload": reloadRole,
+};
 
 /** All or nothing: a refusal leaves no half of a role behind, whose name would then be taken. */
 async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {

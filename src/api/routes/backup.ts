@@ -1,5 +1,7 @@
+import * as Type from "typebox";
 import { changesBackTo, describeNodes, fork } from "../../core/index.ts";
 import type { ApiServer } from "../../http/http-server.ts";
+import { NAME_LENGTH_MAX } from "../../model/commands/field.ts";
 import { mapSealed } from "../../model/secrets.ts";
 import type { Secrets } from "../../security/secrets.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
@@ -11,6 +13,11 @@ import { beforeReading } from "./answers.ts";
 import { ChangesQuerySchema, DOCUMENT_BYTES_MAX, asText } from "./document.ts";
 
 const CHECK_LIMIT_MS = 10_000;
+
+const RestoreQuerySchema = Type.Object({
+  ...ChangesQuerySchema.properties,
+  role: Type.Optional(Type.String({ maxLength: NAME_LENGTH_MAX, description: "Restore only this role." })),
+});
 
 /** Backup and restore routes. They need full access, because a backup holds all secrets. */
 export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
@@ -40,7 +47,7 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
         operationId: "clusterRestore",
         tags: ["cluster"],
         summary: "Plan a restore: the commands to run, and any obstacles",
-        querystring: ChangesQuerySchema,
+        querystring: RestoreQuerySchema,
         body: ClusterBackupSchema,
         response: responses("restorePlan"),
       },
@@ -55,9 +62,10 @@ export function backupRoutes(server: ApiServer, facade: ServiceFacade): void {
       await beforeReading(facade, { consistent: "true" });
       const state = fork(facade.state());
       const backup = { ...body, document: resealed(body.document, facade.secrets) };
-      const wanted = changesBackTo(state, backup, query.delete === "true");
+      const wanted = changesBackTo(state, backup, { deletes: query.delete === "true", role: query.role });
       const { commands, obstacles } = await facade.planRestore(state, wanted.commands);
-      return { ...(await runnerOf(request)(asText(state, { ...wanted, commands }))), obstacles };
+      const changes = await runnerOf(request)(asText(state, { ...wanted, commands }));
+      return { ...changes, warnings: wanted.warnings, obstacles: [...wanted.obstacles, ...obstacles] };
     },
   );
 }

@@ -1,5 +1,5 @@
 import * as Type from "typebox";
-import { changesToSliced, fork, pendingOfRole, shownLine, withoutUnits } from "../../core/index.ts";
+import { changesToSliced, entryChangesText, fork, pendingOfRole, shownLine, withoutUnits } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { ref } from "../../http/schemas.ts";
@@ -16,6 +16,8 @@ import { beforeReading } from "./answers.ts";
 
 /** Some thousand roles. */
 export const DOCUMENT_BYTES_MAX = 16 * 1024 * 1024;
+
+const KEYS_SHOWN = 8;
 
 export const ChangesQuerySchema = Type.Object({
   delete: Type.Optional(
@@ -57,7 +59,8 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
       const state = fork(facade.state());
       const run = runnerOf(request);
       const { document, warnings } = withoutUnits(state, body);
-      const { commands, others } = await run(changesToSliced(state, document, query.delete === "true"));
+      const changes = await run(changesToSliced(state, document, query.delete === "true"));
+      const { commands, others, warnings: kept = [] } = changes;
       // The comparison reveals whether a guessed secret is right.
       const isKept = (command: Command): boolean =>
         isAdministrator(request) && setsWhatIsKept(state, facade.secrets, command);
@@ -76,21 +79,29 @@ export function documentRoutes(server: ApiServer, facade: ServiceFacade): void {
         const role = state.tables.groups.get(state.groupIdNamed(name) ?? "");
         return role === undefined ? [] : (pendingOfRole(state, role).restartPending ?? []);
       });
-      return { ...(await run(asText(state, { commands: needed, others }))), restartPending, warnings };
+      return {
+        ...(await run(asText(state, { commands: needed, others }))),
+        restartPending,
+        warnings: [...warnings, ...kept],
+      };
     },
   );
 }
 
-/** Each command also as it is typed. */
+/** Each command also as it is typed, or in words if that would be unreadable. */
 export function* asText(
   state: ClusterState,
   { commands, others }: { readonly commands: readonly Command[]; readonly others: readonly string[] },
 ): Sliced<DocumentChanges> {
-  const typed = (command: Command): string => shownLine(state, command) ?? textOf(command);
+  const typed = (command: Command): string =>
+    entryChangesText(state, command) ?? shownLine(state, command) ?? textOf(command);
   return { commands: yield* flatMapSliced(commands, (command) => [{ command, words: typed(command) }]), others };
 }
 
 function textOf(command: Command): string {
   if (command.verb === "disk.await") return `let disks without a fence wait for ${command.nodes.join(", ")}`;
-  return command.verb === "database.batch" ? `set ${command.operations.length} keys of the database` : command.verb;
+  if (command.verb !== "database.batch") return command.verb;
+  const named = command.operations.slice(0, KEYS_SHOWN).map(({ operation, key }) => `${operation} ${key}`);
+  const more = command.operations.length - named.length;
+  return `in the database: ${named.join(", ")}${more > 0 ? `, and ${more} more` : ""}`;
 }

@@ -2,14 +2,15 @@ import type { Command as Program } from "commander";
 import { BACKUP_FORMAT } from "../../model/backup.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/backup.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
-import { writeWhole } from "../../platform/whole-file.ts";
 import { holdsSecrets, openBackup } from "../backup-secrets.ts";
-import { asking, changing, timeoutMs } from "../common.ts";
+import { asking, changing, planText, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
+import { REHEARSED_MAX } from "../declared.ts";
+import { readInput, writeOutput } from "../files.ts";
 import { data, json, printNote } from "../output.ts";
-import { runRestore, printObstacles } from "../restore.ts";
-import { readInput, printOthers } from "./cluster-document.ts";
+import { matchText, printObstacles, runRestore } from "../restore.ts";
+import { printOthers, printWarnings } from "./cluster-document.ts";
 import type { DeleteOptions } from "./cluster-document.ts";
 
 /** The nodes examine every resource of the backup first. */
@@ -23,6 +24,7 @@ export function backupCommands(cluster: Program): void {
   changing(cluster.command("restore").argument("<file>", "a backup; - for standard input"))
     .description("restore the cluster from a backup; unchanged roles keep running")
     .option("--delete", "also stop and delete objects that are not in the backup")
+    .option("--role <name>", "restore only this role")
     .option("--key <file>", "for a backup of another cluster: the file 'key' from the directory of one of its nodes")
     .option("--from-witness", "<file> is the disk of a witness on this machine: its id or its device")
     .action(restore);
@@ -33,7 +35,7 @@ async function backup(file: string, options: CommonOptions): Promise<void> {
   const made = await client.get<ClusterBackup>("/v1/backup");
   const text = `${JSON.stringify(made, null, 2)}\n`;
   if (file === "-") return data(text.trimEnd());
-  writeWhole(file, text);
+  writeOutput(file, text);
   const count = Object.keys(made.document.roles ?? {}).length;
   if (options.json === true) return json({ file, clusterId: made.clusterId, madeAt: made.madeAt, roles: count });
   printNote(`Wrote ${file}: ${count} roles. To see what has changed since: muster cluster restore ${file} --dry-run`);
@@ -42,6 +44,7 @@ async function backup(file: string, options: CommonOptions): Promise<void> {
 }
 
 interface RestoreOptions extends ChangeOptions, DeleteOptions {
+  readonly role?: string;
   readonly key?: string;
   readonly fromWitness?: true;
 }
@@ -56,19 +59,23 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
   const backup = options.key === undefined ? given : openBackup(given, options.key);
   const plan = await client.send<RestorePlan>("POST", "/v1/backup/changes", {
     body: backup,
-    query: { delete: options.delete === true ? "true" : undefined },
+    query: { delete: options.delete === true ? "true" : undefined, role: options.role },
     timeoutMs: PLAN_LIMIT_MS,
   });
   printObstacles(plan.obstacles);
+  printWarnings(plan);
   printOthers(plan, options);
   if (options.dryRun !== true) {
-    const roles = Object.keys(backup.document.roles ?? {});
+    const roles = options.role === undefined ? Object.keys(backup.document.roles ?? {}) : [options.role];
     return runRestore(client, plan, { roles, limitMs, isJson: options.json === true });
   }
-  if (options.json === true) json(plan);
+  const steps = plan.commands.map(({ command }) => ({ what: "command", command }) as const);
+  const effect = steps.length === 0 || steps.length > REHEARSED_MAX ? undefined : await client.whatIf(steps);
+  if (options.json === true) json({ ...plan, plan: effect });
   else for (const { words: text } of plan.commands) data(text);
+  if (options.json !== true && effect !== undefined) printNote(planText(effect));
   const isSame = plan.commands.length + plan.obstacles.length === 0;
-  printNote(isSame ? "The cluster matches the backup." : "Nothing was changed.");
+  printNote(isSame ? matchText(plan) : "Nothing was changed.");
 }
 
 async function readWitness(disk: string): Promise<string> {

@@ -6,8 +6,8 @@ import type { ApiCertificate } from "../../security/api-certificate.ts";
 import { changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
+import { readInput } from "../files.ts";
 import { json, printNote } from "../output.ts";
-import { readInput } from "./cluster-document.ts";
 
 interface CertificateOptions extends ChangeOptions {
   readonly remove?: boolean;
@@ -25,7 +25,7 @@ async function setCertificate(files: readonly string[], options: CertificateOpti
   const limitMs = timeoutMs(options);
   if ((files.length === 0) === (options.remove !== true))
     throw invalid("files", "name the files of the certificate and of its key, or use --remove");
-  const text = files.map(readInput).join("\n");
+  const text = files.map((file) => readInput(file)).join("\n");
   const certificate = options.remove === true ? null : read(text);
   const client = await connect(options);
   const done = await client.command(

@@ -1,15 +1,13 @@
-import { existsSync, readFileSync } from "node:fs";
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
-import { MusterError } from "../../model/errors.ts";
 import { changeText, pendingLines } from "../../model/restart-pending.ts";
-import { writeWhole } from "../../platform/whole-file.ts";
 import { readYaml, withLine, writeYaml } from "../cluster-yaml.ts";
 import { asking, changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { REHEARSED_MAX } from "../declared.ts";
+import { readFormer, readInput, writeOutput } from "../files.ts";
 import { requireInForce } from "../in-force.ts";
 import { data, json, printNote } from "../output.ts";
 import { restartPending } from "../restart-pending.ts";
@@ -39,10 +37,10 @@ export function documentCommands(cluster: Program): void {
 async function exportTo(file: string | undefined, options: CommonOptions): Promise<void> {
   const document = await (await connect(options)).ask("cluster export");
   if (options.json === true) return json(document);
-  const before = file !== undefined && existsSync(file) ? readFileSync(file, "utf8") : null;
+  const before = readFormer(file);
   const text = writeYaml(document, before);
   if (file === undefined) return data(text);
-  writeWhole(file, text);
+  writeOutput(file, text);
   printNote(`Wrote ${file}. To see later what has changed since: muster cluster diff ${file}`);
 }
 
@@ -72,21 +70,8 @@ function changesOf(
     .catch((error: unknown) => Promise.reject(withLine(text, error)));
 }
 
-function warn({ warnings = [] }: DocumentChanges): void {
+export function printWarnings({ warnings = [] }: DocumentChanges): void {
   for (const warning of warnings) printNote(`Warning: ${warning}`);
-}
-
-/** @param file "-" is the standard input @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function readInput(file: string): string {
-  try {
-    return readFileSync(file === "-" ? 0 : file, "utf8");
-  } catch (error) {
-    throw new MusterError(
-      "MUSTER_INVALID_ARGUMENT",
-      { field: file, problem: `it cannot be read: ${(error as Error).message}` },
-      { cause: error },
-    );
-  }
 }
 
 async function diff(file: string, options: DiffOptions & { readonly inForce?: string }): Promise<void> {
@@ -95,7 +80,7 @@ async function diff(file: string, options: DiffOptions & { readonly inForce?: st
   const text = readInput(file);
   const changes = await changesOf(client, text, options);
   if (limitMs !== null && changes.commands.length === 0) await requireInForce(client, readYaml(text), changes, limitMs);
-  warn(changes);
+  printWarnings(changes);
   if (options.json === true) json(changes);
   else for (const { words: line } of changes.commands) data(line);
   printOthers(changes, options);
@@ -108,7 +93,7 @@ function unchangedText({ restartPending: pending = [] }: DocumentChanges): strin
   return pending.length === 0 ? "The cluster matches the file." : "The configuration matches the file.";
 }
 
-export function printOthers({ others }: DocumentChanges, { delete: deletes }: DeleteOptions): void {
+export function printOthers({ others }: Pick<DocumentChanges, "others">, { delete: deletes }: DeleteOptions): void {
   if (others.length > 0 && deletes !== true)
     printNote(`Not in the file, and left alone: ${others.join(", ")}. To delete them, add --delete.`);
 }
@@ -121,7 +106,7 @@ async function apply(
   const client = await connect(options);
   const text = readInput(file);
   const changes = await changesOf(client, text, options);
-  warn(changes);
+  printWarnings(changes);
   if (changes.commands.length > REHEARSED_MAX) await changesOf(client, text, options, limitMs);
   // A witness can only be proved by setting it, so it comes first: if it is refused, nothing has been changed.
   const commands = changes.commands.toSorted((one, other) => Number(isWitness(other)) - Number(isWitness(one)));

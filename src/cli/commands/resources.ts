@@ -14,6 +14,7 @@ import { asking, print, printing } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
+import { reasonOf } from "../files.ts";
 import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
 import { list, moment, table } from "../output.ts";
 import { propertyTables } from "../property-tables.ts";
@@ -137,8 +138,7 @@ function checkCommand(type: Program): void {
     .action(async (file: string, options: CommonOptions) => {
       const { loadModule } = await import("../../monitor/type-loader.ts");
       const found = await loadModule(resolve(file)).catch((error: unknown) => {
-        const problem = error instanceof Error ? error.message : String(error);
-        throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: file, problem }, { cause: error });
+        throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: file, problem: reasonOf(error) }, { cause: error });
       });
       const { name, description, privateProperties } = found;
       print(

@@ -267,12 +267,15 @@ function parseBackup(text: string): ClusterBackup {
 }
 
 async function restore({ api, given, isDryRun, report }: Filled): Promise<Outcome> {
-  const query = { delete: given["delete"] && "true" };
+  const query = { delete: given["delete"] && "true", role: given["role"] };
   const body = parseBackup(given["file"]!);
   const plan = await api.call<RestorePlan>("POST", "/backup/changes", { ...SLOW, body, query });
   const obstacles = isDryRun ? plan.obstacles : await applyRestore(plan, (command) => api.command(command), report);
   const warnings = obstacles.map(({ what, outcome, problem }) => `${what}: ${outcome}. ${problem}`);
-  if (!isDryRun) return { text: warnings.length === 0 ? "The backup is restored." : "It is incomplete.", warnings };
+  warnings.push(...(plan.warnings ?? []));
+  if (given["delete"] === undefined && plan.others.length > 0)
+    warnings.push(`Not in the backup, and left alone: ${plan.others.join(", ")}.`);
+  if (!isDryRun) return { text: obstacles.length === 0 ? "The backup is restored." : "It is incomplete.", warnings };
   const lines = plan.commands.map(({ words: description }) => description);
   return { text: lines.length + warnings.length === 0 ? "The cluster matches the backup." : "", lines, warnings };
 }
@@ -305,6 +308,7 @@ const backupActions: readonly Action[] = [
     isSlow: true,
     inputs: () => [
       input("file", "", { label: "Backup", control: "file", written: "argument", shownAs: "FILE", isRequired: true }),
+      input("role", "Restore only this role."),
       flag("delete", "Also stop and delete what the backup does not contain."),
     ],
     perform: restore,

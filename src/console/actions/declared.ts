@@ -1,3 +1,4 @@
+import { startingWithRole } from "../../client/added-resource.ts";
 import type { Declaration } from "../../model/commands/declaration.ts";
 import type { Field } from "../../model/commands/field.ts";
 import type { Command } from "../../model/commands/index.ts";
@@ -172,7 +173,7 @@ class DeclaredForm {
     }
     const bags = readBags(declaration, pairs, await privateTable(declaration, request));
     const command = { verb, ...values, ...bags };
-    if (subjects.length === 0) return [command as Command];
+    if (subjects.length === 0) return [await startingWithRole(request.api, command as Command)];
     return subjects.map((subject) => ({ ...command, [this.subjectField!]: subject }) as Command);
   }
 

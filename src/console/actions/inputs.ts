@@ -2,6 +2,7 @@ import type { Field } from "../../model/commands/field.ts";
 import { optionOf } from "../../model/commands/option-syntax.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { writeDuration } from "../../model/durations.ts";
+import { WINDOWS_HEARTBEAT_PROPERTIES } from "../../model/heartbeat.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
 import { writeList } from "../../model/property-lists.ts";
 import { isFlag, writeValue } from "../../model/property-text.ts";
@@ -138,7 +139,10 @@ export function propertyInputs(table: PropertyTable, options: PropertyOptions = 
     .filter(({ readOnly }) => readOnly !== true)
     .map((property) => {
       const { name, required, secret } = property;
-      const value = values[name] ?? (required === true ? undefined : property.default);
+      const stored = values[name] ?? (required === true ? undefined : property.default);
+      // With their defaults these are not in force; DetectionTime shows what is.
+      const isUnused = stored === property.default && WINDOWS_HEARTBEAT_PROPERTIES.some((one) => one === name);
+      const value = isUnused ? undefined : stored;
       return {
         name,
         label: name,

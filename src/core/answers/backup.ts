@@ -1,13 +1,15 @@
 import { OWN_KEYS } from "../../model/backup.ts";
-import type { ClusterBackup } from "../../model/backup.ts";
+import type { ClusterBackup, RestoreObstacle } from "../../model/backup.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/disks.ts";
+import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { BATCH_OPERATIONS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
+import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
 import { changesTo } from "./document-changes.ts";
 import type { Changes } from "./document-changes.ts";
 import { isSame } from "./document-values.ts";
@@ -27,12 +29,44 @@ export function describeBackup(state: ClusterState): Kept {
   return { document: describeDocument(state, true), nodes, database: freeKeys(state) };
 }
 
-/** @param deletes also what the backup does not name */
-export function changesBackTo(state: ClusterState, backup: Restored, deletes: boolean): Changes {
-  const { document, database } = backup;
+/** What a restore is to do. */
+export interface RestoreScope {
+  /** Also delete what the backup does not name. */
+  readonly deletes: boolean;
+  /** Restore only this role. */
+  readonly role?: string;
+}
+
+/**
+ * @returns `obstacles`: the roles that are left out because a newer role uses one of their resources
+ * @throws MusterError MUSTER_INVALID_ARGUMENT if the backup lacks the role
+ */
+export function changesBackTo(
+  state: ClusterState,
+  backup: Restored,
+  { deletes, role }: RestoreScope,
+): Changes & { readonly obstacles: readonly RestoreObstacle[] } {
+  const present = describeDocument(state, true);
+  const chosen = Object.entries(backup.document.roles ?? {}).filter(
+    ([name]) => role === undefined || foldName(name) === foldName(role),
+  );
+  if (role !== undefined && chosen.length === 0)
+    throw invalid(
+      "role",
+      `the backup has no role '${role}', only: ${Object.keys(backup.document.roles ?? {}).join(", ")}`,
+    );
+  // Only a restore of everything would delete the newer role.
+  const mayTake = deletes && role === undefined;
+  const taken = mayTake ? [] : takenResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
+  const roles = chosen.filter(([name]) => !taken.some((one) => one.role === name));
   // A backup leaves out the sections that were empty. Unlike a hand-written file, it means that there was nothing.
-  const whole = { sites: {}, roles: {}, orders: {}, rules: {}, users: {}, alerts: {}, ...document };
-  const { commands, others } = changesTo(state, whole, deletes, true);
+  const empty = { sites: {}, orders: {}, rules: {}, users: {}, alerts: {} };
+  const whole = { ...empty, ...backup.document, roles: Object.fromEntries(roles) };
+  const tied = mayTake ? whole : withNewerTies(present, whole);
+  const [only] = Object.entries((deletes ? whole : tied).roles ?? {});
+  const document = role === undefined ? tied : only === undefined ? present : withOneRole(present, ...only);
+  const { commands, others, warnings } = changesTo(state, document, deletes, true);
+  const database = role === undefined ? backup.database : freeKeys(state);
   const is = freeKeys(state);
   const set = Object.entries(database)
     .filter(([key, value]) => !key.startsWith(OWN_KEYS) && !isSame(is[key], value))
@@ -42,6 +76,14 @@ export function changesBackTo(state: ClusterState, backup: Restored, deletes: bo
   return {
     commands: [...awaitFormerNodes(state, backup, commands), ...batches(operations), ...commands],
     others: [...others, ...gone.map((key) => `database key ${key}`)],
+    ...(warnings && { warnings }),
+    obstacles: taken.map(({ role: name, resource, takenBy }) => ({
+      what: `role ${name}`,
+      problem:
+        `Its resource '${resource}' is now in role '${takenBy}', which would stop. ` +
+        "Delete that role first, or rename it if it is the same one.",
+      outcome: "not restored",
+    })),
   };
 }
 

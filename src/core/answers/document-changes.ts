@@ -22,6 +22,7 @@ import { foldName } from "../state/order.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
+import { placesOf, withAdditions } from "./document-additions.ts";
 import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
 import {
   changedProperties,
@@ -45,6 +46,8 @@ export interface Changes {
   readonly commands: readonly Command[];
   /** Objects that the document omits, such as "role old". They are kept unless deletion was requested. */
   readonly others: readonly string[];
+  /** What stays although the document has another value; absent = nothing. */
+  readonly warnings?: readonly string[];
 }
 
 /**
@@ -59,23 +62,21 @@ export function changesTo(state: ClusterState, wanted: ClusterDocument, deletes:
 /** {@link changesTo} for a service. `state` must not change meanwhile. */
 export function* changesToSliced(
   state: ClusterState,
-  wanted: ClusterDocument,
+  given: ClusterDocument,
   deletes: boolean,
   isWhole = false,
 ): Sliced<Changes> {
   const is = describeDocument(state, isWhole);
   yield;
-  const places = new Map(
-    Object.entries(is.roles ?? {}).flatMap(([group, { resources = {} }]) =>
-      Object.entries(resources).map(([name, resource]) => [foldName(name), { group, resource }] as const),
-    ),
-  );
+  const { document: wanted, others: entries, warnings } = withAdditions(is, given, deletes);
+  yield;
+  const places = placesOf(is);
   const sites = pairsOf(is.sites, wanted.sites).sort(
     (one, other) => FaultDomainType[one.wanted.type] - FaultDomainType[other.wanted.type],
   );
   const roles = pairsOf(is.roles, wanted.roles);
   const orders = pairsOf(is.orders, wanted.orders);
-  const others = othersThan(state, is, wanted);
+  const others = othersThan(state, is, given);
   return {
     commands: [
       ...sites.flatMap(ofSite),
@@ -102,7 +103,8 @@ export function* changesToSliced(
       ...(yield* flatMapSliced(roles, running)),
       ...(deletes ? [...detachingDeleted(is, wanted), ...others.map(({ command }) => command)] : []),
     ],
-    others: others.map(({ words: text }) => text),
+    others: [...others.map(({ words: text }) => text), ...entries],
+    ...(warnings.length > 0 && { warnings }),
   };
 }
 

@@ -69,6 +69,8 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
   requireProperties(type.privateProperties, privateProperties, type.name);
   checkAddressNetwork(state, { type: type.name, privateProperties });
   checkNewAddress(state, { type: type.name, privateProperties }, null, command.force === true);
+  // As in Windows, it is offline unless asked otherwise: the administrator may still be configuring it.
+  const staysOffline = groupWantedOnline(group) && command.start !== true;
   const created: ResourceRecord = {
     id: `r${stamp.epoch}.${stamp.index}`,
     name,
@@ -79,8 +81,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
         ? []
         : resolveDependency(state, requireText(command.dependency, "dependency"), group.id, null),
     possibleOwners: checkPossibleOwners(state, command.possibleOwners),
-    // A new resource is offline, even in a role that is online: the administrator may still be configuring it.
-    properties: groupWantedOnline(group) ? withProperty(resourceProperties, given, "PersistentState", 0) : given,
+    properties: staysOffline ? withProperty(resourceProperties, given, "PersistentState", 0) : given,
     privateProperties,
   };
   const resource = withCheckpoints(state, created, command.checkpoints);
@@ -95,7 +96,7 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
     noteAddition(context, resource);
     leaveForbiddenNode(context, group, cause);
     context.touched.add(group.id);
-    const start = groupWantedOnline(group)
+    const start = staysOffline
       ? `The resource is offline. To bring it online: muster resource start ${quoteWhole(resource.name)}`
       : null;
     return joined(start, oddAddressNetwork(context.state, resource));

@@ -194,7 +194,7 @@ function nodePresent(
     state,
     incarnation,
     inventoryKnown: sameIncarnation && row.inventoryKnown,
-    reason: context.reason("joined", text),
+    reason: context.reason("joined", learner ? "It is catching up." : "It is a member of the active view."),
   });
   if (learner) return;
   const { accounted } = context.state.tables;

@@ -5,6 +5,7 @@ import { as, choice, flag, name, optional } from "./field.ts";
 const role = name("the role");
 const resource = name("the resource");
 const ignoreLocked = optional(flag("also stop locked resources"));
+const force = optional(flag("even if the test of its configuration fails"));
 
 /** Commands that start and stop: the same verbs for roles and for single resources. */
 export const runningCommands = {
@@ -38,7 +39,7 @@ export const runningCommands = {
     names: [{ name: "role restart", doneMessage: "Restarted role '{group}'." }],
     api: "POST /groups/:group/restart",
     description: "Restart a role on its current node",
-    fields: { group: role, ignoreLocked },
+    fields: { group: role, ignoreLocked, force },
     settles: "online",
     isOpenToOperators: true,
   }),
@@ -62,7 +63,7 @@ export const runningCommands = {
     names: [{ name: "resource restart", doneMessage: "Restarted resource '{resource}'." }],
     api: "POST /resources/:resource/restart",
     description: "Restart a resource and its dependents",
-    fields: { resource, ignoreLocked },
+    fields: { resource, ignoreLocked, force },
     settles: "online",
     isOpenToOperators: true,
   }),

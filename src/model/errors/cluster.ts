@@ -26,6 +26,12 @@ export const clusterErrors = {
     message: "No node can run resource '{name}'. {reasons}",
     next: "Correct this, or add --force if a node will be able to run it later.",
   },
+  MUSTER_BAD_CONFIGURATION: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "The configuration of '{name}' fails its test on {node}, so it keeps running as it is: {problem}",
+    next: "Correct the file there. Then: {retry}",
+  },
   MUSTER_RESOURCE_NOT_ONLINE: {
     httpStatus: 409,
     exitCode: 113,

@@ -60,4 +60,10 @@ export const roleProcedures = {
   muster role create cache --address 10.0.0.61 --unit redis-server
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`,
   }),
+  "role reload": procedure({
+    api: "POST /groups/:group/reload",
+    description: "Test the configuration files of a role's programs, and have them read again without a restart",
+    needs: "Operate",
+    fields: { group: name("the role") },
+  }),
 };

@@ -1,6 +1,6 @@
 import { propertyTable } from "../property-definition.ts";
 import { DATA_DIRECTORY } from "../references.ts";
-import { healthCheckProperties } from "./health-checks.ts";
+import { configurationTestProperties, healthCheckProperties } from "./health-checks.ts";
 
 export const SERVICE_NAME = "ServiceName";
 export const STOPS_OTHER_COPIES = "StopOtherCopies";
@@ -65,4 +65,5 @@ export const genericServiceProperties = propertyTable([
       "Muster knows those of redis-server, cups and kea-dhcp4-server.",
   },
   ...healthCheckProperties,
+  ...configurationTestProperties,
 ]);

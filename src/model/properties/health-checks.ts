@@ -52,3 +52,15 @@ export const healthCheckProperties = propertyTable([
       "0 = it also waits until the lost copy has certainly been stopped.",
   },
 ]);
+
+/** Of a Generic Application and a Generic Service. */
+export const configurationTestProperties = propertyTable([
+  {
+    name: "ConfigTestCommand",
+    type: "string",
+    default: "",
+    description:
+      "Muster's own: a program that tests the configuration files within 5 s. If it fails, a restart or reload is " +
+      "refused. Empty = Muster's test of PostgreSQL, MariaDB or nginx.",
+  },
+]);

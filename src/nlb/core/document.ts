@@ -69,6 +69,40 @@ export function clusterOf(document: NlbDocument, now: ClusterParameters): Cluste
   };
 }
 
+/**
+ * The document with the rules and addresses that it lacks, and with the hosts' settings for those rules.
+ *
+ * @returns `others` names them: "rule tcp all:80-80"
+ * @throws MusterError as {@link clusterOf}
+ */
+export function withAdditions(
+  document: NlbDocument,
+  now: ClusterParameters,
+  hosts: Parameters<typeof documentOf>[1],
+): { readonly document: NlbDocument; readonly others: readonly string[] } {
+  const [present, wanted] = [documentOf(now, hosts), clusterOf(document, now)];
+  // The cluster refuses a value of another form, and names it.
+  if (!Array.isArray(wanted.additionalAddresses)) return { document, others: [] };
+  const keys = now.rules.map(ruleKey).filter((key) => !wanted.rules.map(ruleKey).includes(key));
+  const given = wanted.additionalAddresses.map((one) => addressText(addressBytes(one, "additionalAddresses")));
+  const addresses = now.additionalAddresses.filter((one) => !given.includes(one));
+  const kept = <Value>(all: Readonly<Record<string, Value>> = {}) =>
+    Object.fromEntries(Object.entries(all).filter(([key]) => keys.includes(key)));
+  const ofHosts = Object.entries(present.hosts ?? {}).map(([name, own]) => [
+    name,
+    { ...document.hosts?.[name], ...kept(own) },
+  ]);
+  return {
+    document: {
+      ...document,
+      additionalAddresses: [...wanted.additionalAddresses, ...addresses],
+      ...(document.rules && { rules: { ...document.rules, ...kept(present.rules) } }),
+      ...(document.hosts && { hosts: { ...document.hosts, ...Object.fromEntries(ofHosts) } }),
+    },
+    others: [...keys.map((key) => `rule ${key}`), ...addresses.map((address) => `address ${address}`)],
+  };
+}
+
 /** @param names of the hosts of the cluster @throws MusterError if the document has settings for another one */
 export function refuseUnknownHosts({ hosts = {} }: NlbDocument, names: readonly string[]): void {
   const unknown = Object.keys(hosts).find((name) => !names.includes(name));

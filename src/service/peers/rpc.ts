@@ -14,6 +14,7 @@ import type { UnitFix } from "../../model/findings.ts";
 import type { OutputLine, PastView } from "../../model/history.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { JobAnswer, JobRequest, OperationProgress } from "../../model/operations.ts";
+import type { ProgramOrder } from "../../model/program-control.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
 import type { NodeInformation, NodeTypes } from "../../model/views.ts";
 import type { VmAnswer, VmOrderName } from "../../model/vm-requests.ts";
@@ -63,6 +64,8 @@ export interface Rpcs {
   /** The same as a job, from functional level 6 on. */
   vmJob(request: JobRequest<NamedOrder>): JobAnswer<VmAnswer<VmOrderName>>;
   shareSessions(order: SessionOrder): { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
+  /** Tests the configuration of a running program, or reloads it. */
+  controlProgram(order: ProgramOrder): { readonly problem: string | null };
   fenceStep(step: FenceStep): FenceStepResult;
   /** Leaves the systemd services of roles to the cluster. */
   fixUnits(request: UnitFixRequest): UnitFix;
@@ -108,6 +111,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   machineChange: 880_000,
   vmJob: 10_000,
   shareSessions: 60_000,
+  controlProgram: 65_000,
   fenceStep: 120_000,
   fixUnits: 120_000,
   agent: 12_000,

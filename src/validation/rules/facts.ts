@@ -126,6 +126,7 @@ export interface ClusterFacts {
   readonly canFilter: boolean;
   /** Cluster disks that are fenced by reservations. Only spare ones have a `test`. */
   readonly reservedDisks: readonly { readonly name: string; readonly test: Fact<FenceTest> | null }[];
+  readonly hasNvmeDisks: boolean;
   readonly volumeNetworks: readonly VolumeNetwork[];
   /** What each node has last reported to run on. */
   readonly hypervisors: readonly { readonly node: string; readonly hypervisor: string }[];

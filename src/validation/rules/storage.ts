@@ -74,7 +74,8 @@ export const storageChecks: Readonly<Record<string, Check>> = {
       for (const { key, what, command } of INITIATORS)
         for (const names of twins(all, (identities) => identities[key]))
           for (const name of names.slice(1))
-            yield failed({
+            // Debian's package gives cloned hosts one identity, which matters only with NVMe over a fabric.
+            yield (key === "initiatorName" || seen.cluster?.hasNvmeDisks === true ? failed : warning)({
               subject: `${key}/${names[0]},${name}`,
               text: `${listed(names)} have the same ${what}. Change it, allow it on the storage, and log in again.`,
               command,

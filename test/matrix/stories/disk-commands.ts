@@ -90,7 +90,8 @@ async function reserved(cluster: LabCluster, muster: Muster): Promise<void> {
   await muster(`disk add data ${data} --timeout 3m`);
   await muster("disk fence-test data --timeout 3m");
   const validation = JSON.parse((await cluster.try("n1", "validate", "--json")).stdout) as ValidationReport;
-  assert.equal(validation.checks.find(({ id }) => id === "reservations")!.outcome, "passed");
+  const reservations = validation.checks.find(({ id }) => id === "reservations")!;
+  assert.equal(reservations.outcome, "passed", JSON.stringify(reservations.findings));
   await muster("resource set data DiskRunChkDsk=always");
   await muster("role create files --disk data --timeout 2m -- sleep infinity");
   await muster(`witness set disk Device=${witness} --timeout 2m`);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Lab } from "../../../src/lab/lab.ts";
 import type { DiskFault } from "../../../src/lab/record.ts";
-import type { GroupView } from "../../../src/model/views.ts";
+import type { GroupView, NodeView } from "../../../src/model/views.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { ASK_MS, ask, sh, until } from "../../storage/rounds/commands.ts";
@@ -79,9 +79,9 @@ async function round(
   await fault.begin(cluster, victim, others);
   if (fault.end !== undefined) {
     // A host that is back before its loss is noticed would still count as having the volume mounted.
-    await until(`${victim} is down`, async () =>
-      (await cluster.nodes(others[0]!)).some((node) => node.name === victim && node.state === "Down"),
-    );
+    const isDown = async (): Promise<boolean> =>
+      (await ask<NodeView>(lab.host(others[0]!), `/v1/nodes/${victim}`))?.state === "Down";
+    await until(`${victim} is down`, isDown, { everyMs: ASK_MS });
     await ownerOfRole(lab, others[0]!, victim);
   }
   // An answer that was on its way does not count.

@@ -163,6 +163,7 @@ export class FacadeOfCore implements ServiceFacade {
   readonly #databaseListeners = new Set<Parameters<ServiceFacade["onDatabaseChange"]>[0]>();
   #index = -1;
   #number = 0;
+  #passedMs = 0;
 
   constructor({ nodes = 3, directory = "/nowhere" } = {}) {
     this.directory = directory;
@@ -191,11 +192,28 @@ export class FacadeOfCore implements ServiceFacade {
     for (const from of members) this.#step({ kind: "inventory", from, resources: [] });
   }
 
+  /** The last node is lost. */
+  loseLastNode(): void {
+    const members = this.configuration.nodes.slice(0, -1).map(({ id }) => ({ node: id, incarnation: 1 }));
+    this.#step({ kind: "view", members, learners: [], orderer: 1 });
+  }
+
+  /** What is due within this time happens. */
+  passTime(ms: number): void {
+    this.#passedMs += ms;
+    this.#step({ kind: "due" });
+  }
+
   #step(input: CoreInput): ReturnType<typeof step> {
     this.#index++;
     const result = step(
       this.#state,
-      { epoch: 1, index: this.#index, clusterTimeMs: 10 * this.#index, wallTimeMs: 1_000 + this.#index },
+      {
+        epoch: 1,
+        index: this.#index,
+        clusterTimeMs: 10 * this.#index + this.#passedMs,
+        wallTimeMs: 1_000 + this.#index,
+      },
       input,
     );
     this.changes.onEntry({ epoch: 1, index: this.#index }, this.#state, false);

@@ -13,6 +13,7 @@ const OPERATIONS = new Set([
   "roleStart",
   "roleStop",
   "roleRestart",
+  "roleReload",
   "roleMove",
   "roleCancel",
   "roleHold",

@@ -25,7 +25,7 @@ test("times are printed in the largest sensible unit", () => {
     [999, "999 ms"],
     [1_000, "1 s"],
     [75_000, "1 min 15 s"],
-    [3_600_000, "1 h 0 min"],
+    [3_600_000, "1 h"],
     [-5, "0 ms"],
   ];
   for (const [ms, text] of cases) assert.equal(duration(ms), text);

@@ -132,9 +132,9 @@ test("a backup has where alerts go as it is kept, and brings it back", () => {
   assert.equal(describeDocument(driver.state).alerts?.["chat"]?.to, "https://chat.example.com/…");
   const backup = describeBackup(driver.state);
   assert.equal(backup.document.alerts?.["chat"]?.to, sealed);
-  assert.deepEqual(changesBackTo(driver.state, backup, false).commands, []);
+  assert.deepEqual(changesBackTo(driver.state, backup, { deletes: false }).commands, []);
   driver.do({ verb: "alert.delete", alert: "chat" });
-  assert.deepEqual(changesBackTo(driver.state, backup, false).commands, [
+  assert.deepEqual(changesBackTo(driver.state, backup, { deletes: false }).commands, [
     { verb: "alert.create", name: "chat", to: sealed, level: "warning" },
   ]);
 });

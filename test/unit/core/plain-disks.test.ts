@@ -155,12 +155,12 @@ test("after a forced start the disk waits until each absent node is back or decl
 test("after a restore into another cluster the disk waits for the nodes that this one does not have", () => {
   const backup = { ...describeBackup(withDisk().state), clusterId: "former" };
   const driver = Driver.started(2);
-  for (const command of changesBackTo(driver.state, backup, false).commands) driver.do(command);
+  for (const command of changesBackTo(driver.state, backup, { deletes: false }).commands) driver.do(command);
   start(driver);
   pass(driver, HOUR_MS);
   staysOffline(driver);
   start(driver, { verb: "node.declareOff", node: "node3" });
   assert.equal(driver.resourceState("data"), "Online");
-  const again = changesBackTo(driver.state, backup, false).commands;
+  const again = changesBackTo(driver.state, backup, { deletes: false }).commands;
   assert.ok(!again.some(({ verb }) => verb === "disk.await"), "a repeated restore does not wait again");
 });

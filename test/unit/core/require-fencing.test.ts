@@ -193,7 +193,7 @@ test("after a forced start, and after a restore into another cluster, it waits f
 
   const backup = { ...core.describeBackup(running().state), clusterId: "former" };
   const restored = Driver.started(2);
-  for (const command of core.changesBackTo(restored.state, backup, false).commands) restored.do(command);
+  for (const command of core.changesBackTo(restored.state, backup, { deletes: false }).commands) restored.do(command);
   restored.command(ONLINE);
   waits(restored);
   restored.do({ verb: "node.declareOff", node: "node3" });

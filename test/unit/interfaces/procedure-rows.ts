@@ -256,7 +256,20 @@ const volumeRows: Rows = {
   "volume remove": [volumeRow(withVolume, "data"), volumeRow(withUsedVolume, "data", /'web'/)],
 };
 
+const reloadRow = (settings: readonly string[], error?: RegExp) => ({
+  before: ({ client }: Site) => client.procedure("role create", { name: "shop", program: ["/srv/shop"], settings }),
+  line: "shop",
+  form: ["shop", {}] as const,
+  input: { group: "shop" },
+  error,
+});
+
 const roleRows: Rows = {
+  "role reload": [
+    reloadRow(["ReloadSignal=SIGHUP"]),
+    reloadRow([], /cannot reload/),
+    reloadRow(["ReloadSignal=SIGHUP", "ConfigTestCommand=/srv/test"], /fails its test on n\d.*line 3/),
+  ],
   "role create": [
     {
       line: "shop Priority=high StopTimeout=45s --port 80 --preferred-owners n2 --no-wait -- /srv/shop 'a b'",

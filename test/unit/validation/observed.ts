@@ -59,6 +59,7 @@ export const CLUSTER: ClusterFacts = {
   unfilteredMachines: [],
   canFilter: true,
   reservedDisks: [],
+  hasNvmeDisks: false,
   volumeNetworks: [],
   hypervisors: [{ node: "n1", hypervisor: "none" }],
   tokenMs: 500,

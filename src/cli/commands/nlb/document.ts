@@ -1,15 +1,16 @@
-import { existsSync, readFileSync } from "node:fs";
 import type { Command as Program } from "commander";
 import { clusterOf, differences, documentOf, hostRulesOf, refuseUnknownHosts } from "../../../nlb/core/document.ts";
+import { withAdditions } from "../../../nlb/core/document.ts";
 import type { NlbDocument } from "../../../nlb/core/document.ts";
 import type { HostParameters } from "../../../nlb/core/parameters.ts";
 import { validateHost } from "../../../nlb/core/validation.ts";
 import type { NlbStatus } from "../../../nlb/host/facade.ts";
 import type { BalancedHost } from "../../../nlb/host/files.ts";
-import { writeWhole } from "../../../platform/whole-file.ts";
 import { readYaml, writeYaml } from "../../cluster-yaml.ts";
+import { readFormer, readInput, writeOutput } from "../../files.ts";
 import { data, json, printNote } from "../../output.ts";
-import { readInput } from "../cluster-document.ts";
+import { printOthers } from "../cluster-document.ts";
+import type { DeleteOptions } from "../cluster-document.ts";
 import { sendChanges } from "./cluster-changes.ts";
 import { ask, asksNlb, changesNlb, hostQuery, send } from "./common.ts";
 import type { NlbChangeOptions, NlbOptions } from "./common.ts";
@@ -18,6 +19,7 @@ import { outcomeText } from "./rule-texts.ts";
 /** The same as in `diff`. */
 const DIFFERS_EXIT_CODE = 1;
 const FILE = "a YAML file; - for standard input";
+const DELETE = "also delete rules and addresses that are not in the file";
 
 /** The parameters of a load balancing cluster as a file. */
 export function nlbDocumentCommands(nlb: Program): void {
@@ -26,9 +28,11 @@ export function nlbDocumentCommands(nlb: Program): void {
     .action(exportTo);
   asksNlb(nlb.command("diff").argument("<file>", FILE))
     .description("show what differs from a file; exit code 1 when something does")
+    .option("--delete", DELETE)
     .action(diff);
   changesNlb(nlb.command("apply").argument("<file>", FILE))
     .description("apply a configuration file to all hosts at once")
+    .option("--delete", DELETE)
     .action(apply);
 }
 
@@ -49,16 +53,28 @@ async function exportTo(file: string | undefined, options: NlbOptions): Promise<
   const { status, hosts } = await check(options);
   const document = documentOf(status.cluster, hosts);
   if (options.json === true) return json(document);
-  const text = writeYaml(document, file !== undefined && existsSync(file) ? readFileSync(file, "utf8") : null);
+  const text = writeYaml(document, readFormer(file));
   if (file === undefined) return data(text);
-  writeWhole(file, text);
+  writeOutput(file, text);
   printNote(`Wrote ${file}. To see later what has changed since: muster nlb diff ${file}`);
 }
 
-async function diff(file: string, options: NlbOptions): Promise<void> {
-  const wanted = readYaml<NlbDocument>(readInput(file));
-  const { status, hosts } = await check(options);
-  checkHosts(wanted, { status, hosts });
+/** The file and the cluster. Without --delete, the file is completed with the rules and addresses that it lacks. */
+async function read(
+  file: string,
+  options: NlbOptions & DeleteOptions,
+): Promise<Now & { readonly wanted: NlbDocument }> {
+  const given = readYaml<NlbDocument>(readInput(file));
+  const now = await check(options);
+  checkHosts(given, now);
+  if (options.delete === true) return { ...now, wanted: given };
+  const { document, others } = withAdditions(given, now.status.cluster, now.hosts);
+  printOthers({ others }, options);
+  return { ...now, wanted: document };
+}
+
+async function diff(file: string, options: NlbOptions & DeleteOptions): Promise<void> {
+  const { status, hosts, wanted } = await read(file, options);
   const then = hosts.map((host) => ({ ...host, rules: rulesThen(wanted, status, host) }));
   const found = differences(documentOf(status.cluster, hosts), documentOf(clusterOf(wanted, status.cluster), then));
   if (options.json === true) json(found);
@@ -83,10 +99,8 @@ function rulesThen(
   return wanted.hosts === undefined ? rules : hostRulesOf(wanted.hosts[name], clusterOf(wanted, cluster), id);
 }
 
-async function apply(file: string, options: NlbChangeOptions): Promise<void> {
-  const wanted = readYaml<NlbDocument>(readInput(file));
-  const { status, hosts } = await check(options);
-  checkHosts(wanted, { status, hosts });
+async function apply(file: string, options: NlbChangeOptions & DeleteOptions): Promise<void> {
+  const { status, hosts, wanted } = await read(file, options);
   const cluster = clusterOf(wanted, status.cluster);
   const { primaryAddress: _stays, ...values } = cluster;
   const isSame = differences(documentOf(status.cluster, []), documentOf(cluster, [])).length === 0;

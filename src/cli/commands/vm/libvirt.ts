@@ -6,7 +6,7 @@ import { invalid } from "../../../model/errors.ts";
 import { asking, print } from "../../common.ts";
 import type { CommonOptions } from "../../common.ts";
 import { connect } from "../../connect.ts";
-import { readLocalFile } from "../../procedures.ts";
+import { readInput } from "../../files.ts";
 import type { Adaptation } from "../../procedures.ts";
 
 const VIRSH_MS = 30_000;
@@ -15,7 +15,7 @@ const VIRSH_MS = 30_000;
 export const importAdaptation: Adaptation = {
   replaces: ["xml"],
   fields: (_options, [from = ""]) => ({
-    xml: /^-$|\/|\.xml$/.test(from) || existsSync(from) ? readLocalFile("file", from) : dumpDomain(from),
+    xml: /^-$|\/|\.xml$/.test(from) || existsSync(from) ? readInput(from) : dumpDomain(from),
   }),
 };
 

@@ -101,7 +101,12 @@ function Figures() {
   const figures = [
     ["/nodes", `${isKnown ? up : "?"} of ${nodes.value.length}`, "nodes up", up < nodes.value.length],
     ["/roles", `${isKnown ? online : "?"} of ${wanted.length}`, "roles online", online < wanted.length],
-    ["/quorum", String(losses ?? "?"), `more ${losses === 1 ? "node" : "nodes"} can fail`, losses === 0],
+    [
+      "/quorum",
+      String(losses ?? "?"),
+      `more ${losses === 1 ? "node" : "nodes"} can fail without loss of quorum`,
+      losses === 0,
+    ],
   ] as const;
   return (
     <>

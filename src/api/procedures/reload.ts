@@ -1,0 +1,37 @@
+import { MusterError } from "../../model/errors.ts";
+import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
+import type { InputOf } from "../../model/procedures/index.ts";
+import { reloadOf } from "../../model/program-control.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { pendingLines } from "../../model/restart-pending.ts";
+import { resourcesOfRole, testConfigurations } from "../../service/admission/configuration-test.ts";
+import type { Work } from "./work.ts";
+
+/** `role reload`. All configurations are tested before the first program reloads. */
+export async function reloadRole(work: Work, { group }: InputOf<"role reload">): Promise<ProcedureOutcome> {
+  const { name, restartPending } = await work.reader.ask("role show", group);
+  const refuse = (what: string, verb: string): MusterError =>
+    new MusterError("MUSTER_NOT_AS_ASKED", { what, next: `Next: muster role ${verb} ${quoteWord(name)}` });
+  const able = resourcesOfRole(work.state, name).filter((one) => reloadOf(one.type, one.privateProperties) !== null);
+  if (able.length === 0)
+    throw refuse(
+      `Role '${name}' cannot reload: it has no systemd service, and no program with a ReloadSignal.`,
+      "restart",
+    );
+  const running = able.filter(({ state }) => state === "Online");
+  if (running.length === 0) throw refuse(`Role '${name}' is not online. Its start reads the configuration.`, "start");
+  await testConfigurations(work.facade.rpc, running, `muster role reload ${quoteWord(name)}`);
+  for (const { id, name: resource, nodes } of running)
+    for (const node of nodes) {
+      const order = { resource: id, action: "reload" } as const;
+      const answer = work.dryRun ? { problem: null } : await work.facade.rpc.ask(node, "controlProgram", order);
+      const problem = answer === null ? "the node does not answer" : answer.problem;
+      if (problem !== null) throw refuse(`'${resource}' on ${node} was not reloaded: ${problem}.`, "log");
+      work.step(`Reload '${resource}' on ${node}`);
+    }
+  for (const line of pendingLines(restartPending)) work.warn(line);
+  return work.outcome(
+    name,
+    work.dryRun ? {} : { message: `Role '${name}' was asked to read its configuration again.` },
+  );
+}

@@ -1,0 +1,83 @@
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { getSystemErrorMap } from "node:util";
+import { MusterError } from "../model/errors.ts";
+import { writeWhole } from "../platform/whole-file.ts";
+
+/** The files that a user names on the command line. A wrong path is the user's mistake, and no internal error. */
+
+/**
+ * @param file "-" is the standard input
+ * @param option that names it; default: it is an argument
+ * @throws MusterError MUSTER_INVALID_ARGUMENT, also if it is empty
+ */
+export function readInput(file: string, option?: string): string {
+  const text = readText(file, option);
+  if (text.trim() !== "") return text;
+  throw fileError(option ?? file, `${option === undefined ? "it" : file} is empty`);
+}
+
+/** The file that an export replaces; null = there is none. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function readFormer(file: string | undefined): string | null {
+  return file !== undefined && existsSync(file) ? readText(file) : null;
+}
+
+function readText(file: string, option?: string): string {
+  try {
+    return readFileSync(file === "-" ? 0 : file, "utf8");
+  } catch (error) {
+    throw fileError(option ?? file, `${option === undefined ? "it" : file} cannot be read: ${reasonOf(error)}`, error);
+  }
+}
+
+/** Replaces the file. Only its owner can read it. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function writeOutput(file: string, content: string): void {
+  try {
+    writeWhole(file, content);
+  } catch (error) {
+    const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
+    throw fileError(
+      file,
+      `it cannot be written: ${isMissing ? `there is no directory ${dirname(file)}` : reasonOf(error)}`,
+      error,
+    );
+  }
+}
+
+/**
+ * The option --directory of any command. A missing directory is left to the command, which may create it.
+ *
+ * @throws MusterError MUSTER_INVALID_ARGUMENT if something else is in its place
+ */
+export function checkDirectory(path: unknown): void {
+  if (typeof path !== "string") return;
+  try {
+    if (statSync(path).isDirectory()) return;
+  } catch (error) {
+    // Commands that need root report that themselves.
+    if (["ENOENT", "EACCES"].includes((error as NodeJS.ErrnoException).code ?? "")) return;
+    throw fileError("--directory", `${path} cannot be used: ${reasonOf(error)}`, error);
+  }
+  throw fileError("--directory", `${path} is not a directory`);
+}
+
+/** Rewords an error of the system about a path on the command line, or one inside it. Other errors stay. */
+export function withTypedPath(error: unknown, args: readonly string[]): unknown {
+  const { path, errno } = (error ?? {}) as NodeJS.ErrnoException;
+  if (error instanceof MusterError || typeof path !== "string" || errno === undefined) return error;
+  const paths = args.map((word) => word.replace(/^--[\w-]+=/, "")).filter((word) => word !== "");
+  const typed = paths.find((word) => `${resolve(path)}/`.startsWith(`${resolve(word)}/`));
+  return typed === undefined
+    ? error
+    : fileError(typed, `${path === typed ? "it" : path} cannot be used: ${reasonOf(error)}`, error);
+}
+
+function fileError(file: string, problem: string, cause?: unknown): MusterError {
+  return new MusterError("MUSTER_INVALID_ARGUMENT", { field: file, problem }, { cause });
+}
+
+/** "permission denied", without the name of the system call. */
+export function reasonOf(error: unknown): string {
+  const { errno = 0, message = String(error) } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
+  return getSystemErrorMap().get(errno)?.[1] ?? message;
+}

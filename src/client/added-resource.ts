@@ -1,0 +1,21 @@
+import type { Command } from "../model/commands/index.ts";
+import type { Asker } from "./queries.ts";
+
+/** From this functional level on, `resource.create` can start its resource. */
+const START_LEVEL = 6;
+
+/**
+ * A person who adds a resource to a running role wants it to run. Scripts get the default of Windows, which is offline.
+ *
+ * @returns the command, with `start` if it creates a resource in such a role and has no `start` yet
+ */
+export async function startingWithRole(asker: Asker, command: Command): Promise<Command> {
+  if (command.verb !== "resource.create" || command.start !== undefined || command.force === true) return command;
+  const [{ properties }, role] = await Promise.all([
+    asker.ask("cluster show"),
+    // The command reports a wrong name.
+    asker.ask("role show", command.group).catch(() => null),
+  ]);
+  const starts = role?.state === "Online" && Number(properties["ClusterFunctionalLevel"]) >= START_LEVEL;
+  return starts ? { ...command, start: true } : command;
+}

@@ -1,0 +1,67 @@
+import { parseCommandLine } from "./command-line.ts";
+import { SERVICE_NAME } from "./properties/generic-service.ts";
+import type { PropertyBag } from "./property-definition.ts";
+import { DATA_DIRECTORY, PORT } from "./references.ts";
+import { serviceTemplateOf } from "./service-templates.ts";
+
+/**
+ * How the configuration of a running program is tested and reloaded. What Muster knows of a server follows from its
+ * resource, so roles of earlier releases have it too.
+ */
+
+export interface ConfigurationTest {
+  readonly command: readonly string[];
+  /** "output" = it fails by printing something. Its exit code then only shows whether the server could be asked. */
+  readonly failsBy: "exit" | "output";
+}
+
+export type Reload = { readonly signal: string } | { readonly unit: string };
+
+/** The request to the owner of a resource. */
+export interface ProgramOrder {
+  readonly resource: string;
+  readonly action: "test" | "reload";
+}
+
+const GENERIC_APPLICATION = "Generic Application";
+const GENERIC_SERVICE = "Generic Service";
+
+const HBA_ERRORS =
+  "select 'pg_hba.conf, line ' || line_number || ': ' || error from pg_hba_file_rules where error is not null";
+
+/** @param values private properties with resolved references @returns none for a resource of another type */
+export function configurationTestsOf(type: string, values: PropertyBag): ConfigurationTest[] {
+  if (type !== GENERIC_APPLICATION && type !== GENERIC_SERVICE) return [];
+  const line = String(values["ConfigTestCommand"] ?? "");
+  if (line !== "") return [{ command: parseCommandLine(line, "ConfigTestCommand"), failsBy: "exit" }];
+  if (type === GENERIC_SERVICE) {
+    const command = serviceTemplateOf(String(values[SERVICE_NAME]))?.configurationTest;
+    return command === undefined ? [] : [{ command, failsBy: "exit" }];
+  }
+  const server = values["DatabaseServer"] ?? "none";
+  if (server === "none") return [];
+  const [program = "", ...args] = parseCommandLine(String(values["CommandLine"]));
+  // Behind a wrapper, the added options could start a second server.
+  if (server === "mariadb" && program.endsWith("mariadbd"))
+    return [{ command: [program, ...args, "--help"], failsBy: "exit" }];
+  if (server !== "postgresql" || !program.endsWith("postgres")) return [];
+  const connection = ["-h", String(values[DATA_DIRECTORY]), "-p", String(values[PORT] ?? 5432)];
+  return [
+    // As the first option, -C prints one setting and exits. That reads postgresql.conf, but not pg_hba.conf.
+    { command: [program, "-C", "data_directory", ...args], failsBy: "exit" },
+    {
+      command: [program.replace(/postgres$/, "psql"), "-XAtw", ...connection, "-c", HBA_ERRORS, "postgres"],
+      failsBy: "output",
+    },
+  ];
+}
+
+/** @returns null if the resource cannot reload */
+export function reloadOf(type: string, values: PropertyBag): Reload | null {
+  if (type === GENERIC_SERVICE) return { unit: String(values[SERVICE_NAME]) };
+  if (type !== GENERIC_APPLICATION) return null;
+  const signal = String(values["ReloadSignal"] ?? "none");
+  if (signal !== "none") return { signal };
+  // MariaDB reads its option files only when it starts.
+  return values["DatabaseServer"] === "postgresql" ? { signal: "SIGHUP" } : null;
+}

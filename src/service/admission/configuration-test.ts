@@ -1,0 +1,50 @@
+import { describeResources } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import type { Command } from "../../model/commands/index.ts";
+import { MusterError } from "../../model/errors.ts";
+import { same } from "../../model/identifiers.ts";
+import { configurationTestsOf } from "../../model/program-control.ts";
+import { quoteWord } from "../../model/quote.ts";
+import type { ResourceView } from "../../model/views.ts";
+import type { Rpc } from "../peers/rpc.ts";
+
+/** A program with a mistake in its configuration files keeps running, but would not start again. */
+
+/** The resources of a role, by its name or id. */
+export function resourcesOfRole(state: ClusterState, role: string): ResourceView[] {
+  const name = state.tables.groups.get(role)?.name ?? role;
+  return describeResources(state).filter(({ group }) => same(group, name));
+}
+
+/**
+ * Has every node that runs one of the resources test its configuration. A node that does not answer, such as one of
+ * release 0.4.0, does not prevent anything.
+ *
+ * @param retry the command to run after the correction
+ * @throws MusterError MUSTER_BAD_CONFIGURATION
+ */
+export async function testConfigurations(rpc: Rpc, resources: readonly ResourceView[], retry: string): Promise<void> {
+  const tested = resources.filter(
+    ({ type, privateProperties }) => configurationTestsOf(type, privateProperties).length > 0,
+  );
+  const test = async ({ id, name }: ResourceView, node: string): Promise<void> => {
+    const { problem = null } = (await rpc.ask(node, "controlProgram", { resource: id, action: "test" })) ?? {};
+    if (problem !== null) throw new MusterError("MUSTER_BAD_CONFIGURATION", { name, node, problem, retry });
+  };
+  await Promise.all(tested.flatMap((one) => one.nodes.map((node) => test(one, node))));
+}
+
+/** @returns null if the command is no restart, or is forced @throws MusterError as {@link testConfigurations} */
+export function testBeforeRestart(state: ClusterState, rpc: Rpc, command: Command): Promise<void> | null {
+  if ((command.verb !== "group.restart" && command.verb !== "resource.restart") || command.force === true) return null;
+  if (command.verb === "group.restart")
+    return testConfigurations(
+      rpc,
+      resourcesOfRole(state, command.group),
+      `muster role restart ${quoteWord(command.group)}`,
+    );
+  const all = describeResources(state);
+  const stopped = new Set(all.filter(({ id, name }) => id === command.resource || same(name, command.resource)));
+  for (const { dependents } of stopped) for (const one of all) if (dependents.includes(one.name)) stopped.add(one);
+  return testConfigurations(rpc, [...stopped], `muster resource restart ${quoteWord(command.resource)}`);
+}

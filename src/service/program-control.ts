@@ -1,0 +1,78 @@
+import { asRunning, runningAddressOf } from "../core/index.ts";
+import type { ClusterState } from "../core/index.ts";
+import { configurationTestsOf, reloadOf } from "../model/program-control.ts";
+import type { ConfigurationTest, ProgramOrder, Reload } from "../model/program-control.ts";
+import type { PropertyBag } from "../model/property-definition.ts";
+import { resolveReferences } from "../model/references.ts";
+import type { MonitorHost } from "../monitor/contract.ts";
+import { failureOf, runProgram, runTool, TOOL_PATH } from "../platform/run.ts";
+import { environmentOf, text, userOf } from "../resources/application-place.ts";
+import type { Secrets } from "../security/secrets.ts";
+import { openResource } from "./admission/secret-values.ts";
+
+/** The owner's part of `role reload`, and of the test before a restart. */
+
+/** Both tests of PostgreSQL must fit into the time that a client waits for a command. */
+const TEST_LIMIT_MS = 5_000;
+const RELOAD_LIMIT_MS = 60_000;
+const PROBLEM_MAX = 600;
+
+/** @returns what went wrong, as a clause; null = nothing */
+export async function controlProgram(
+  state: ClusterState,
+  secrets: Secrets,
+  monitor: Pick<MonitorHost, "inventory">,
+  { resource: id, action }: ProgramOrder,
+): Promise<string | null> {
+  const record = state.tables.resources.get(id);
+  const running = monitor.inventory().find((one) => one.resource === id && one.state === "online");
+  if (record === undefined || running === undefined) return action === "test" ? null : "it is no longer online";
+  try {
+    // A restart uses the newest values, and a reload reaches the program that runs.
+    const { type, privateProperties } = openResource(
+      state,
+      secrets,
+      action === "test" ? record : asRunning(state, record),
+    );
+    const values = resolveReferences(type, privateProperties, runningAddressOf(state, record));
+    if (action === "reload") return await reload(reloadOf(type, values), running.processId);
+    for (const test of configurationTestsOf(type, values)) {
+      const problem = await runTest(test, values);
+      if (problem !== null) return problem.replace(/\s*\n\s*/g, " ").slice(0, PROBLEM_MAX);
+    }
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+async function runTest({ command, failsBy }: ConfigurationTest, values: PropertyBag): Promise<string | null> {
+  const user = await userOf(values);
+  const asUser =
+    user === null ? [] : ["setpriv", `--reuid=${user.userId}`, `--regid=${user.groupId}`, "--init-groups", "--"];
+  const [program = "", ...args] = [...asUser, ...command];
+  const result = await runProgram(program, args, TEST_LIMIT_MS, {
+    directory: text(values, "CurrentDirectory") || undefined,
+    environment: {
+      PATH: `${process.env["PATH"]}:${TOOL_PATH}`,
+      ...(user !== null && { HOME: user.home, USER: user.name, LOGNAME: user.name }),
+      ...environmentOf({ Environment: [], ...values }),
+    },
+    hasOwnGroup: true,
+    excessOutput: "drop",
+  });
+  if (failsBy === "output") return result.code === 0 && result.output.trim() !== "" ? result.output.trim() : null;
+  if (result.code === 0) return null;
+  return result.errors.trim() === "" && result.output.trim() !== "" ? result.output.trim() : failureOf(result);
+}
+
+async function reload(how: Reload | null, processId: number | null): Promise<string | null> {
+  if (how === null) return "it was started without a way to reload";
+  if ("unit" in how) {
+    const { code, errors } = await runTool("systemctl", ["reload", "--", how.unit], RELOAD_LIMIT_MS);
+    return code === 0 ? null : errors;
+  }
+  if (processId === null) return "it has no process";
+  process.kill(processId, how.signal);
+  return null;
+}

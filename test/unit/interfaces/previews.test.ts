@@ -1,0 +1,143 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { describeRoles } from "../../../src/core/index.ts";
+import { parseCommandLine } from "../../../src/model/command-line.ts";
+import { MusterError } from "../../../src/model/errors.ts";
+import type { Plan } from "../../../src/model/explanations.ts";
+import type { ProcedureOutcome } from "../../../src/model/procedures/declaration.ts";
+import { serverRole } from "../api/servers.ts";
+import { directory, file } from "./rows.ts";
+import { openSite } from "./site.ts";
+
+/** For each command of docs/reference/destructive-commands.md, --dry-run foretells what happens. */
+
+const PAGE = readFileSync(new URL("../../../docs/reference/destructive-commands.md", import.meta.url), "utf8");
+const [BACKUP, EXPORT] = [join(directory, "empty.json"), join(directory, "empty.yaml")];
+
+/** The commands that prepare a row. */
+const APP = [
+  "role create app --preferred-owners n1,n3 -- /srv/app",
+  "role create far --preferred-owners n3 -- /srv/far",
+];
+const VM = ["vm create web --rbd pool --size 1G", "vm stop web", "vm snapshot create web first"];
+const RUNNING_VM = [...VM, "vm start web"];
+const DISK = ["disk add data wwn:shared"];
+const VOLUME = [...DISK, "volume add data"];
+const USED_VOLUME = [...VOLUME, "role create app --volume data -- /srv/app"];
+const SHARE = [
+  `share user add alice --password-file ${file("password", "a password")}`,
+  "share add docs --write alice",
+];
+const LUN = ["iscsi target add first", "iscsi disk add lun --target first --size 10M"];
+
+type Case = readonly [before: readonly string[], args: string];
+
+const CASES: Readonly<Record<string, readonly Case[]>> = {
+  "cluster apply": [[["role create old", `cluster export ${EXPORT}`, ...APP], `${EXPORT} --delete`]],
+  "cluster restore": [[[`cluster backup ${BACKUP}`, ...APP], `${BACKUP} --delete`]],
+  "kv delete": [[["kv set a 1"], "a"]],
+  "iscsi disk remove": [[LUN, "lun"]],
+  "share remove": [[SHARE, "docs"]],
+  "share user remove": [
+    [SHARE, "alice"],
+    [[...SHARE, "share remove docs"], "alice"],
+  ],
+  "disk remove": [
+    [DISK, "data"],
+    [[...DISK, "role create app --disk data -- /srv/app"], "data"],
+  ],
+  "volume remove": [
+    [VOLUME, "data"],
+    [USED_VOLUME, "data"],
+  ],
+  "vm delete": [
+    [VM, "web --delete-files"],
+    [RUNNING_VM, "web"],
+  ],
+  "vm snapshot revert": [
+    [VM, "web first"],
+    [RUNNING_VM, "web first"],
+  ],
+  "vm snapshot delete": [[VM, "web first"]],
+  "role stop": [[APP, "app"]],
+  "role restart": [[APP, "app"]],
+  "role move": [
+    [APP, "app --to n3"],
+    [APP, "app"],
+  ],
+  "role delete": [
+    [APP, "app"],
+    [APP, "app --force"],
+  ],
+  "resource stop": [[APP, "'app program'"]],
+  "resource restart": [[APP, "'app program'"]],
+  "resource fail": [[APP, "'app program'"]],
+  "resource delete": [
+    [APP, "'app program'"],
+    [APP, "'app program' --force"],
+  ],
+  "resource set": [[APP, "'app program' --possible-owners n3"]],
+  "node drain": [
+    [APP, "n1"],
+    [[...APP, "resource set 'app program' --possible-owners n1"], "n1"],
+  ],
+  "cluster stop": [[APP, ""]],
+  "vm stop": [[RUNNING_VM, "web"]],
+  "volume move": [[USED_VOLUME, "data --to n3"]],
+  "volume maintenance": [[USED_VOLUME, "data"]],
+};
+
+async function compare(name: string, [before, args]: Case, isDegraded: boolean): Promise<void> {
+  const site = openSite();
+  const muster = (line: string): Promise<string> => site.muster(parseCommandLine(line));
+  const server = name.startsWith("share") ? "file-server" : name.startsWith("iscsi") ? "iscsi-target" : null;
+  if (server !== null) for (const one of serverRole("server", server, "192.0.2.61")) await site.facade.command(one);
+  for (const line of before) await muster(line);
+  if (isDegraded) site.facade.loseLastNode();
+  const roles = (): Record<string, string> =>
+    Object.fromEntries(
+      describeRoles(site.facade.state()).map(({ name: role, state, ownerNode }) => [role, `${state} on ${ownerNode}`]),
+    );
+  const [summary, expected] = [site.summary(), roles()];
+  const refusalOf = (error: unknown): MusterError => MusterError.from(error);
+  const line = `${name} ${args}`;
+  const preview = await muster(`${line} --dry-run --json`).catch(refusalOf);
+  assert.deepEqual([site.summary(), roles()], [summary, expected], `the dry run of ${line} has changed something`);
+  const real = await muster(`${line} --timeout 1s`).catch(refusalOf);
+  if (preview instanceof MusterError) {
+    assert.doesNotMatch(preview.message, /there is no such|Internal error/);
+    assert.equal(real instanceof MusterError ? real.message : "accepted", preview.message, line);
+    return assert.deepEqual(
+      [site.summary(), roles()],
+      [summary, expected],
+      `${line} was refused, and changed something`,
+    );
+  }
+  // A command that only waits in vain has had its effect.
+  if (real instanceof MusterError) assert.match(real.code, /TIMEOUT|NOT_AS_ASKED/, `${line}: ${real.message}`);
+  const answer = JSON.parse(/^[{[][^]*^[}\]]/m.exec(preview)![0]) as Partial<Plan> & Partial<ProcedureOutcome>;
+  for (const step of answer.steps ?? []) {
+    assert.ok(String(real).includes(`Done: ${step}`), `${line} has not done: ${step}`);
+    delete expected[/^Delete the role '([^']+)'/.exec(step)?.[1] ?? ""];
+  }
+  const { groups = [], durationMs = 0 } = answer.plan ?? answer;
+  site.facade.passTime(durationMs);
+  for (const { group, after, ownerNode } of groups) {
+    if (after === null) delete expected[group];
+    else expected[group] = `${after} on ${ownerNode}`;
+  }
+  assert.deepEqual(roles(), expected, line);
+}
+
+test("the page and this test list the same commands", () => {
+  const listed = [...PAGE.matchAll(/^\| `muster ([^`]+)` \|/gm)].map(([, name]) => name!);
+  assert.deepEqual(listed.toSorted(), Object.keys(CASES).toSorted());
+});
+
+for (const [name, cases] of Object.entries(CASES))
+  for (const isDegraded of [false, true])
+    test(`${name}, ${isDegraded ? "with a node down" : "in a healthy cluster"}`, async () => {
+      for (const one of cases) await compare(name, one, isDegraded);
+    });
