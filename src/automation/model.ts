@@ -641,14 +641,14 @@ export interface VirtualMachine {
   Stop(mode?: FieldsOf<"role stop">["mode"], timeout?: number): Promise<boolean>;
   /**
    * Move a role to another node. `node`: the target node; default: the best other node. `migration`: how a virtual
-   * machine moves; without it, live where that is possible. Waits up to `timeout` seconds, and returns true if it is
-   * still pending.
+   * machine moves; without it, live or else quick. Waits up to `timeout` seconds, and returns true if it is still
+   * pending.
    */
   Move(node?: string | Node, migration?: FieldsOf<"role move">["migration"], timeout?: number): Promise<boolean>;
   /**
-   * Change the hardware of a virtual machine, effective at the next start. `memoryMib`: such as 512M or 4G; a new
-   * machine has 1G. `processors`: a new machine has 1. `cpuModel`: a named model of QEMU; a new machine has the best
-   * that all nodes support.
+   * Change the hardware of a virtual machine: a medium at once, all else at the next start. `memoryMib`: such as 512M
+   * or 4G; a new machine has 1G. `processors`: a new machine has 1. `cpuModel`: a named model of QEMU; a new machine
+   * has the best that all nodes support.
    */
   SetHardware(
     memoryMib?: FieldsOf<"vm set">["memoryMib"],

@@ -112,6 +112,8 @@ export function planText(plan: Plan): string {
         plan.moves.map((move) => [move.group, move.from ?? "-", move.to ?? "-", move.reason]),
       ),
     );
+  const methods = new Set(plan.moves.flatMap(({ group, how }) => (how === undefined ? [] : [`${group}: ${how}`])));
+  if (methods.size > 0) parts.push([...methods].join("\n"));
   if (plan.groups.length > 0)
     parts.push(
       table(

@@ -10,6 +10,7 @@ import type { Procedure, ProcedureOutcome } from "../model/procedures/declaratio
 import { optionName, readTexts } from "../model/procedures/field.ts";
 import { PROCEDURE_NAMES, procedures } from "../model/procedures/index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
+import { quoteWord } from "../model/quote.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { changing, planText, timeoutMs, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
@@ -135,6 +136,8 @@ function valueOf(given: unknown, field: Field, option: string): unknown {
   if (given === undefined || typeof given === "boolean") return given;
   const texts = [given as string | string[]].flat().map((text) => {
     if (field.written === "file") return readInput(text, option);
+    if (field.written === "path" && /^(https?|ftp):\/\//i.test(text))
+      throw invalid(option, `a file is required, not a URL. Download it first: curl -fLO ${quoteWord(text)}`);
     return field.written === "path" && !/^($|rbd:|iscsi:)/.test(text) ? resolve(text) : text;
   });
   return readTexts(texts, field, option);

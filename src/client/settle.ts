@@ -43,7 +43,7 @@ export interface EventQuery {
 export interface WaitOptions {
   /** The state is read at least once, also with 0. */
   readonly limitMs: number;
-  /** Receives each failure on the way, and the progress every ten seconds. */
+  /** Receives each failure and warning on the way, and the progress every ten seconds. */
   readonly report?: ((text: string) => void) | undefined;
   /** Acts as the end of the time limit. */
   readonly signal?: AbortSignal;
@@ -128,7 +128,16 @@ async function untilMounted(client: Asker, name: string, untilMs: number, signal
   }
 }
 
-/** Reports each failure since the command, once: the final state alone may hide that the first attempts failed. */
+const { ResourceFailed, ResourceWarning, ResourceKilled, StopFailed, ConditionBegan } = EventCatalogue;
+const { MigrationNotLive, DrainMoveFailed, WorkInterrupted } = EventCatalogue;
+/** What a start, stop or move can cause, and its outcome does not show. */
+const CAUSED: readonly number[] = [ResourceWarning, ResourceKilled, StopFailed, ConditionBegan, WorkInterrupted].map(
+  ({ code }) => code,
+);
+/** A role that does not leave as usual. These are printed with their advice. */
+const OF_MOVES: readonly number[] = [MigrationNotLive.code, DrainMoveFailed.code];
+
+/** Reports each failure and warning since the command, once: the final state alone may hide them. */
 class Failures {
   readonly #client: Reader;
   readonly #sent: Pending;
@@ -148,10 +157,12 @@ class Failures {
     // The outcome of the command must not depend on the event log.
     const events = await eventsSince(this.#client, this.#sent, "warning").catch(() => []);
     this.#askMs = performance.now() + FAILURES_EVERY_MS;
-    for (const { id, code, text } of events) {
-      if (code !== EventCatalogue.ResourceFailed.code || this.#reported.has(id)) continue;
+    const { noun, name } = this.#sent;
+    for (const { id, code, text, node, next } of events) {
+      const isCaused = CAUSED.includes(code) && (noun !== "node" || same(node ?? "", name));
+      if (!(code === ResourceFailed.code || isCaused || OF_MOVES.includes(code)) || this.#reported.has(id)) continue;
       this.#reported.add(id);
-      this.#report(text);
+      this.#report(OF_MOVES.includes(code) && next !== null ? `${text}\nNext: ${next}` : text);
     }
   }
 }
@@ -220,7 +231,7 @@ async function cause(client: Reader, sent: Pending): Promise<string> {
   const { settled, noun, at } = sent;
   if (at === null || (noun !== "role" && noun !== "resource")) return "";
   const events = await eventsSince(client, sent, "warning");
-  const { ResourceFailed, GroupMoveGivenUp, GroupMoving } = EventCatalogue;
+  const { GroupMoveGivenUp, GroupMoving } = EventCatalogue;
   const last =
     events.findLast(({ code }) => code === ResourceFailed.code || code === GroupMoveGivenUp.code) ??
     (settled === "moved"

@@ -110,6 +110,8 @@ export interface PlannedMove {
   readonly from: string | null;
   readonly to: string | null;
   readonly reason: string;
+  /** How a running role moves after a command, and what its clients notice. Whole sentences. */
+  readonly how?: string;
 }
 
 export interface PlannedState {

@@ -222,6 +222,8 @@ export interface ReportInput {
   readonly exceeded?: ExceededLimit;
   /** Why its orderly stop failed, other than by a limit. Its processes were then stopped by signals. */
   readonly stopProblem?: string;
+  /** It is offline, and has saved its state for the next start. */
+  readonly isSaved?: true;
   /** It failed because this copy of its program runs on the node. */
   readonly copy?: ProcessCopy;
 }
@@ -256,6 +258,12 @@ export interface ReportedStatus {
   readonly score?: Score;
   /** It has finished by its own decision, and its role is to be set to offline. */
   readonly wantsOffline?: true;
+  /** With `wantsOffline`: why, as a clause. */
+  readonly offlineReason?: string;
+  /** Why its state could not be saved now, as a clause; "" = nothing is known against it. */
+  readonly saveProblem?: string;
+  /** It keeps running, because this order allowed its stop only if its state was saved. */
+  readonly refusedStop?: { readonly effect: EffectId; readonly reason: string };
   /** "" = its node promises to freeze it when the lease stays away. Otherwise why that is not enough, as a clause. */
   readonly freezeProblem?: string;
   /** For an incoming copy: what the source needs to reach it. */

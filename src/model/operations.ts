@@ -70,6 +70,8 @@ export interface ProcedurePlan {
   readonly creates?: string | undefined;
   /** For a last step that changes that resource instead: a text that one of its private properties contains then. */
   readonly withValue?: string | undefined;
+  /** The id of a role that it has created. While that exists, the recovery also deletes it. */
+  readonly role?: string | undefined;
   /** Its steps can be undone. */
   readonly isCancellable?: boolean | undefined;
 }

@@ -48,3 +48,20 @@ export interface ReadinessView {
     readonly forMs: number;
   }[];
 }
+
+/** Begins the text of a problem that only keeps a running virtual machine from migrating to the node. */
+const RUNNING_HARDWARE = "it still runs with hardware that was removed. ";
+
+/** The text of a readiness problem that a start, which takes the configured hardware, would not have. */
+export function migrationProblem(text: string): string {
+  return `${RUNNING_HARDWARE}${text}`;
+}
+
+export function isMigrationProblem(text: string): boolean {
+  return text.startsWith(RUNNING_HARDWARE);
+}
+
+/** "could not start", for a sentence about a node with this problem. */
+export function couldNot({ text, isUnknown }: Pick<ReadinessProblem, "text" | "isUnknown">): string {
+  return `could not ${isUnknown === true ? "check" : isMigrationProblem(text) ? "receive" : "start"}`;
+}

@@ -4,7 +4,7 @@ import type { InputOf } from "./procedures/index.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { RBD_PREFIX } from "./rbd.ts";
 import type { VmSupport, NewImage } from "./vm-requests.ts";
-import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX, vmSpecOf, vmValue, rbdDiskOf } from "./vms.ts";
+import { DEVICE_SLOTS, DISK_FORMATS, kindOfSource, vmSpecOf, vmValue, rbdDiskOf } from "./vms.ts";
 import type { VmDisk, VmSpec } from "./vms.ts";
 
 /** Turns requests into the hardware of a VM and the images to create for it. */
@@ -15,7 +15,7 @@ export interface VmPlan {
 }
 
 /** Values that the caller has chosen, from the nodes' reports or at random. */
-export interface Choices extends Pick<VmSpec, "uuid" | "machineType" | "cpuModel" | "stateDirectory"> {
+export interface Choices extends Pick<VmSpec, "uuid" | "machineType" | "cpuModel" | "stateDirectory" | "isSleepless"> {
   /** Returns an address that no VM has. */
   readonly newMac: () => string;
 }
@@ -84,6 +84,7 @@ export function hardwareValues(spec: VmSpec): PropertyBag {
       writeEntry(name, { source, format, media: media === "disk" ? "" : media, slot, ...settings }),
     ),
     Networks: spec.networks.map(({ name, ...network }) => writeEntry(name, network)),
+    ...(spec.isSleepless === true && { SleepStates: 0 }),
   };
   vmSpecOf(values);
   return values;
@@ -106,7 +107,7 @@ type DiskRequest = Pick<VmDisk, "source"> & Partial<Pick<VmDisk, "name" | "forma
 /** The same hardware with one more disk, last in the boot order and in the lowest free slot. */
 export function withDisk(spec: VmSpec, input: DiskRequest): VmSpec {
   const { source, format = "raw", media = "disk", settings = {} } = input;
-  const kind = source.startsWith(RBD_PREFIX) ? "rbd" : source.startsWith(ISCSI_PREFIX) ? "iscsi" : "file";
+  const kind = kindOfSource(source);
   const prefix = kind === "iscsi" ? "shared" : media;
   const name = input.name ?? freeName(prefix, spec.disks);
   if (spec.disks.some((one) => one.source === source)) throw invalid("disk", `the machine has ${source} already`);
@@ -154,14 +155,6 @@ function withImage(plan: VmPlan, { vm, pool, settings }: Home, content: NewImage
       : { source: `${RBD_PREFIX}${pool}/${vm}-${name}`, settings }),
   });
   return { spec, images: [...plan.images, { disk: spec.disks.at(-1)!, content }] };
-}
-
-/** Whether the disk has the name that Muster gives to those it creates for this machine. */
-export function isOwnDisk(vm: string, { stateDirectory }: VmSpec, { kind, name, source }: VmDisk) {
-  if (kind === "rbd") return source.endsWith(`/${vm}-${name}`);
-  return (
-    stateDirectory !== null && [`${name}.qcow2`, "seed.iso"].some((file) => source === `${stateDirectory}/${file}`)
-  );
 }
 
 /** The files of cloud-init's NoCloud source. JSON is valid YAML, and needs no rules for quoting. */
@@ -220,7 +213,7 @@ function without<Device extends { readonly name: string }>(all: readonly Device[
 /**
  * Devices that stay keep their names and slots.
  *
- * @param change its `addSharedDisk` is an iscsi:// URL
+ * @param change its `addSharedDisk` is an iscsi:// URL. An `iso` of "" empties the drive
  * @throws MusterError MUSTER_INVALID_ARGUMENT
  */
 export function planChange(
@@ -241,8 +234,11 @@ export function planChange(
     networks: without(now.networks, "removeNetwork", change.removeNetwork),
   };
   const drive = spec.disks.find(({ name }) => name === ISO);
-  if (iso === "") spec = { ...spec, disks: without(spec.disks, "iso", ISO) };
-  else if (iso !== undefined) {
+  if (iso === "") {
+    if (drive === undefined) throw invalid("iso", "the machine has no drive for an installation medium");
+    const empty: VmDisk = { ...drive, source: "", kind: "empty", format: "raw", settings: {} };
+    spec = { ...spec, disks: spec.disks.map((one) => (one === drive ? empty : one)) };
+  } else if (iso !== undefined) {
     const others = spec.disks.filter((one) => one !== drive);
     const added = withDisk({ ...spec, disks: others }, { name: ISO, source: iso, media: "cdrom", settings }).disks.at(
       -1,

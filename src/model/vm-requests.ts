@@ -74,6 +74,14 @@ export interface VmFiles {
   readonly directory: string | null;
 }
 
+export interface DiskContents {
+  /** The machine's memory is saved in its directory. */
+  readonly isSaved: boolean;
+  /** The names of the disks that do not exist. */
+  readonly missing: readonly string[];
+  readonly snapshots: readonly VmSnapshot[];
+}
+
 /** The RPCs about machines, and their results. Each fails with a clause that explains why. */
 export interface VmOrders {
   support(order: object): VmSupport;
@@ -85,6 +93,22 @@ export interface VmOrders {
   create(order: VmFiles & { readonly images: readonly NewImage[]; readonly dryRun: boolean }): null;
   /** The directory is removed with the machine's state, unless it holds other files. */
   remove(order: VmFiles & { readonly disks: readonly VmDisk[] }): null;
+  /**
+   * Fails if another program uses a disk, or if a snapshot that is to be deleted is protected. Changes nothing.
+   *
+   * @param order its `snapshot` is the one to be deleted; absent = all, "" = none
+   * @returns what they hold
+   */
+  examineDisks(order: VmDisks & VmFiles & { readonly snapshot?: string }): DiskContents;
+  /** The size in bytes up to which the disk could be filled, whether it exists or not; null = it is not known. */
+  capacity(order: { readonly disk: VmDisk }): number | null;
+  /** Creates or removes an empty file with this name in each directory. @returns the directories that have it then */
+  token(order: {
+    readonly action: "write" | "read" | "remove";
+    readonly name: string;
+    readonly directories: readonly string[];
+  }): readonly string[];
+  wake(order: { readonly uuid: string }): null;
   snapshots(order: VmDisks): readonly VmSnapshot[];
   snapshot(order: VmDisks & VmFiles & { readonly action: SnapshotAction; readonly name: string }): null;
   resize(order: VmDisks & VmFiles & { readonly sizeBytes: number; readonly dryRun: boolean }): null;

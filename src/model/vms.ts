@@ -19,6 +19,8 @@ export const VM_USER_IDS = { first: 2_100_000_000, count: 1_000_000 } as const;
 export const VMS_DIRECTORY = "/run/muster-machines";
 /** Below this functional level, no adapter is filtered. */
 export const FILTER_LEVEL = 6;
+/** Below this functional level, there are no empty drives, no SleepStates and no CreatedFiles. */
+export const VM_RECORDS_LEVEL = 6;
 export const ISCSI_PREFIX = "iscsi://";
 
 /** Slots on the guest's PCI bus that disks and network adapters may take. The others hold the fixed devices. */
@@ -30,10 +32,10 @@ export const DISK_MEDIA = ["disk", "cdrom"] as const;
 /** One entry of the property Disks: `disk0 source=/ClusterStorage/vms/web/disk0.qcow2 format=qcow2 slot=8`. */
 export interface VmDisk {
   readonly name: string;
-  /** An absolute path, `rbd:POOL/IMAGE`, or `iscsi://ADDRESS/TARGET/LUN`. */
+  /** An absolute path, `rbd:POOL/IMAGE`, or `iscsi://ADDRESS/TARGET/LUN`; "" = an empty CD drive. */
   readonly source: string;
   /** Follows from the source. An iSCSI disk is passed through to the guest, with persistent reservations. */
-  readonly kind: "file" | "rbd" | "iscsi";
+  readonly kind: "file" | "rbd" | "iscsi" | "empty";
   readonly format: (typeof DISK_FORMATS)[number];
   /** A cdrom is read-only, and the guest boots from it if it cannot boot from a disk. */
   readonly media: (typeof DISK_MEDIA)[number];
@@ -62,6 +64,8 @@ export interface VmSpec {
   readonly kernel: { readonly path: string; readonly initrd: string; readonly arguments: string } | null;
   /** Holds the saved memory and the UEFI variables; null = the machine has neither. */
   readonly stateDirectory: string | null;
+  /** The guest cannot suspend or hibernate. Absent otherwise, so that the digests of older machines stay valid. */
+  readonly isSleepless?: true;
   /** In boot order. */
   readonly disks: readonly VmDisk[];
   readonly networks: readonly VmNetwork[];
@@ -95,6 +99,7 @@ export function vmSpecOf(values: PropertyBag): VmSpec {
     stateDirectory: path("StateDirectory") || null,
     disks: readDisks(values),
     networks: readNetworks(values),
+    ...(vmValue(values, "SleepStates") === 0 && { isSleepless: true }),
   };
   if (spec.firmware === "uefi" && spec.stateDirectory === null)
     throw invalid("StateDirectory", "UEFI needs one for its variables");
@@ -145,11 +150,43 @@ export function isVm({ type }: Pick<ResourceRecord, "type">): boolean {
   return type === VIRTUAL_MACHINE;
 }
 
+export function kindOfSource(source: string): VmDisk["kind"] {
+  return source.startsWith(RBD_PREFIX) ? "rbd" : source.startsWith(ISCSI_PREFIX) ? "iscsi" : "file";
+}
+
+/**
+ * The disks of a running machine, with the configured media in its CD drives. Only a raw file can be inserted while it
+ * runs, because QEMU can then no longer read the keys of Ceph.
+ */
+export function withMedia(running: readonly VmDisk[], configured: readonly VmDisk[]): VmDisk[] {
+  const isDrive = ({ media, kind }: VmDisk): boolean => media === "cdrom" && kind !== "iscsi";
+  return running.map((disk) => {
+    const now = configured.find(({ name, slot }) => name === disk.name && slot === disk.slot);
+    return now !== undefined && isDrive(disk) && isDrive(now) && now.kind !== "rbd" && now.format === "raw"
+      ? now
+      : disk;
+  });
+}
+
+/** {@link withMedia} for the properties of a machine. Invalid ones are returned as they are. */
+export function withMediaValues(running: PropertyBag, configured: PropertyBag): PropertyBag {
+  try {
+    const now = readDisks(configured);
+    const lines = (values: PropertyBag) => vmValue(values, "Disks") as readonly string[];
+    const Disks = withMedia(readDisks(running), now).map(
+      (disk, at) => lines(configured)[now.indexOf(disk)] ?? lines(running)[at]!,
+    );
+    return { ...running, Disks };
+  } catch {
+    return running;
+  }
+}
+
 function readDisks(values: PropertyBag): VmDisk[] {
   const keys = ["source", "format", "media", "slot", ...DISK_SETTINGS];
   return readEntries(values, "Disks", keys).map(({ name, values: entry }) => {
     const source = entry["source"]!;
-    const kind = source.startsWith(RBD_PREFIX) ? "rbd" : source.startsWith(ISCSI_PREFIX) ? "iscsi" : "file";
+    const kind = source === "" && entry["media"] === "cdrom" ? "empty" : kindOfSource(source);
     if (kind === "file" && !source.startsWith("/"))
       throw invalid("Disks", `the source of '${name}' must be an absolute path, rbd:POOL/IMAGE or an iscsi:// URL`);
     // The format is never guessed: a guest could write a qcow2 header that names a file of the host.

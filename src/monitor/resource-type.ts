@@ -117,6 +117,8 @@ export interface ResourceContext {
   readonly isRestart: boolean;
   /** The last value that an earlier start, on any node, passed to {@link ResourceContext.setMemo}; null = nothing. */
   readonly memo: string | null;
+  /** Another node has just saved its state: a start that does not find that must fail. null = none has. */
+  readonly savedOn: string | null;
   /** The generation of the order for this start: a later start has a higher one, on any node and in any role. */
   readonly startGeneration: number;
   /** For cluster disks: what an administrator has allowed for this start. */
@@ -231,7 +233,9 @@ export interface ResourceContext {
    */
   signalEmbeddedFailure(reason: string | null): void;
   /** It has finished by its own decision, as a guest that powers off: the cluster sets its role to offline. */
-  requestOffline(): void;
+  requestOffline(reason?: string): void;
+  /** For a type that can be saved: why that would fail now, as a clause; null = nothing is known against it. */
+  setSaveProblem(problem: string | null): void;
 }
 
 /** The parameters for the target of a migration. */
@@ -276,6 +280,15 @@ export interface Migration<State> {
   send(context: ResourceContext, state: State, sending: Sending): Promise<string>;
   /** Lets a paused copy run: the target's after the change of owner, or the source's if there is none. */
   resume(context: ResourceContext, state: State): Promise<void>;
+  /**
+   * Pauses it and writes its state, so that the `offline` that follows loses nothing. It must give up by itself when it
+   * makes no progress. `offline` may come meanwhile.
+   *
+   * @returns why it is not saved and runs as before, as a clause; null = it may be stopped
+   */
+  save(context: ResourceContext, state: State): Promise<string | null>;
+  /** Whether `offline` has left a saved state for the next start. */
+  isSaved(context: ResourceContext, state: State): boolean;
 }
 
 /** For a type whose work stops when its processes are frozen (docs/safety.md, "Frozen programs"). */
@@ -361,6 +374,8 @@ export interface ResourceTypeDefinition<State = unknown> {
   online(context: ResourceContext, state: State): MaybePromise<void>;
   /** Only the built-in Virtual Machine is migrated by the core. */
   readonly migration?: Migration<State>;
+  /** Its values have changed while it is online. Must return at once. */
+  changed?(context: ResourceContext, state: State): void;
   /** Stops it in order, also after a failure that is not final. What is left is killed when it returns. */
   offline?(context: ResourceContext, state: State): MaybePromise<void>;
   /** Stops it at once; also after a final failure or a failed `offline`. Its processes are killed anyway. */
@@ -394,6 +409,7 @@ const entryPoints = [
   "placeOfPrograms",
   "open",
   "online",
+  "changed",
   "offline",
   "terminate",
   "looksAlive",

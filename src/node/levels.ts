@@ -57,6 +57,7 @@ export class Levels {
       ...(permitEnded === undefined ? {} : { permitEnded }),
       ...(waits === undefined ? {} : { waits }),
       ...(exceeded === undefined ? {} : { exceeded }),
+      ...(report.isSaved === undefined ? {} : { isSaved: report.isSaved }),
       ...(report.copy === undefined ? {} : { copy: report.copy }),
       ...(report.stopProblem === undefined ? {} : { stopProblem: report.stopProblem }),
     };

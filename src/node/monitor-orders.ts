@@ -3,7 +3,9 @@ import {
   diskConsentOf,
   heldResourcesOn,
   instanceInfo,
+  isSaveRequired,
   runningAddressOf,
+  savedElsewhere,
   stopModeOf,
 } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
@@ -87,6 +89,7 @@ export class MonitorOrders {
       resource: resource.id,
       reason,
       ...(stopMode && { stopMode }),
+      ...(stopMode && isSaveRequired(this.#options.state(), resource) && { isSaveRequired: true }),
     });
   }
 
@@ -99,7 +102,9 @@ export class MonitorOrders {
     const address = runningAddressOf(this.#options.state(), resource);
     const diskConsent = diskConsentOf(this.#options.state(), resource);
     const memo = this.#options.state().tables.memos.get(resource.id)?.text;
+    const savedOn = savedElsewhere(this.#options.state(), effect);
     const optional = {
+      ...(savedOn === null ? {} : { savedOn }),
       ...(migration === undefined ? {} : { incoming: { address: migration.address! } }),
       ...(memo === undefined ? {} : { memo }),
       ...(diskConsent === undefined ? {} : { diskConsent }),

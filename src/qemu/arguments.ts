@@ -55,6 +55,7 @@ export function qemuArguments(spec: VmSpec, launch: Launch): string[] {
     ["-S"],
     // The reason for a stop then stays readable as a state.
     ["-action", "shutdown=pause,panic=pause,watchdog=pause"],
+    ...(spec.isSleepless === true ? withoutSleep(spec) : []),
     ...confinement(launch),
     ...fixedDevices(spec),
     ...boot(spec, launch),
@@ -98,6 +99,11 @@ function confinement({ version, user }: Pick<Launch, "version" | "user">): Optio
     ["-sandbox", "on,obsolete=deny,spawn=deny,resourcecontrol=deny"],
     hasRunWith ? ["-run-with", `user=${ids}`] : ["-runas", ids],
   ];
+}
+
+function withoutSleep({ machineType }: VmSpec): Option[] {
+  const chipset = machineType.startsWith("pc-q35") ? "ICH9-LPC" : "PIIX4_PM";
+  return ["s3", "s4"].map((state) => ["-global", `${chipset}.disable_${state}=1`]);
 }
 
 function fixedDevices({ uuid }: VmSpec): Option[] {
@@ -152,6 +158,7 @@ function diskOptions(spec: VmSpec, disk: VmDisk, bootindex: number, launch: Laun
     const passed = { driver: "scsi-block", ...device, bus, werror: "report", rerror: "report" };
     return [["-blockdev", { "node-name": name, ...node, cache: { direct: true } }], controller, ["-device", passed]];
   }
+  if (kind === "empty") return [controller, ["-device", { driver: "scsi-cd", id: device.id, bootindex, bus }]];
   const node = formatNode(disk, kind === "rbd" ? rbdNode(disk) : fileNode(launch.fileOf(disk.source)));
   if (media === "cdrom")
     return [

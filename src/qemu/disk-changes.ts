@@ -4,13 +4,24 @@ import { Duplex } from "node:stream";
 import type { JobControl } from "../model/operations.ts";
 import { writeSize } from "../model/sizes.ts";
 import { CANCELLED } from "../model/vm-requests.ts";
-import type { VmDisks, VmOrder, VmSnapshot } from "../model/vm-requests.ts";
+import type { DiskContents, VmDisks, VmOrder, VmSnapshot } from "../model/vm-requests.ts";
 import { vmSockets, rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { withinMs } from "../platform/clock.ts";
 import { diskToolArguments } from "./arguments.ts";
 import { qemuCapabilities, qemuPath } from "./capabilities.ts";
-import { discardSavedMemory, hasSavedMemory, LONG_MS, NOBODY, run, runRbd, sizeOfDisk, withPins } from "./images.ts";
+import {
+  discardSavedMemory,
+  diskExists,
+  hasSavedMemory,
+  LONG_MS,
+  NOBODY,
+  run,
+  runRbd,
+  sizeOfDisk,
+  withPins,
+} from "./images.ts";
+import { wake } from "./migration.ts";
 import { Qmp } from "./qmp.ts";
 import { pinDisk, requireSingleFiles } from "./vm-files.ts";
 
@@ -76,6 +87,49 @@ export async function listSnapshots(vm: VmDisks): Promise<VmSnapshot[]> {
     for (const one of await snapshotsOf(vm, disk))
       found.set(one.name, { ...one, disks: [...(found.get(one.name)?.disks ?? []), disk.name] });
   return [...found.values()].sort((one, other) => one.atMs - other.atMs);
+}
+
+/** As the order "examineDisks". */
+export async function examineDisks(order: VmOrder<"examineDisks">): Promise<DiskContents> {
+  const present: VmDisk[] = [];
+  for (const disk of order.disks) if (await diskExists(disk)) present.push(disk);
+  for (const disk of present) await (disk.kind === "rbd" ? checkImage(order, disk) : checkFile(order, disk));
+  const disks = present.filter(({ kind, format }) => kind === "rbd" || format === "qcow2");
+  return {
+    isSaved: await hasSavedMemory(order),
+    missing: order.disks.filter((disk) => !present.includes(disk)).map(({ name }) => name),
+    // An image that is damaged, or was never completed, can still be deleted.
+    snapshots: await listSnapshots({ ...order, disks }).catch(() => []),
+  };
+}
+
+/** Without -U, qemu-img is refused the lock of an image to which another program writes. */
+async function checkFile({ isRunning }: VmDisks, disk: VmDisk): Promise<void> {
+  if (isRunning || disk.format !== "qcow2") return;
+  await runOnImage(disk, ["info"]).catch(({ message }: Error) => {
+    if (/Failed to get .* lock/.test(message))
+      throw new Error(`another program has ${disk.source} open. Stop it first`);
+  });
+}
+
+async function checkImage({ isRunning, snapshot }: VmOrder<"examineDisks">, disk: VmDisk): Promise<void> {
+  const { path } = rbdDiskOf(disk);
+  const ask = async <Answer>(...args: string[]): Promise<Answer> =>
+    JSON.parse(await runRbd(disk, [...args, "--format=json", path]));
+  const { watchers } = await ask<{ watchers: { address: string }[] }>("status");
+  if (!isRunning && watchers.length > 0)
+    throw new Error(`${watchers[0]!.address} has the image ${path} open. A QEMU that was killed counts for 30 s`);
+  const kept = (await ask<{ name: string; protected: string }[]>("snap", "list")).find(
+    (one) => one.protected === "true" && one.name === (snapshot ?? one.name),
+  );
+  if (kept !== undefined) throw new Error(`the snapshot ${path}@${kept.name} is protected, and may have clones`);
+}
+
+/** As the order "wake". */
+export function wakeGuest(uuid: string): Promise<void> {
+  return withQemu(uuid, async (qmp) => {
+    if ((await wake(qmp)) === "suspended") throw new Error("the guest does not wake up");
+  });
 }
 
 /** QEMU must not be interrupted while it changes an image, so a cancelled snapshot is finished and then deleted. */

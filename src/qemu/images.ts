@@ -62,10 +62,17 @@ export function runRbd(
   return runCeph(rbdDiskOf(disk), "rbd", args, limitMs, options);
 }
 
-async function exists(path: string): Promise<boolean> {
+export async function exists(path: string): Promise<boolean> {
   const { code, errors } = await runTool("test", ["-e", path, "-o", "-L", path], SHORT_MS);
   if (code === null) throw new Error(`${path} cannot be read: ${errors}`);
   return code === 0;
+}
+
+/** For a file or an RBD image. */
+export async function diskExists(disk: VmDisk): Promise<boolean> {
+  if (disk.kind !== "rbd") return exists(disk.source);
+  const { pool, name } = rbdDiskOf(disk);
+  return (JSON.parse(await runRbd(disk, ["list", "--format=json", pool])) as string[]).includes(name);
 }
 
 /** Runs `work` with pinned files, which stay pinned for `limitMs`. */
@@ -80,7 +87,7 @@ async function headerOf(path: string, mayBeLink = false): Promise<ImageHeader & 
 }
 
 /** Runs `work` with the pinned directory, unless that does not exist. `work` must follow no link inside it. */
-function inDirectory(path: string, work: (pinned: string) => Promise<unknown>): Promise<void> {
+export function inDirectory(path: string, work: (pinned: string) => Promise<unknown>): Promise<void> {
   return withPins(async (pins) => {
     const found = await pins.find({ path, isDirectory: true });
     if (found !== null) await work(found.path);
@@ -108,9 +115,8 @@ export async function sizeOfDisk(disk: VmDisk): Promise<number> {
 
 async function checkNew({ disk, content }: NewImage): Promise<void> {
   if (disk.kind === "rbd") {
-    const { pool, name, path } = rbdDiskOf(disk);
-    const names = JSON.parse(await runRbd(disk, ["list", "--format=json", pool])) as string[];
-    if (names.includes(name)) throw new Error(`the image ${path} already exists. Rename it, or attach it as it is`);
+    if (await diskExists(disk))
+      throw new Error(`the image ${rbdDiskOf(disk).path} already exists. Rename it, or attach it as it is`);
   } else if (await exists(disk.source))
     throw new Error(`${disk.source} already exists. Rename it, or attach it as it is`);
   requireProgram(content.kind === "seed" ? "genisoimage" : "qemu-img");
@@ -242,14 +248,15 @@ export async function removeFiles({ directory, disks }: VmOrder<"remove">): Prom
   for (const disk of disks)
     if (disk.kind === "file")
       await inDirectory(dirname(disk.source), (at) => run(["rm", "-f", `${at}/${basename(disk.source)}`], LONG_MS));
-    else {
-      const { pool, name, path } = rbdDiskOf(disk);
-      if (!(JSON.parse(await runRbd(disk, ["list", "--format=json", pool])) as string[]).includes(name)) continue;
+    else if (await diskExists(disk)) {
+      const { path } = rbdDiskOf(disk);
       await runRbd(disk, ["snap", "purge", "--no-progress", path], LONG_MS);
       await runRbd(disk, ["remove", "--no-progress", path], LONG_MS);
     }
   if (directory === null || !(await exists(directory))) return;
-  await inDirectory(directory, (at) => run(["rm", "-rf", savedStatePath(at), uefiVariablesPath(at)], LONG_MS));
+  await inDirectory(directory, (at) =>
+    run(["rm", "-rf", savedStatePath(at), `${savedStatePath(at)}.next`, uefiVariablesPath(at)], LONG_MS),
+  );
   await run(["rmdir", "--ignore-fail-on-non-empty", directory]);
 }
 

@@ -90,7 +90,7 @@ function diskOf(spec: VmSpec, disk: VmDisk): Lines {
   const letter = String.fromCodePoint("a".codePointAt(0)! + index);
   const own = element(
     "disk",
-    { type: kind === "file" ? "file" : "network", device: kind === "iscsi" ? "lun" : media },
+    { type: kind === "file" || kind === "empty" ? "file" : "network", device: kind === "iscsi" ? "lun" : media },
     [
       ...element("driver", { name: "qemu", type: format }),
       ...sourceOf(spec, disk),
@@ -107,6 +107,7 @@ function diskOf(spec: VmSpec, disk: VmDisk): Lines {
 }
 
 function sourceOf(spec: VmSpec, disk: VmDisk): Lines {
+  if (disk.kind === "empty") return [];
   if (disk.kind === "file") return element("source", { file: disk.source });
   if (disk.kind === "rbd") {
     const { path, user, configuration } = rbdDiskOf(disk);

@@ -214,3 +214,14 @@ export async function takeBack(qmp: Qmp): Promise<boolean> {
 export function describeTransfer({ ram, "total-time": totalMs = 0 }: MigrationInfo): string {
   return `${Math.round((ram?.transferred ?? 0) / MIB)} MiB in ${(totalMs / 1_000).toFixed(1)} s`;
 }
+
+/** Wakes a guest that has suspended itself. @returns QEMU's state afterwards */
+export async function wake(qmp: Qmp, limitMs?: number): Promise<string> {
+  let state = await runState(qmp, limitMs);
+  if (state !== "suspended") return state;
+  // QEMU refuses it if the guest has just woken by itself.
+  await qmp.execute("system_wakeup").catch(() => undefined);
+  const isAwake = async (): Promise<boolean> => (state = await runState(qmp, limitMs)) !== "suspended";
+  await pollUntil(isAwake, { everyMs: 10, limitMs: STALL_MS });
+  return state;
+}

@@ -8,10 +8,13 @@ const COMMAND_LIMIT_MS = 10_000;
 
 /** A client of the QEMU VM Protocol. */
 export class Qmp {
+  /** Only for passing files. */
+  readonly stream: Duplex;
   readonly #lines: JsonLines;
   readonly #listeners = new Set<QmpListener>();
 
   private constructor(stream: Duplex) {
+    this.stream = stream;
     this.#lines = new JsonLines(stream, "QEMU", ({ event, data }) => {
       if (typeof event !== "string") return;
       for (const listener of this.#listeners) listener(event, fieldsOf(data));

@@ -3,10 +3,11 @@ import type { VmAnswer, VmOrder, VmOrderName, VmResult } from "../model/vm-reque
 import { VIRTUAL_MACHINE } from "../model/vms.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { qemuCapabilities } from "../qemu/capabilities.ts";
-import { changeSnapshot, listSnapshots, resizeDisk } from "../qemu/disk-changes.ts";
+import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../qemu/disk-changes.ts";
 import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
 import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
+import { capacityOf, handleToken } from "../qemu/storage-checks.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
 type Monitor = Pick<MonitorHost, "examine">;
@@ -29,6 +30,10 @@ const handlers: Handlers = {
   checkDisks: ({ disks }) => checkDisks(disks),
   create: (order, _monitor, control) => createFiles(order, control),
   remove: removeFiles,
+  examineDisks,
+  capacity: ({ disk }) => capacityOf(disk),
+  token: handleToken,
+  wake: ({ uuid }) => wakeGuest(uuid),
   snapshots: listSnapshots,
   snapshot: (order, _monitor, control) => changeSnapshot(order, control),
   resize: resizeDisk,

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { CutSelection } from "../../src/lab/lab.ts";
 import { expectExit, SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { sh } from "../storage/rounds/commands.ts";
+import { GuestClient } from "../vms/support/guest-client.ts";
 import type { Hosts, Site } from "./site.ts";
 import type { Parts } from "./victims.ts";
 
@@ -100,6 +101,8 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   { name: "full", words: "is full", on: { fileSystem: fill, pools: fillCeph } },
+  { name: "sleep", words: "suspends itself", lastsMs: 30_000, on: { guest: sleepGuest } },
+  { name: "no-space", words: "writes to storage that is full", lastsMs: 30_000, on: { guest: pauseGuest } },
   {
     name: "read-only",
     words: "becomes read-only after an error",
@@ -137,6 +140,42 @@ export const FAULTS: readonly Fault[] = [
     },
   },
 ];
+
+function inGuest({ site }: Target, { address }: Parts["guest"], command: string): Promise<string> {
+  return new GuestClient(site.lab.client, address).run(`(sleep 1; ${command}) < /dev/null > /dev/null 2>&1 &`);
+}
+
+async function sleepGuest(target: Target, part: Parts["guest"]): Promise<Repair> {
+  await inGuest(target, part, "echo mem > /sys/power/state");
+  // The checker occupies the socket that `muster vm wake` would use. After a second fault this QEMU may be gone.
+  return () => part.execute(target.site.lab, target.host, "system_wakeup", {}).catch(() => undefined);
+}
+
+/** A full Ceph makes writes wait. So the guest gets a further disk for this, on a small file system. */
+async function pauseGuest(target: Target, part: Parts["guest"]): Promise<Repair> {
+  const { site, host } = target;
+  const execute = (command: string, args: object) => part.execute(site.lab, host, command, args);
+  const [directory, id] = ["/run/small", "small"];
+  const enlarge = await script(
+    target,
+    `mkdir -p ${directory}; mount -t tmpfs -o size=1M small ${directory}
+    truncate --size 8M ${directory}/disk; chmod 666 ${directory}/disk`,
+    `mount -o remount,size=16M ${directory} || :`,
+  );
+  await execute("blockdev-add", { "node-name": id, driver: "file", filename: `${directory}/disk` });
+  await execute("device_add", { driver: "scsi-hd", id, drive: id, bus: "scsi.seed.0", werror: "stop" });
+  await inGuest(target, part, "until [ -b /dev/sda ]; do sleep 1; done; yes | dd of=/dev/sda conv=fsync");
+  return async () => {
+    await enlarge();
+    await new GuestClient(site.lab.client, part.address).untilReady();
+    // After a second fault this QEMU may be gone. The disk is removed in the background.
+    await execute("device_del", { id })
+      .then(() => sleep(2_000))
+      .then(() => execute("blockdev-del", { "node-name": id }))
+      .catch(() => undefined);
+    await script(target, `umount --lazy ${directory} || :`);
+  };
+}
 
 async function powerOff({ site, host }: Target): Promise<Repair> {
   await site.lab.powerOff(host);

@@ -147,7 +147,7 @@ export class Trial {
       // A restart without a wait is an outage too.
       const waitMs = outage === undefined ? 0 : outage.waitMs === 0 ? 1 : outage.waitMs;
       expected.statedMs = waitMs === null || expected.statedMs === null ? null : expected.statedMs + waitMs;
-      expected.isExcused ||= named.includes(role) || (mayWait && waitMs === null);
+      expected.isExcused ||= [...named, ...(victim.waiting ?? [])].includes(role) || (mayWait && waitMs === null);
       expected.mayRestart ||= isSecond || (touched.includes(role) && !(victim.isSingle && fault.isPause));
     }
   }

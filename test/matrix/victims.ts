@@ -1,3 +1,4 @@
+import type { Lab } from "../../src/lab/lab.ts";
 import type { Hypothesis } from "../../src/model/explanations.ts";
 import { SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { MONITOR } from "../lab/support/faults.ts";
@@ -34,6 +35,11 @@ export interface Parts {
   /** The space of Ceph. */
   readonly pools: object;
   readonly directory: { readonly path: string };
+  /** The test guest. `execute` sends a QMP command to its QEMU. */
+  readonly guest: {
+    readonly address: string;
+    readonly execute: (lab: Lab, host: string, command: string, args: object) => Promise<unknown>;
+  };
 }
 
 export type Part = { [Kind in keyof Parts]: { readonly kind: Kind } & Parts[Kind] }[keyof Parts];
@@ -51,6 +57,8 @@ export interface Victim {
   readonly touches: "local" | readonly string[];
   /** It is the storage of all nodes, which the deployment has once. */
   readonly isSingle?: true;
+  /** The roles that wait for the repair by design, and keep their process. */
+  readonly waiting?: readonly string[];
   /** What `status` must mention; default: the host. */
   readonly cause?: RegExp;
   /** How long Muster may take to notice, if that is not a matter of heartbeats. */

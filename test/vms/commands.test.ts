@@ -290,9 +290,10 @@ test("muster vm on a cluster disk", { timeout: 900_000 }, () =>
       await vm("start", "web");
       await vm("snapshot", "create", "web", "first");
       await vm("stop", "web", "--turn-off");
-      assert.match(await refusal("snapshot", "revert", "web", "first"), /'store', which is not online/);
-      await site.muster("resource", "start", "store");
+      assert.match(await vm("snapshot", "list", "web"), /first/);
       await vm("snapshot", "revert", "web", "first");
+      assert.match((await site.cluster.try(FIRST, "vm", "set", "web", "--add-disk", "1T")).stderr, /space for only/);
+      assert.equal((await site.cluster.group(FIRST, "web")).state, "Offline");
       await vm("delete", "web", "--delete-files");
       assert.match(await site.muster("disk", "list"), /Available Storage/);
     } finally {

@@ -129,7 +129,8 @@ async function guestFailures(trial: Trial): Promise<void> {
 
 async function cannotBeSaved(trial: Trial): Promise<void> {
   const { site, vm } = trial;
-  await trial.stop("save");
+  await trial.set({ OfflineAction: 1 });
+  await site.muster("vm", "stop", vm.name);
   await trial.untilEvent("ResourceWarning", /cannot be saved, and is shut down instead: .*No space/);
   await site.start(vm);
   assert.equal(await vm.guest.run("cat /data/ends"), "shut-down");
@@ -149,14 +150,14 @@ async function fullDisk(site: VmSite): Promise<void> {
     const { guest } = trial.vm;
     const [owner, bootId] = [await trial.owner(), await guest.bootId()];
     const writing = guest.run("yes | head -c 8388608 | dd of=/dev/vda bs=1M conv=fsync 2>/dev/null; echo $?");
-    await trial.untilEvent("ResourceWarning", /paused because the storage of \/run\/small\/disk is full/);
+    await trial.untilEvent("ConditionBegan", /paused because the storage of \/run\/small\/disk is full/);
     const { length } = trial.copies.runs;
     await until("the write was tried twice more", () => trial.copies.runs.length >= length + 2);
     await sh(site.lab.host(owner), "rm /run/small/other");
     assert.equal(await writing, "0");
     assert.deepEqual([await trial.owner(), await guest.bootId()], [owner, bootId]);
     assert.deepEqual(await trial.events("ResourceFailed"), []);
-    const warnings = await trial.events("ResourceWarning");
+    const warnings = await trial.events("ConditionBegan");
     assert.equal(warnings.length, 1, warnings.join("\n"));
   });
 }

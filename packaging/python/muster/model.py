@@ -958,14 +958,15 @@ class VirtualMachine(Thing):
 
     def Move(self, node=None, migration=None, timeout=60):
         """Move a role to another node. `node`: the target node; default: the best other node.
-        `migration`: how a virtual machine moves; without it, live where that is possible. Waits
-        up to `timeout` seconds, and returns True if it is still pending."""
+        `migration`: how a virtual machine moves; without it, live or else quick. Waits up to
+        `timeout` seconds, and returns True if it is still pending."""
         return self._call("role move", {"node": node, "migration": migration}, timeout)
 
     def SetHardware(self, memoryMib=None, processors=None, cpuModel=None):
-        """Change the hardware of a virtual machine, effective at the next start. `memoryMib`:
-        such as 512M or 4G; a new machine has 1G. `processors`: a new machine has 1. `cpuModel`:
-        a named model of QEMU; a new machine has the best that all nodes support."""
+        """Change the hardware of a virtual machine: a medium at once, all else at the next
+        start. `memoryMib`: such as 512M or 4G; a new machine has 1G. `processors`: a new machine
+        has 1. `cpuModel`: a named model of QEMU; a new machine has the best that all nodes
+        support."""
         return self._run(
             "vm set",
             {"memoryMib": memoryMib, "processors": processors, "cpuModel": cpuModel},

@@ -1,3 +1,4 @@
+import type { ConditionView } from "../../model/conditions.ts";
 import type { SessionView } from "../../model/session.ts";
 import type { Action } from "./action.ts";
 import { actions } from "./index.ts";
@@ -8,6 +9,7 @@ import type { Kind } from "./kinds.ts";
 /** The known state of an object or the cluster. An absent field rules out no action. */
 export interface Condition {
   readonly state?: string;
+  readonly conditions?: readonly ConditionView[] | undefined;
   /** The role that it is or belongs to, for operators who may operate some roles only. */
   readonly role?: string;
   /** Its owner. */
@@ -44,6 +46,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   release: ({ isOnHold }) => isOnHold !== false,
   maintenance: ({ isOnHold }) => isOnHold !== true,
   resume: ({ isOnHold }) => isOnHold !== false,
+  "vm wake": ({ conditions = [] }) => conditions.some(({ kind }) => kind === "guestAsleep"),
   "role move": ({ node }) => node !== null,
   "role cancel": ({ movingTo }) => movingTo !== null,
   "role join-domain": ({ isFileServer }) => isFileServer === true,

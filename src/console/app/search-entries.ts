@@ -15,7 +15,6 @@ import { hrefOf } from "./router.ts";
 /** Search entries: pages, objects, and the actions on them. */
 
 export interface Thing extends Condition {
-  readonly conditions?: Subject["conditions"];
   readonly kind: Kind;
   readonly name: string;
   readonly values?: Values;

@@ -1,5 +1,4 @@
 import { ChevronDown, Ellipsis } from "lucide-preact";
-import type { ConditionView } from "../../model/conditions.ts";
 import { isSettings } from "../actions/action.ts";
 import type { Action, Choice, Values } from "../actions/action.ts";
 import { actions } from "../actions/index.ts";
@@ -16,7 +15,6 @@ import { Menu } from "./Menu.tsx";
 /** An object that something can be done to. */
 export interface Subject extends Condition {
   readonly name: string;
-  readonly conditions?: readonly ConditionView[] | undefined;
   /** Further values that identify the object, such as its file server. */
   readonly values?: Values;
 }

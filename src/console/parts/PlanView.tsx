@@ -47,6 +47,14 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
         </p>
       ))}
       {outages.length > ROLES_MAX && <p class="quiet">and those of {outages.length - ROLES_MAX} more</p>}
+      {[...Map.groupBy(plan.moves, ({ how }) => how)].slice(0, ROLES_MAX).map(
+        ([how, moves]) =>
+          how !== undefined && (
+            <p key={how}>
+              <strong>{namesOf(moves)}</strong>: {how}
+            </p>
+          ),
+      )}
       {notes.map((note) => (
         <p key={note} class="quiet">
           {note}
@@ -59,4 +67,10 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
 function placeText(from: string | null, to: string | null, state: string): string {
   if (to === null) return from === null ? `${state.toLowerCase()}` : `${state.toLowerCase()}: no node could host it`;
   return from === null || from === to ? `${state.toLowerCase()} on ${to}` : `${from} → ${to}`;
+}
+
+function namesOf(moves: Plan["moves"]): string {
+  const names = [...new Set(moves.map(({ group }) => group))];
+  const more = names.length - ROLES_MAX;
+  return `${names.slice(0, ROLES_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

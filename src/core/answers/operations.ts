@@ -27,7 +27,7 @@ function viewOf(state: ClusterState, operation: OperationRecord): OperationView 
     isCancellable: isRunning && isCancellable(operation) && !isCancelling,
     waitsFor:
       step?.kind === "wait" ? step.why : isCancelling ? "it was cancelled, and its steps are being undone" : null,
-    ...(procedure?.isInterrupted && { recovery: recoveryOf(operation) }),
+    ...(procedure?.isInterrupted && { recovery: recoveryOf(state, operation) }),
     progress: migration === undefined ? null : { fraction: (migration.sending?.percent ?? 0) / 100, leftMs: null },
   };
 }

@@ -5,8 +5,10 @@ import type { Command } from "../../model/inputs.ts";
 import { changeText } from "../../model/restart-pending.ts";
 import { finish } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
+import { howItMoves } from "../roles/move-method.ts";
 import { sortedText } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { nodeName } from "./describe.ts";
 import { failoverNotes } from "./failover-time.ts";
 import { longestOutages } from "./fault-outages.ts";
 import { rolesHeldBy } from "./held-roles.ts";
@@ -31,7 +33,8 @@ export function whatIfSliced(live: ClusterState, steps: readonly Hypothesis[], c
     const commands = steps.flatMap((step) => (step.what === "command" ? [step.command] : []));
     const outages: Outage[][] = [];
     const rehearsal = yield* rehearsed(state, steps, check, outages);
-    const plan = { ...withSettings(state, rehearsal, commands), outages: longestOutages(outages.flat()) };
+    const whole = { ...withSettings(state, rehearsal, commands), outages: longestOutages(outages.flat()) };
+    const plan = commands.length === steps.length ? withMethods(state, rehearsal.after, whole) : whole;
     return yield* withAnyway(state, { ...plan, notes: [...plan.notes, ...failoverNotes(state, steps, plan)] });
   })();
 }
@@ -64,7 +67,8 @@ export function dryRunSliced(live: ClusterState, command: Command, before: reado
       if (error !== null) return { plan: null, error };
     }
     yield* rehearsal.settle();
-    return { plan: yield* withAnyway(state, withSettings(state, rehearsal, [command])), error: null };
+    const plan = withMethods(state, rehearsal.after, withSettings(state, rehearsal, [command]));
+    return { plan: yield* withAnyway(state, plan), error: null };
   })();
 }
 
@@ -131,6 +135,21 @@ function withSettings(before: ClusterState, rehearsal: Rehearsal, commands: read
   const plan = rehearsal.plan();
   const changes = commands.length === 1 ? (watchSettings(before, commands[0]!)?.(rehearsal.after) ?? []) : [];
   return changes.length === 0 ? plan : { ...plan, notes: [...plan.notes, `${changes.map(changeText).join("; ")}.`] };
+}
+
+/** The plan of commands, with how each running role moves. */
+function withMethods(before: ClusterState, after: ClusterState, plan: Plan): Plan {
+  const ids = new Map(before.nodeIds().map((id) => [nodeName(before, id), id]));
+  const moves = plan.moves.map((move) => {
+    const group = before.tables.groups.get(before.groupIdNamed(move.group) ?? "");
+    const to = ids.get(move.to ?? "");
+    if (group === undefined || to === undefined || move.from === null) return move;
+    const gentlest = howItMoves(before, group, to);
+    const taken = after.tables.groupRuntime.get(group.id)?.migration ?? "live";
+    const method = gentlest?.kind === taken ? gentlest : howItMoves(before, group, to, taken);
+    return method === null ? move : { ...move, how: method.text };
+  });
+  return { ...plan, moves };
 }
 
 /** The plan as it is shown. */

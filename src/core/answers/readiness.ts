@@ -4,6 +4,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
+import { couldNot, isMigrationProblem } from "../../model/readiness.ts";
 import { VOLUME_ACCESS, volumeNameOf, volumePath } from "../../model/volumes.ts";
 import { quote } from "../context/text.ts";
 import { peersOf } from "../placement/affinity.ts";
@@ -15,6 +16,7 @@ import { sortedText } from "../state/order.ts";
 import { isReadinessChecked } from "../state/readiness-digest.ts";
 import { hasChecked, hasCheckedAll, readinessProblem } from "../state/readiness.ts";
 import type { KnownProblem } from "../state/readiness.ts";
+import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { nodeName, nodeRow } from "./describe.ts";
@@ -36,6 +38,7 @@ function problemsOn(state: ClusterState, node: NodeId): Problem[] {
     const resource = resources.get(id);
     const problem = resource === undefined ? null : readinessProblem(state, resource, node);
     if (resource === undefined || problem === null) continue;
+    if (isMigrationProblem(problem.text) && asRunning(state, resource) === resource) continue;
     const group = groups.get(resource.group)!;
     if (whyNeverOn(contextOf(state), group, node) !== null) continue;
     const key = `${roleOf(group)} ${problem.text}`;
@@ -69,9 +72,9 @@ export function readinessFacts(state: ClusterState, node: NodeId): string[] {
   return problemsOn(state, node).map((problem) => sentenceOf(["It"], problem));
 }
 
-function sentenceOf(nodes: readonly string[], { resource, role, text, isUnknown }: Problem): string {
-  const what = isUnknown === true ? "could not check" : "could not start";
-  return `${nodes.join(", ")} ${what} '${resource.name}' of role '${role.name}': ${text}.`;
+function sentenceOf(nodes: readonly string[], problem: Problem): string {
+  const { resource, role, text } = problem;
+  return `${nodes.join(", ")} ${couldNot(problem)} '${resource.name}' of role '${role.name}': ${text}.`;
 }
 
 /** Nodes that are up and not ready for something that is set to online. Equal problems share a line. */
@@ -87,7 +90,9 @@ export function readinessRisks(state: ClusterState): Risks {
     const nodes = same.map(({ node }) => nodeName(state, node));
     return {
       text: sentenceOf(nodes, same[0]!),
-      command: `muster node check ${nodes.join(" ")}`,
+      command: isMigrationProblem(same[0]!.text)
+        ? `muster resource restart ${quote(same[0]!.resource.name)}`
+        : `muster node check ${nodes.join(" ")}`,
       accept: `muster role set ${quote(same[0]!.role.name)} AcceptedRisk=1`,
     };
   });

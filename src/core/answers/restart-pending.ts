@@ -1,5 +1,6 @@
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { PendingChange } from "../../model/restart-pending.ts";
+import { isVm } from "../../model/vms.ts";
 import { idOfInstance, primaryOf } from "../state/instances.ts";
 import { staleValuesOf } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -10,6 +11,13 @@ import { propertyChanges } from "./setting-changes.ts";
 
 interface Pending {
   readonly restartPending?: readonly PendingChange[];
+}
+
+/** Their entries are too long for a line, so only the names are shown. */
+const DEVICE_LISTS = ["Disks", "Networks"];
+
+function deviceNames(entries: unknown = []): string {
+  return (entries as readonly string[]).map((entry) => entry.split(" ")[0]).join(",");
 }
 
 /** Pending changes of the resource on all instances of its role. */
@@ -25,6 +33,9 @@ export function pendingOfResource(state: ClusterState, resource: ResourceRecord)
     return propertyChanges(table, { ...kept, ...stale }, kept).map((change) => ({
       resource: resource.name,
       ...change,
+      ...(isVm(one) && DEVICE_LISTS.includes(change.name)
+        ? { from: deviceNames(stale[change.name]), to: deviceNames(kept[change.name]) }
+        : {}),
     }));
   });
   return fieldOf([...new Map(changes.map((change) => [JSON.stringify(change), change])).values()]);

@@ -3,14 +3,17 @@ import type { HealthLine, Risks, SinglePoint } from "../../model/health.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf } from "../../model/properties.ts";
+import { vmValue } from "../../model/vms.ts";
 import { passesCoordinator } from "../../model/volumes.ts";
 import { quote, quoted, quoteWhole } from "../context/text.ts";
 import type { DataPath } from "../networks/traffic.ts";
 import { allowedNetworks, linkNetworks, pathOver, replicationPath, volumePathOf } from "../networks/traffic.ts";
+import { whyNotMigrated } from "../roles/migration-obstacles.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { roleOf } from "../state/instances.ts";
 import { ClusterState } from "../state/state.ts";
+import { runningSpecOf } from "../state/vms.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { byName, nodeName } from "./describe.ts";
@@ -48,11 +51,30 @@ interface StorageRisk extends HealthLine {
   readonly group: GroupId;
 }
 
-/** Storage whose traffic has only one way. The role that has the disk can accept that. */
+/** Guests that have to be saved when they move or stop, and cannot be. */
+function guestsWithoutSpace(state: ClusterState): StorageRisk[] {
+  const { resources, resourceRuntime, groups, groupRuntime } = state.tables;
+  return resources.keys().flatMap((id) => {
+    const problem = resourceRuntime.get(id)?.saveProblem;
+    if (!problem) return [];
+    const vm = resources.get(id)!;
+    const owner = groupRuntime.get(vm.group)!.owner!;
+    const target = state.nodeIds().find((node) => node !== owner) ?? owner;
+    const isSavedAtStop = vmValue(vm.privateProperties, "OfflineAction") === 1;
+    if (whyNotMigrated(state, vm, "live", target) === null && !isSavedAtStop) return [];
+    const text =
+      `The guest of role '${groups.get(vm.group)!.name}' cannot be saved on ${nodeName(state, owner)}: ${problem}. ` +
+      "It could not move or stop without a shutdown.";
+    return [{ group: vm.group, text, command: `df -h ${quote(runningSpecOf(state, vm)?.stateDirectory ?? "/")}` }];
+  });
+}
+
+/** Storage whose traffic has only one way, or that lacks space. The role that has the disk can accept that. */
 export function storageRisks(state: ClusterState): Risks {
   const all = [
     ...sharedStorage(state).flatMap((storage) => singlePaths(state, storage)),
     ...singleNetworks(state),
+    ...guestsWithoutSpace(state),
   ].flatMap(({ group, ...line }) => wantedRoles(state, [group]).map((role) => ({ role, line })));
   const risks = all
     .filter(({ role }) => !acceptsRisk(role))

@@ -1,15 +1,16 @@
 import { invalid, MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import type { MoveFlags } from "../../model/inputs.ts";
 import { MIGRATION_KINDS } from "../../model/migrations.ts";
-import type { MigrationKind } from "../../model/migrations.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { OPERATION_OUTCOMES } from "../../model/operations.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";
 import { allOperations } from "../operations/steps.ts";
 import { whyNotMigrated } from "../roles/migration-obstacles.ts";
+import { companionsOf, whyGuestForbidsMove } from "../roles/moving.ts";
 import { requireText } from "../state/resolve.ts";
-import { vmOf, runningSpecOf } from "../state/vms.ts";
+import { vmOf } from "../state/vms.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { addOperation, closeOperation } from "./operations.ts";
@@ -35,26 +36,30 @@ function recordMigration(configuring: Configuring, command: CommandOf<"migration
 }
 
 /**
- * Refuses a move of a running VM that cannot be made in the way that was asked for. A guest with a shared disk is
- * shut down only on request, because its guest cluster would fail over.
+ * Refuses a move of a running VM that cannot be made in the way that was asked for, and one that would shut a guest
+ * down unless that was asked for.
  *
  * @throws MusterError MUSTER_MIGRATION_IMPOSSIBLE, MUSTER_INVALID_ARGUMENT
  */
-export function refuseMigration(context: StepContext, group: GroupRecord, to: NodeId, asked?: MigrationKind): void {
+export function refuseMigration(context: StepContext, group: GroupRecord, to: NodeId, flags: MoveFlags): void {
   const { state } = context;
-  const vm = vmOf(state, group.id);
+  const [vm, asked] = [vmOf(state, group.id), flags.migration];
+  const hasGuest = [group, ...companionsOf(context, group, flags)].some(({ id }) => vmOf(state, id) !== undefined);
   if (asked !== undefined && !MIGRATION_KINDS.includes(asked))
     throw invalid("migration", `one of ${MIGRATION_KINDS.join(", ")} is required`);
-  if (asked !== undefined && vm === undefined) throw invalid("migration", `'${group.name}' is not a virtual machine`);
-  if (vm === undefined || context.resource(vm.id).state !== "Online") return;
-  const hasSharedDisk = runningSpecOf(state, vm)?.disks.some(({ kind }) => kind === "iscsi") === true;
-  const kind = asked ?? (hasSharedDisk ? "live" : null);
-  const reason = kind === null ? null : whyNotMigrated(state, vm, kind, to);
+  if (asked !== undefined && !hasGuest) throw invalid("migration", `'${group.name}' is not a virtual machine`);
+  const isRunning = vm !== undefined && context.resource(vm.id).state === "Online";
+  const own = isRunning && asked !== undefined ? whyNotMigrated(state, vm, asked, to) : null;
+  const reason = own ?? whyGuestForbidsMove(context, group, to, flags);
   if (reason === null) return;
+  const canBeSaved = whyGuestForbidsMove(context, group, to, { ...flags, migration: "quick" }) === null;
   const [role, node] = [quote(group.name), context.nodeName(to)];
-  const command =
-    whyNotMigrated(state, vm, "quick", to) === null
+  throw new MusterError("MUSTER_MIGRATION_IMPOSSIBLE", {
+    name: group.name,
+    kind: asked ?? "live or quick",
+    reason,
+    command: canBeSaved
       ? `muster role move ${role} --to ${node} --migration quick`
-      : `muster role move ${role} --to ${node} --migration restart`;
-  throw new MusterError("MUSTER_MIGRATION_IMPOSSIBLE", { name: group.name, kind: kind!, reason, command });
+      : `muster role move ${role} --to ${node} --migration restart`,
+  });
 }

@@ -72,7 +72,7 @@ export function moveAsAsked(
     throw new MusterError("MUSTER_NO_NODE_AVAILABLE", { group: group.name, reason: whyNowhere(context, group, owner) });
   const copy = whyCopyForbidsMove(context, group, to, flags);
   if (copy !== null) throw new MusterError("MUSTER_UNMANAGED_COPY", { group: group.name, reason: copy });
-  refuseMigration(context, group, to, flags.migration);
+  refuseMigration(context, group, to, flags);
   const [locked] = flags.ignoreLocked === true ? [] : lockedResources(context, group);
   if (locked !== undefined && flags.queue !== true)
     throw new MusterError("MUSTER_RESOURCE_LOCKED", { name: locked.name });

@@ -80,6 +80,7 @@ function beginProcedure(configuring: Configuring, command: CommandOf<"procedure.
     ...(command.subject !== undefined && { subject: text("subject") }),
     ...(command.creates !== undefined && { creates: text("creates") }),
     ...(command.withValue !== undefined && { withValue: text("withValue") }),
+    ...(command.role !== undefined && { role: text("role") }),
     isCancellable: command.isCancellable === true,
   };
   addOperation(configuring, { kind: "procedure", resource: null, node: text("node"), title: text("title"), procedure });

@@ -94,7 +94,8 @@ function moveBefore(context: StepContext, group: GroupRecord, requested: string 
     moveAsAsked(context, group, node, flags);
   } catch (error) {
     const problem = MusterError.from(error);
-    if (problem.code !== "MUSTER_NODE_NOT_AVAILABLE" && problem.code !== "MUSTER_NO_NODE_AVAILABLE") throw error;
+    const remarks = ["MUSTER_NODE_NOT_AVAILABLE", "MUSTER_NO_NODE_AVAILABLE", "MUSTER_MIGRATION_IMPOSSIBLE"];
+    if (!remarks.includes(problem.code)) throw error;
     context.event("GroupMoveGivenUp", {
       node: owner,
       group: group.name,
@@ -114,6 +115,7 @@ function groupOffline({ state }: Configuring, command: CommandOf<"group.offline"
     throw invalid("mode", `'${group.name}' has no StateDirectory to be saved in`);
   return (context) => {
     if (vm !== undefined) context.setGroup(group.id, { stopMode: mode });
+    if (context.group(group.id).savedOn != null) context.setGroup(group.id, { savedOn: null, returnTo: null });
     // An impatient administrator does not wait for a shutdown that is under way.
     if (mode === "turnOff" && context.resource(vm!.id).state === "OfflinePending") turnOff(context, group, vm!);
     if (
@@ -123,11 +125,13 @@ function groupOffline({ state }: Configuring, command: CommandOf<"group.offline"
       context.setGroup(group.id, { reason: offlineReason(context, group) });
       return `Role '${group.name}' is already offline.`;
     }
+    const { ownStop = null } = context.group(group.id);
+    const text = ownStop === null ? "An administrator set it to offline." : offlineReason(context, group).text;
     const cause = logWantedState(context, group, `Role '${group.name}' is set to offline.`);
     context.setGroup(group.id, {
       cause,
       ignoreLocked: command.ignoreLocked === true,
-      reason: context.reason("asked offline", "An administrator set it to offline."),
+      reason: context.reason("asked offline", text),
     });
     context.touched.add(group.id);
     return null;

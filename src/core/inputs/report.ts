@@ -2,6 +2,7 @@ import type { EffectId } from "../../model/identifiers.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ReportInput } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { isVm } from "../../model/vms.ts";
 import type { StepContext } from "../context/context.ts";
 import { isCurrent } from "../context/context.ts";
 import { endStray } from "../roles/copies.ts";
@@ -86,6 +87,7 @@ function reportedOnline(context: StepContext, input: ReportInput, resource: Reso
   if (row.state === "OfflinePending" || (row.pendingEffect !== null && input.effect !== row.pendingEffect)) return;
   const group = context.group(resource.group);
   const where = context.nodeName(input.from.node);
+  if (group.savedOn != null && isVm(resource)) context.setGroup(resource.group, { savedOn: null });
   context.setResource(row.id, {
     state: "Online",
     pendingEffect: null,
@@ -146,6 +148,8 @@ function reportedOffline(context: StepContext, input: ReportInput, resource: Res
   }
   const where = context.nodeName(input.from.node);
   if (input.exceeded !== undefined) wasKilled(context, resource, input.from.node, input.exceeded);
+  if (input.isSaved === true && context.group(resource.group).movingTo !== null)
+    context.setGroup(resource.group, { savedOn: input.from.node, returnTo: input.from.node });
   if (input.stopProblem !== undefined) stopFailed(context, resource, input.from.node, trimEnd(input.stopProblem));
   context.setResource(row.id, {
     state: "Offline",

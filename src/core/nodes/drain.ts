@@ -10,7 +10,7 @@ import { isReturnPending, putOffReturn } from "../roles/failback.ts";
 import { whyFollowerStays } from "../roles/following.ts";
 import { endInstance } from "../roles/instances.ts";
 import { copiesOn, leftoverOf } from "../roles/leftovers.ts";
-import { cancelFailbackForCopy, companionsOf, move } from "../roles/moving.ts";
+import { cancelHarmfulFailback, companionsOf, move, restartAdvice, whyGuestForbidsMove } from "../roles/moving.ts";
 import { restartWaitMs } from "../roles/owner-wait.ts";
 import { awaitedVolume } from "../roles/volumes.ts";
 import { hasInstances, isOfPrimary, roleOf, titleOf } from "../state/instances.ts";
@@ -79,6 +79,13 @@ function drainGroup(
     });
     return [];
   }
+  const isPlanned = !order.force && !context.node(from).leaving;
+  const guest = isPlanned ? whyGuestForbidsMove(context, group, to) : null;
+  if (guest !== null) {
+    const text = `${titleOf(context.state, group)} cannot leave ${name}: ${guest}.`;
+    context.event("DrainMoveFailed", { node: from, group: group.name, text, next: restartAdvice(group), cause });
+    return [];
+  }
   // From now on it counts on both nodes, so that a drain spreads.
   return move(context, group, {
     to,
@@ -86,7 +93,7 @@ function drainGroup(
     why: `${name} is being drained`,
     cause,
     flags: order.force ? { ignoreLocked: true } : {},
-    mayStay: !order.force && !context.node(from).leaving,
+    mayStay: isPlanned,
   });
 }
 
@@ -201,7 +208,7 @@ export function bringBackDrained(context: StepContext, id: NodeId, cause: EventI
   for (const group of drained.sort(compareStart)) {
     const { owner, movingTo } = context.group(group.id);
     if (owner === null || owner === id || movingTo !== null || putOffReturn(context, group, id)) continue;
-    if (whyNot(context, group, id) !== null || cancelFailbackForCopy(context, group, id)) continue;
+    if (whyNot(context, group, id) !== null || cancelHarmfulFailback(context, group, id)) continue;
     move(context, group, {
       to: id,
       kind: "failback",

@@ -27,8 +27,11 @@ function mayBeHalfDone(state: ClusterState, { procedure }: OperationRecord): boo
 }
 
 /** For an operation that was interrupted: the shell command that resolves that. */
-export function recoveryOf({ id, procedure }: OperationRecord): string {
-  return `${procedure!.recovery} && muster operation dismiss ${id}`;
+export function recoveryOf(state: ClusterState, { id, procedure }: OperationRecord): string {
+  const { recovery, role = "" } = procedure!;
+  // By its id, because a later role may have its name.
+  const deletion = state.tables.groups.has(role) ? [`muster role delete ${role} --force`] : [];
+  return [recovery, ...deletion, `muster operation dismiss ${id}`].join(" && ");
 }
 
 /** What the orderer is to record. @param all every operation of the state */
@@ -50,6 +53,6 @@ export function interruptedProcedures(state: ClusterState, all: readonly Operati
     .filter((operation) => operation.procedure?.isInterrupted === true && mayBeHalfDone(state, operation))
     .map((operation) => ({
       text: `Operation ${operation.id} (${operation.title}) may be half done. ${operation.result}`,
-      command: recoveryOf(operation),
+      command: recoveryOf(state, operation),
     }));
 }

@@ -19,7 +19,7 @@ import { withProviders } from "../state/providers.ts";
 import type { GroupRow, LeftoverPlace, ResourceRow } from "../state/records.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import { blockingCopy, whyCopyKeeps } from "../state/unmanaged-copies.ts";
-import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
+import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { hasClaim, settleClaims } from "../storage/claims.ts";
 import { hasCompleteCopy, leaveStaleCopy } from "./disk-copies.ts";
 import { followScores, noteElection } from "./election.ts";
@@ -30,7 +30,7 @@ import { leaveLostInstance, touchFollowing, waitsForFollowers } from "./followin
 import { followInstance, leaveWithInstance, touchWaitingInstance, waitsForPrimary, whyNotServed } from "./instances.ts";
 import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { isMigrating, superviseMigration } from "./migration.ts";
-import { changeOwner, finishMove, isStopped, offlineReason } from "./moving.ts";
+import { changeOwner, finishMove, isStopped, offlineReason, whyNotThere } from "./moving.ts";
 import { isLeftAlone, settleInProgress } from "./on-hold.ts";
 import { endWaiting, placeGroup, logWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
@@ -147,7 +147,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
  * possible owner).
  */
 function mustBePlacedAgain(context: StepContext, group: GroupRecord, row: GroupRow): boolean {
-  if (row.owner === null || !wantsAnything(context.state, group.id) || whyNot(context, group, row.owner) === null)
+  if (row.owner === null || !wantsAnything(context.state, group.id) || whyNotThere(context, group, row.owner) === null)
     return false;
   // A role that was not drained gets another owner when its node has left.
   if (whyCopyKeeps(context.state, group) !== null || nodeStops(context.state, row.owner)) return false;
@@ -379,6 +379,7 @@ function startResource(
   resource: ResourceRecord,
 ): EffectId | null {
   if (row.owner === null) return null;
+  if (row.ownStop != null && groupWantedOnline(group)) context.setGroup(group.id, { ownStop: null });
   const before = context.resource(resource.id);
   const why = before.reason.rule === "restart" || before.reason.rule === "retry" ? before.reason.text : row.reason.text;
   const effect = context.order({
@@ -466,7 +467,7 @@ function noteOffline(context: StepContext, group: GroupRecord): void {
   const cause = context.event("GroupOffline", {
     node: row.owner,
     group: group.name,
-    text: `${titleOf(context.state, group)} is offline.`,
+    text: `${titleOf(context.state, group)} is offline${row.ownStop == null ? "" : `: ${row.ownStop}`}.`,
     cause: row.cause,
   });
   context.setGroup(group.id, { announced: "Offline", cause, reason: offlineReason(context, group) });

@@ -10,7 +10,7 @@ import { partyOf } from "../placement/units.ts";
 import { deriveGroupState } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { ONLY } from "../state/state.ts";
-import { cancelFailbackForCopy, move } from "./moving.ts";
+import { cancelHarmfulFailback, move } from "./moving.ts";
 import { placeFollowed } from "./placing.ts";
 
 /**
@@ -137,7 +137,7 @@ function failBack(context: StepContext, group: GroupRecord, to: NodeId): void {
           `${name}, which it left because of a drain, is back`,
         ]
       : [wouldGoBack(context, group, to), `its preferred owner ${name} is back`];
-  if (owner !== null && movingTo === null && goes && !cancelFailbackForCopy(context, group, to))
+  if (owner !== null && movingTo === null && goes && !cancelHarmfulFailback(context, group, to))
     move(context, group, { to, kind: "failback", why });
 }
 

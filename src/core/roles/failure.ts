@@ -6,7 +6,7 @@ import { STORAGE_RETRY_MS } from "../../model/storage-outage.ts";
 import type { StepContext } from "../context/context.ts";
 import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/text.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
-import { choose, companionsAlong, nextNode, whyNot, whyNowhere } from "../placement/placement.ts";
+import { choose, companionsAlong, nextNode, whyNowhere } from "../placement/placement.ts";
 import { hasRunning, standInsFor } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { FAILOVERS_KEPT, FAILURES_KEPT } from "../state/limits.ts";
@@ -18,7 +18,7 @@ import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { sparesTheRest } from "./additions.ts";
-import { companionsOf, move } from "./moving.ts";
+import { companionsOf, move, whyNotThere } from "./moving.ts";
 import { failedOnHold, keepFailed } from "./on-hold.ts";
 
 /** The response to a failure: restart, failover, or staying failed (Windows: restart and failover policy). */
@@ -197,7 +197,7 @@ function returnToSource(context: StepContext, { group, resource, event, why }: F
   const { returnTo } = context.group(group.id);
   if (returnTo === null) return false;
   context.setGroup(group.id, { returnTo: null });
-  if (whyNot(context, group, returnTo) !== null || whyCopyKeeps(context.state, group) !== null) return false;
+  if (whyNotThere(context, group, returnTo) !== null || whyCopyKeeps(context.state, group) !== null) return false;
   move(context, group, {
     to: returnTo,
     kind: "return",

@@ -1,9 +1,12 @@
-import type { NodeId } from "../../model/identifiers.ts";
+import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { MigrationKind } from "../../model/migrations.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { isMigrationProblem } from "../../model/readiness.ts";
 import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import { canReceiveMigrations, migrationNetworkOf } from "../networks/migration-path.ts";
+import { readinessProblem } from "../state/readiness.ts";
 import { requiresFencing } from "../state/role-claims.ts";
+import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf, unfencedPathOf } from "../state/vms.ts";
 
@@ -20,7 +23,12 @@ export function whyNotMigrated(
   // A registration belongs to an iSCSI session, and the guest would not notice that it has a new one.
   const shared = spec.disks.find((disk) => disk.kind === "iscsi");
   if (shared !== undefined) return `the guest would lose its reservations on the shared disk '${shared.name}'`;
-  if (kind === "quick") return spec.stateDirectory === null ? "it has no StateDirectory to be saved in" : null;
+  const lack = readinessProblem(state, vm, target)?.text ?? "";
+  if (isMigrationProblem(lack) && asRunning(state, vm) !== vm)
+    return `${state.tables.nodes.get(String(target))?.name} could not receive it: ${lack}`;
+  if (kind === "quick") return whyNotSaved(state, vm.id);
+  if (state.tables.resourceRuntime.get(vm.id)?.conditions?.some((one) => one.kind === "guestPaused") === true)
+    return "the guest is paused until its storage has space";
   const others = state.resourceIdsOf(vm.group).map((id) => state.tables.resources.get(id)!);
   const single = others.find(({ id, type }) => id !== vm.id && type !== VOLUME_ACCESS);
   if (single !== undefined) return `'${single.name}' can be online on one node only`;
@@ -34,4 +42,11 @@ export function whyNotMigrated(
   return canReceiveMigrations(state, target)
     ? null
     : `${node.name} has no address in the MigrationNetwork '${migrationNetworkOf(state)}'`;
+}
+
+/** Why the memory of a VM cannot be saved now, as a clause; null = nothing is known against it. */
+export function whyNotSaved(state: ClusterState, id: ResourceId): string | null {
+  const spec = runningSpecOf(state, state.tables.resources.get(id)!);
+  if (spec?.stateDirectory === null) return "it has no StateDirectory to be saved in";
+  return state.tables.resourceRuntime.get(id)?.saveProblem || null;
 }

@@ -21,7 +21,7 @@ import { resourceWantedOnline } from "../state/wanted.ts";
 import { failResource } from "./failure.ts";
 import { endCopy, leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { whyNotMigrated } from "./migration-obstacles.ts";
-import { changeOwner, targetLost } from "./moving.ts";
+import { changeOwner, restartAdvice, targetLost } from "./moving.ts";
 import { whyVolumesWait } from "./volumes.ts";
 
 /**
@@ -38,7 +38,7 @@ import { whyVolumesWait } from "./volumes.ts";
 export function isMigrating(context: StepContext, group: GroupRecord): boolean {
   superviseMigration(context, group.id);
   if (activeMigration(context.state, group.id) !== undefined) return true;
-  const { movingTo, migration } = context.group(group.id);
+  const { movingTo, migration, keepsGuest } = context.group(group.id);
   const vm = movingTo === null || migration !== "live" ? undefined : vmOf(context.state, group.id);
   if (vm === undefined) return false;
   const resources = context.resourcesOf(group.id).filter((one) => resourceWantedOnline(group, one));
@@ -46,11 +46,14 @@ export function isMigrating(context: StepContext, group: GroupRecord): boolean {
     const { state, isRestarting } = context.resource(id);
     return (state === "Online" || state === "OnlinePending") && !isRestarting;
   };
-  if (!resources.includes(vm) || !resources.every(isAboutToRun)) return false;
+  const stopped = resources.find((one) => !isAboutToRun(one));
+  if (!resources.includes(vm) || !isAboutToRun(vm) || (stopped !== undefined && keepsGuest !== true)) return false;
   if (!hasTarget(context, group)) return true;
   const target = context.group(group.id).movingTo!;
-  const problem = whyNotMigrated(context.state, vm, "live", target);
-  if (problem !== null) {
+  const problem = whyNotMigrated(context.state, vm, "live", target) ?? (stopped && `'${stopped.name}' is not online`);
+  // A guest that is being restored cannot be saved yet, and would be lost.
+  const isTooEarly = keepsGuest === true && stopped === undefined && context.resource(vm.id).state !== "Online";
+  if (problem !== undefined && !isTooEarly) {
     moveOtherwise(context, group, vm, `it cannot be migrated live, because ${problem}`);
     return false;
   }
@@ -92,25 +95,47 @@ function whyMigrationWaits(
   return copies[0] ?? whyVolumesWait(context, group, target);
 }
 
-/** The role is stopped and started as any other: saved if that is possible, and otherwise shut down. */
-function moveOtherwise(context: StepContext, group: GroupRecord, vm: ResourceRecord, why: string): void {
-  const { movingTo, cause } = context.group(group.id);
-  const unsaved = whyNotMigrated(context.state, vm, "quick", movingTo!);
+/**
+ * The role is stopped and started as any other: saved if that is possible. Otherwise a planned move is given up, and
+ * any other shuts the guest down.
+ *
+ * @param failure why an attempt to save it has failed
+ */
+function moveOtherwise(
+  context: StepContext,
+  group: GroupRecord,
+  vm: ResourceRecord,
+  why: string,
+  failure?: string,
+): void {
+  const { movingTo, cause, keepsGuest } = context.group(group.id);
+  const unsaved = failure ?? whyNotMigrated(context.state, vm, "quick", movingTo!);
   const how = unsaved === null ? "is saved and restored (quick migration)" : "is shut down and started";
   const also = unsaved === null || why.endsWith(unsaved) ? "" : `, and ${unsaved}`;
+  if (unsaved !== null && keepsGuest === true) return stay(context, group, `${why}${also}`, restartAdvice(group));
   const what = `${how} to move to ${context.nodeName(movingTo!)}: ${why}${also}.`;
   logGroupNews(context, group, { event: "MigrationNotLive", rule: "moving", what, node: movingTo, cause });
   context.setGroup(group.id, { migration: unsaved === null ? "quick" : "restart" });
 }
 
-function stay(context: StepContext, group: GroupRecord, why: string): void {
+/** The guest could not be saved for its move, and runs as before. @param why as a clause */
+export function stopRefused(context: StepContext, vm: ResourceRecord, why: string): void {
+  const group = context.state.tables.groups.get(vm.group)!;
+  const { owner, movingTo } = context.group(group.id);
+  const reason = context.reason("online", `It is online on ${context.nodeName(owner!)}.`);
+  context.setResource(vm.id, { state: "Online", pendingEffect: null, servedUntilMs: null, reason });
+  context.touched.add(group.id);
+  if (movingTo !== null) moveOtherwise(context, group, vm, `its guest could not be saved: ${why}`, why);
+}
+
+function stay(context: StepContext, group: GroupRecord, why: string, next?: string): void {
   const { owner, moveKind, cause } = context.group(group.id);
   const text = `${titleOf(context.state, group)} keeps running on ${context.nodeName(owner!)}: ${why}.`;
   const event = context.event(moveKind === "drain" ? "DrainMoveFailed" : "GroupMoveGivenUp", {
     node: owner,
     group: group.name,
     text,
-    next: `muster role log ${quote(group.name)}`,
+    next: next ?? `muster role log ${quote(group.name)}`,
     cause,
   });
   const reason = context.reason("move cancelled", text);

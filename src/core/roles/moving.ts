@@ -4,6 +4,7 @@ import type { GroupRecord, Reason, ResourceRecord } from "../../model/objects.ts
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
 import { quote, quoteWhole } from "../context/text.ts";
+import { obstacleFor } from "../placement/eligibility.ts";
 import { bestNode, choose, companionsAlong, nextNode, whyNot } from "../placement/placement.ts";
 import { partyOf } from "../placement/units.ts";
 import { isRunning } from "../state/group-state.ts";
@@ -14,6 +15,7 @@ import type { MoveKind } from "../state/records.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
 import { vmOf } from "../state/vms.ts";
 import { wantsAnything } from "../state/wanted.ts";
+import { howItMoves } from "./move-method.ts";
 import { freeCapacity } from "./preemption.ts";
 import { closeAfterLoss } from "./start-order.ts";
 
@@ -28,9 +30,12 @@ export interface Move {
   readonly cause?: EventId | null;
   readonly resource?: ResourceRecord;
   readonly flags?: MoveFlags;
-  /** A virtual machine whose live migration fails stays where it is, instead of being stopped for the move. */
+  /** The move is planned: a virtual machine that cannot migrate stays where it is, instead of being shut down. */
   readonly mayStay?: boolean;
 }
+
+/** Of each role that a move takes along. */
+type Motion = Move & { readonly keepsGuest: boolean };
 
 /**
  * Begins to move a group with all that must run with it, and logs why. The owner changes once everything is offline on
@@ -45,18 +50,20 @@ export function move(context: StepContext, group: GroupRecord, request: Move): r
     context.group(id).owner === owner || (owner !== null && context.group(id).movingTo === owner);
   const along = companionsOf(context, group, request.flags).filter(isThere);
   const companions = request.flags?.ignoreAffinity === true ? new Map() : companionsAlong(context, group, request.to);
-  // Roles that must run together must also arrive together.
-  const mayStay = (request.mayStay ?? request.kind === "failback") && along.length + companions.size === 0;
-  setInMotion(context, group, { ...request, mayStay });
+  const isPlanned = request.mayStay ?? request.kind === "failback";
+  const keepsGuest = isPlanned && request.flags?.migration !== "restart";
+  // Roles that must run together must also arrive together, if need be by a quick migration.
+  setInMotion(context, group, { ...request, keepsGuest, mayStay: isPlanned && along.length + companions.size === 0 });
   for (const one of along)
     setInMotion(context, one, {
       to: request.to,
       kind: request.kind,
+      keepsGuest,
       why: `it must run with '${group.name}'`,
       ...(request.cause === undefined ? {} : { cause: request.cause }),
       ...(request.flags === undefined ? {} : { flags: request.flags }),
     });
-  return [...along, ...takeCompanions(context, group, companions, request)];
+  return [...along, ...takeCompanions(context, group, companions, { ...request, keepsGuest })];
 }
 
 /** They leave the fault domain with the role, each for a node of its own. */
@@ -64,7 +71,7 @@ function takeCompanions(
   context: StepContext,
   group: GroupRecord,
   places: ReadonlyMap<GroupId, NodeId>,
-  { kind, cause }: Pick<Move, "kind" | "cause">,
+  { kind, cause, keepsGuest }: Pick<Motion, "kind" | "cause" | "keepsGuest">,
 ): readonly GroupRecord[] {
   const companions = context.groupsByName([...places.keys()]);
   for (const one of companions)
@@ -72,6 +79,7 @@ function takeCompanions(
       to: places.get(one.id)!,
       // Roles that leave the same node for the same reason return with it.
       kind: context.group(one.id).owner === context.group(group.id).owner ? kind : "move",
+      keepsGuest,
       why: `it must be in one fault domain with '${group.name}'`,
       ...(cause === undefined ? {} : { cause }),
     });
@@ -97,20 +105,43 @@ export function whyCopyForbidsMove(
   return null;
 }
 
-/** Cancels a failback that a known copy forbids, and logs why. @returns whether it was cancelled */
-export function cancelFailbackForCopy(context: StepContext, group: GroupRecord, to: NodeId): boolean {
-  const why = whyCopyForbidsMove(context, group, to);
+/** Why a planned move would shut down the guest of the role or of a companion, as a clause; null = it would not. */
+export function whyGuestForbidsMove(
+  context: StepContext,
+  group: GroupRecord,
+  to: NodeId,
+  flags: MoveFlags = {},
+): string | null {
+  if (flags.migration === "restart") return null;
+  for (const one of [group, ...companionsOf(context, group, flags)]) {
+    const method = howItMoves(context.state, one, to, flags.migration);
+    if (method?.stopsGuest !== true) continue;
+    const whose = one === group ? "its guest" : `'${one.name}' must run with it, and that guest`;
+    return `${whose} would have to be shut down, because ${method.why}`;
+  }
+  return null;
+}
+
+/** The command with which an administrator agrees that a guest is shut down for its move. */
+export function restartAdvice({ name }: GroupRecord): string {
+  return `muster role move ${quote(name)} --migration restart`;
+}
+
+/** Cancels a failback that a known copy or a guest forbids, and logs why. @returns whether it was cancelled */
+export function cancelHarmfulFailback(context: StepContext, group: GroupRecord, to: NodeId): boolean {
+  const copy = whyCopyForbidsMove(context, group, to);
+  const why = copy ?? whyGuestForbidsMove(context, group, to);
   if (why === null) return false;
   context.event("GroupMoveGivenUp", {
     node: context.group(group.id).owner,
     group: group.name,
     text: `${titleOf(context.state, group)} does not move back to ${context.nodeName(to)}: ${why}.`,
-    next: "muster status --fix",
+    next: copy === null ? `${restartAdvice(group)} --to ${context.nodeName(to)}` : "muster status --fix",
   });
   return true;
 }
 
-function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, flags = {}, ...rest }: Move): void {
+function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, flags = {}, ...rest }: Motion): void {
   const { owner, startGate, movingTo } = context.group(group.id);
   // After a cold start it has no owner, and a new one would start it beside the copy on that node.
   if (owner === null && unheardOwner(context.state, group.id) !== null) return;
@@ -132,7 +163,11 @@ function setInMotion(context: StepContext, group: GroupRecord, { to, kind, why, 
     returnTo: flags.returnToSource === true ? owner : null,
     queuedMove: null,
     startGate: flags.highPriorityStart === true ? "open" : startGate,
-    ...(vmOf(context.state, group.id) && { migration: flags.migration ?? "live", mayStay: rest.mayStay === true }),
+    ...(vmOf(context.state, group.id) && {
+      migration: flags.migration ?? "live",
+      mayStay: rest.mayStay === true,
+      keepsGuest: rest.keepsGuest,
+    }),
   });
   context.touched.add(group.id);
 }
@@ -148,12 +183,20 @@ export function isStopped(context: StepContext, group: GroupRecord): boolean {
   return context.resourcesOf(group.id).every((resource) => !isRunning(context.resource(resource.id)));
 }
 
+/** As `whyNot`, but a guest may return to the only node that has its saved state, although a drain has paused that. */
+export function whyNotThere(context: StepContext, group: GroupRecord, node: NodeId): string | null {
+  const obstacle = obstacleFor(context, group, node);
+  const { savedOn, returnTo } = context.group(group.id);
+  const isReturn = savedOn === node && returnTo === null && !context.node(node).leaving;
+  return obstacle === null || (obstacle.code === "paused" && isReturn) ? null : obstacle.text;
+}
+
 /** Hands the group to its new owner, or keeps it when that one is gone and no other node can run it. */
 export function finishMove(context: StepContext, group: GroupRecord): void {
   const row = context.group(group.id);
   const requested = row.movingTo as NodeId;
   const from = row.owner;
-  const problem = whyNot(context, group, requested);
+  const problem = whyNotThere(context, group, requested);
   const to =
     problem === null
       ? requested
@@ -236,7 +279,9 @@ export function changeOwner(context: StepContext, group: GroupRecord, to: NodeId
 
 /** The reason of a role that is offline as requested. */
 export function offlineReason(context: StepContext, group: GroupRecord): Reason {
-  return context.reason("offline", "It is set to offline.", `muster role start ${quoteWhole(group.name)}`);
+  const { ownStop = null } = context.group(group.id);
+  const text = ownStop === null ? "It is set to offline." : `It is set to offline, because ${ownStop}.`;
+  return context.reason("offline", text, `muster role start ${quoteWhole(group.name)}`);
 }
 
 /** Failed resources get another attempt with counters at zero. */
@@ -278,7 +323,7 @@ export function ownerLost(context: StepContext, group: GroupRecord, why: string,
   const to = requested ?? choose(context, group, { situation: "nodeLost", from: lost }) ?? freeCapacity(context, group);
   const companions = to === null ? new Map() : companionsAlong(context, group, to);
   changeOwner(context, group, to);
-  takeCompanions(context, group, companions, { kind: "move", cause });
+  takeCompanions(context, group, companions, { kind: "move", cause, keepsGuest: false });
   context.setGroup(group.id, { returnTo: null, queuedMove: null, drainedFrom: null });
   if (row.election === "done") context.setGroup(group.id, { election: "due" });
   closeAfterLoss(context, group, row);

@@ -7,7 +7,7 @@ import { bestNode, whyNot } from "../placement/placement.ts";
 import { titleOf } from "../state/instances.ts";
 import type { QueuedMove } from "../state/records.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
-import { companionsOf, move, restartHere, whyCopyForbidsMove } from "./moving.ts";
+import { companionsOf, move, restartHere, whyCopyForbidsMove, whyGuestForbidsMove } from "./moving.ts";
 
 /** Moves that wait, and moves that are called off (Windows: moving groups). */
 
@@ -55,13 +55,16 @@ export function tryQueuedMove(context: StepContext, group: GroupRecord, queued: 
       : queued.to === null
         ? bestNode(context, group, owner, queued.flags)
         : null;
-  const copy = to === null ? null : whyCopyForbidsMove(context, group, to, queued.flags);
-  if (to === null || to === owner || copy !== null) {
+  const harm =
+    to === null
+      ? null
+      : (whyCopyForbidsMove(context, group, to, queued.flags) ?? whyGuestForbidsMove(context, group, to, queued.flags));
+  if (to === null || to === owner || harm !== null) {
     const problem =
       queued.to === null
         ? "no other node can run it"
         : `${context.nodeName(queued.to)} ${whyNot(context, group, queued.to, queued.flags)}`;
-    const why = to === owner ? "it is already there" : (copy ?? problem);
+    const why = to === owner ? "it is already there" : (harm ?? problem);
     const text = `The queued move of role '${group.name}' was cancelled: ${why}.`;
     const event = context.event("QueuedMoveGivenUp", {
       node: owner,

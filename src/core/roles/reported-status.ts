@@ -12,6 +12,7 @@ import { isRunning } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";
 import { failResource } from "./failure.ts";
 import { endCopy } from "./leftovers.ts";
+import { stopRefused } from "./migration.ts";
 import { companionsOf } from "./moving.ts";
 import { storageWorksAgain } from "./repairs.ts";
 
@@ -37,19 +38,26 @@ export function noteStatus(
   status: ReportedStatus,
   source: StatusSource,
 ): void {
+  const { state, pendingEffect } = context.resource(resource.id);
+  if (state === "OfflinePending" && status.refusedStop?.effect === pendingEffect)
+    stopRefused(context, resource, trimEnd(status.refusedStop.reason));
   const row = context.resource(resource.id);
   if (!isRunning(row)) return;
   const { warning, checkFailed, memo } = status;
   // If the request is lost with the orderer, the inventory of the next view repeats it.
   if (memo !== undefined && memo !== context.state.tables.memos.get(resource.id)?.text)
     context.requests.push({ verb: "core.record", memos: [[resource.id, memo]] });
-  if (status.wantsOffline === true && row.state === "Online")
+  if (status.wantsOffline === true && row.state === "Online") {
     context.requests.push({ verb: "group.offline", group: resource.group });
+    if (status.offlineReason !== undefined) context.setGroup(resource.group, { ownStop: status.offlineReason });
+  }
   if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
     noteWarning(context, resource, warning, source.node);
   const conditions = status.conditions?.map((one) => ({ ...one, text: trimEnd(one.text) }));
   if (conditions !== undefined) context.setConditions(row.id, conditions);
-  const { score, freezeProblem } = status;
+  const { score, freezeProblem, saveProblem } = status;
+  if (saveProblem !== undefined && saveProblem !== (row.saveProblem ?? "") && row.state === "Online")
+    context.setResource(row.id, { saveProblem });
   if (freezeProblem !== undefined && freezeProblem !== row.freezeProblem && row.state === "Online")
     context.setResource(row.id, { freezeProblem });
   if (score !== undefined && (score.value !== row.score?.value || score.reason !== row.score.reason))

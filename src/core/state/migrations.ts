@@ -8,6 +8,7 @@ import type { OperationRecord } from "../../model/operations.ts";
 import { isVm } from "../../model/vms.ts";
 import type { MigrationRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
+import { resourceWantedOnline } from "./wanted.ts";
 
 /** Queries about migrations (docs/safety.md, "Live migration"). */
 
@@ -28,8 +29,27 @@ export function stopModeOf(state: ClusterState, resource: ResourceRecord): StopM
   const [group, row] = [state.tables.groupRuntime.get(resource.group), state.tables.resourceRuntime.get(resource.id)];
   // After a failure or for a restart, the saved memory would bring back what is to be left behind.
   if (group === undefined || row?.state !== "OfflinePending" || row.isRestarting) return "shutDown";
-  if (group.stopMode != null || group.movingTo === null) return group.stopMode ?? null;
-  return group.migration === "quick" ? "save" : "shutDown";
+  if (group.movingTo === null) return group.stopMode ?? null;
+  const asked = isWanted(state, resource) ? null : group.stopMode;
+  return asked ?? (group.migration === "quick" ? "save" : "shutDown");
+}
+
+/** Whether a VM that is to be saved now must keep running if that fails. */
+export function isSaveRequired(state: ClusterState, resource: ResourceRecord): boolean {
+  const group = state.tables.groupRuntime.get(resource.group);
+  const isPlanned = group?.keepsGuest === true && group.movingTo !== null;
+  return isPlanned && isWanted(state, resource) && stopModeOf(state, resource) === "save";
+}
+
+function isWanted(state: ClusterState, resource: ResourceRecord): boolean {
+  const group = state.tables.groups.get(resource.group);
+  return group !== undefined && resourceWantedOnline(group, resource);
+}
+
+/** The name of another node whose saved state a start of the VM must find; null = it may boot. */
+export function savedElsewhere(state: ClusterState, { resource, node }: Pick<Effect, "resource" | "node">) {
+  const savedOn = state.tables.groupRuntime.get(resource.group)?.savedOn ?? node;
+  return savedOn === node || !isVm(resource) ? null : (state.tables.nodes.get(String(savedOn))?.name ?? null);
 }
 
 type Order = Omit<Effect, "id" | "groupName" | "group">;

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { READINESS_PROBLEMS_MAX } from "../../model/readiness.ts";
+import { isMigrationProblem, READINESS_PROBLEMS_MAX } from "../../model/readiness.ts";
 import { readinessDigestOf } from "./readiness-digest.ts";
 import type { ReadinessRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
@@ -19,7 +19,7 @@ export function readinessProblem(state: ClusterState, resource: ResourceRecord, 
 /** The problem that would make a start of the resource fail on the node, as a clause; null = none is known. */
 export function whyStartFails(state: ClusterState, resource: ResourceRecord, node: NodeId): string | null {
   const problem = readinessProblem(state, resource, node);
-  return problem === null || problem.isUnknown === true ? null : problem.text;
+  return problem === null || problem.isUnknown === true || isMigrationProblem(problem.text) ? null : problem.text;
 }
 
 /** Whether the node reports that its kernel may panic. */

@@ -240,6 +240,12 @@ export interface GroupRow extends GroupRuntime {
   readonly migration?: MigrationKind;
   /** Its present move is given up if the live migration fails. Otherwise the machine is stopped for it. */
   readonly mayStay?: boolean;
+  /** Its present move is planned: it is given up rather than that the guest is shut down. */
+  readonly keepsGuest?: boolean;
+  /** The node that saved its guest for a move. Until the guest runs again, it must not boot on another. */
+  readonly savedOn?: NodeId | null;
+  /** Why it has set itself to offline, as a clause; absent or null = it has not. */
+  readonly ownStop?: string | null;
   /** How an administrator wanted its machine stopped; null = by its OfflineAction. */
   readonly stopMode?: StopMode | null;
 }
@@ -303,8 +309,9 @@ export interface ResourceRow extends ResourceRuntime {
   readonly isAddition: boolean;
   /** The result of its ScoreCommand since its last start; absent or null = nothing. */
   readonly score?: Score | null;
-  /** As it was last reported while it is online: `ReportedStatus`. */
+  /** These two as they were last reported while it is online: `ReportedStatus`. */
   readonly freezeProblem?: string;
+  readonly saveProblem?: string;
   /** Its lasting conditions, with the cluster time at which each was first reported; absent = none. */
   readonly conditions?: readonly (Required<Condition> & { readonly sinceMs: number })[];
   /** Cluster time at which its storage last stopped answering. */

@@ -51,7 +51,7 @@ export const nodeCommands = {
       node,
       drain: optional(flag("move its roles to other nodes")),
       target: optional(as("to", name("the preferred target node"))),
-      force: optional(flag("also stop locked roles, and start them elsewhere")),
+      force: optional(flag("also stop locked roles and guests that cannot migrate, and start them elsewhere")),
       retry: optional(flag("when a role cannot leave, try again as soon as another node can take it")),
     },
     settles: "drained",

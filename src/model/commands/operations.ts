@@ -27,6 +27,7 @@ export const operationCommands = {
       subject: optional(name("the role or resource that it changes")),
       creates: optional(name("the resource that its last step creates")),
       withValue: optional(text("what a private property of that resource contains then", RECOVERY_LENGTH_MAX)),
+      role: optional(name("the id of a role that it has created")),
       recovery: text("the command that finishes or removes its work after an interruption", RECOVERY_LENGTH_MAX),
       isCancellable: optional(flag("its steps can be undone")),
     },

@@ -47,9 +47,7 @@ export const roleCommands = {
       returnToSource: optional(as("return-on-error", flag("move back if the role fails to start on the target"))),
       highPriorityStart: optional(flag("start it there ahead of others")),
       ignoreAffinity: optional(flag("ignore affinity rules")),
-      migration: optional(
-        choice("how a virtual machine moves; without it, live where that is possible", MIGRATION_KINDS),
-      ),
+      migration: optional(choice("how a virtual machine moves; without it, live or else quick", MIGRATION_KINDS)),
     },
     settles: "moved",
     isOpenToOperators: true,

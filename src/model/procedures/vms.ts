@@ -74,7 +74,7 @@ export const vmProcedures = {
   }),
   "vm set": procedure({
     api: "PATCH /machines/:group",
-    description: "Change the hardware of a virtual machine, effective at the next start",
+    description: "Change the hardware of a virtual machine: a medium at once, all else at the next start",
     fields: {
       group,
       ...capacity,
@@ -87,12 +87,18 @@ export const vmProcedures = {
       removeDisk: optional(line("the name of a disk; its data is kept")),
       addNetwork: optional(shownAs("bridge", line("the bridge of a new adapter"))),
       removeNetwork: optional(line("the name of an adapter, such as net1")),
-      // An empty text removes the drive, too.
+      // An empty text ejects the medium, too.
       iso: optional({ ...iso, schema: { ...iso.schema, minLength: 0 } }),
-      eject: optional(flag("remove the medium and its drive")),
+      eject: optional(flag("remove the medium; its drive stays")),
       force,
     },
     help: 'Other settings are properties of its resource: muster resource-type show "Virtual Machine"',
+  }),
+  "vm wake": procedure({
+    api: "POST /machines/:group/wake",
+    description: "Wake a guest that has suspended itself",
+    needs: "Operate",
+    fields: { group },
   }),
   "vm resize": procedure({
     api: "POST /machines/:group/resize",

@@ -32,7 +32,8 @@ export const virtualMachineProperties = propertyTable([
     type: "stringList",
     default: [],
     description:
-      "In boot order, each as: NAME source=PATH|rbd:POOL/IMAGE|iscsi://… format=raw|qcow2 media=disk|cdrom slot=N.",
+      "In boot order, each as: NAME source=PATH|rbd:POOL/IMAGE|iscsi://… format=raw|qcow2 media=disk|cdrom slot=N. " +
+      "A cdrom without a source is an empty drive.",
   },
   { name: "Networks", type: "stringList", default: [], description: "Each as: NAME bridge=BRIDGE mac=ADDRESS slot=N." },
   {
@@ -50,6 +51,24 @@ export const virtualMachineProperties = propertyTable([
     type: "string",
     default: "",
     description: "A directory on shared storage for saved memory and UEFI variables. Empty = it cannot be saved.",
+  },
+  {
+    name: "SleepStates",
+    type: "number",
+    default: 1,
+    minimum: 0,
+    maximum: 1,
+    keptIfOmitted: true,
+    description: "Whether the guest is offered suspend and hibernation (S3 and S4). `vm create` turns it off.",
+  },
+  {
+    name: "CreatedFiles",
+    type: "stringList",
+    default: [],
+    live: true,
+    keptIfOmitted: true,
+    description:
+      "The disks and the directory that Muster created for it. `vm delete --delete-files` removes only these.",
   },
   { name: "Kernel", type: "string", default: "", description: "A Linux kernel to boot directly, instead of a disk." },
   { name: "Initrd", type: "string", default: "", description: "With Kernel: its initial file system." },

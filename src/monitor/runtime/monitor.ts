@@ -202,6 +202,7 @@ export class Monitor {
   #offline(order: Extract<MonitorOrder, { kind: "offline" | "terminate" }>): void {
     const runner = this.#runner(order.resource);
     if (order.kind === "offline" && order.stopMode !== undefined) runner.stopAs(order.stopMode);
+    if (order.kind === "offline" && order.isSaveRequired === true) return void runner.offlineIfSaved(order);
     runner.offline(order.kind === "offline", order.generation, order.reason, order.effect);
   }
 
@@ -261,6 +262,7 @@ export class Monitor {
       isHandover: order.handover === true,
       incoming: order.incoming === undefined ? null : { key: "", ...order.incoming },
       memo: order.memo ?? null,
+      savedOn: order.savedOn,
       startGeneration: generationOfEffect(order.effect),
       diskConsent: order.diskConsent ?? {},
       changeDiskLedger: (disk, change) => this.#ledger.ask(disk, change),

@@ -27,6 +27,7 @@ export interface ContextOptions {
   readonly generation: Generation;
   readonly isHandover: boolean;
   readonly memo: string | null;
+  readonly savedOn?: string | undefined;
   readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
   readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
@@ -66,7 +67,7 @@ export function resourceContext(
   signal: AbortSignal,
   lifecycle: ContextHost,
 ): ResourceContext {
-  const { monitor, groupName, generation, isHandover, memo, diskConsent, isOnHold, onStatus } = options;
+  const { monitor, groupName, generation, isHandover, memo, diskConsent, isOnHold } = options;
   const { directory, clusterId, nodeId: node } = monitor;
   return {
     get resource() {
@@ -85,6 +86,7 @@ export function resourceContext(
     generation,
     isHandover,
     memo,
+    savedOn: options.savedOn ?? null,
     startGeneration: options.startGeneration,
     diskConsent,
     changeDiskLedger: options.changeDiskLedger,
@@ -116,18 +118,35 @@ export function resourceContext(
     signalFailure: (failure, exceeded) =>
       lifecycle.fail(typeof failure === "string" ? { reason: failure } : failure, exceeded),
     reportCopy: ({ processId, startTicks }) => lifecycle.reportCopy({ processId, startTicks }),
+    ownAddress: lifecycle.own,
+    disownAddress: lifecycle.disown,
+    noteRemainder: (remedy) => noteRemainder({ directory, clusterId, node, resource: lifecycle.resource().id }, remedy),
+    ...reporting(options),
+  };
+}
+
+type Reporting =
+  | "setStatus"
+  | "setCondition"
+  | "setMemo"
+  | "signalEmbeddedFailure"
+  | "requestOffline"
+  | "setSaveProblem";
+
+/** The calls with which a type changes the status that is reported with its state. */
+function reporting({ onStatus, onCondition }: ContextOptions): Pick<ResourceContext, Reporting> {
+  return {
     setStatus: (status) => onStatus(checkStatus(status), null),
-    setCondition: (kind, condition) => options.onCondition(kind, checkCondition(kind, condition)),
+    setCondition: (kind, condition) => onCondition(kind, checkCondition(kind, condition)),
     setMemo: (text) => {
       if (typeof text !== "string" || text.length > MEMO_LENGTH_MAX)
         throw new Error(`setMemo: a string of at most ${MEMO_LENGTH_MAX} characters is required`);
       onStatus({ memo: text }, null);
     },
-    ownAddress: lifecycle.own,
-    disownAddress: lifecycle.disown,
-    noteRemainder: (remedy) => noteRemainder({ directory, clusterId, node, resource: lifecycle.resource().id }, remedy),
     signalEmbeddedFailure: (reason) => onStatus({ embeddedFailure: reason !== null }, reason),
-    requestOffline: () => onStatus({ wantsOffline: true }, null),
+    requestOffline: (reason) =>
+      onStatus({ wantsOffline: true, ...(typeof reason === "string" && { offlineReason: printable(reason) }) }, null),
+    setSaveProblem: (problem) => onStatus({ saveProblem: printable(problem ?? "", CONDITION_TEXT_MAX) }, null),
   };
 }
 

@@ -292,6 +292,11 @@ export class ResourceLifecycle {
     void this.#scores.poll();
   }
 
+  /** Calls an entry point that needs no supervision. @returns undefined before it has served */
+  call<Result>(entry: (type: ResourceType, context: ResourceContext, state: unknown) => Result): Result | undefined {
+    return this.#serving ? entry(this.#options.type, this.#context!, this.#typeState) : undefined;
+  }
+
   provide(providers: readonly ProviderRecord[]): void {
     this.#providers = providers;
   }

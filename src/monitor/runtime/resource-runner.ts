@@ -5,6 +5,7 @@ import type { ExceededLimit, ReportedState, ReportedStatus, ResourceWarning } fr
 import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
+import { printable } from "../../model/untrusted.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../contract.ts";
 import { reasonOf } from "../limits.ts";
 import type { Failure } from "../resource-type.ts";
@@ -44,6 +45,7 @@ interface End {
   readonly exceeded?: ExceededLimit | null;
   readonly copy?: ProcessCopy | null;
   readonly stopProblem?: string | null;
+  readonly isSaved?: boolean;
 }
 
 /** The state of one resource, and the orders that change it. Lifecycles never overlap. */
@@ -58,6 +60,7 @@ export class ResourceRunner {
   #exceeded: ExceededLimit | null = null;
   #copy: ProcessCopy | null = null;
   #stopProblem: string | null = null;
+  #isSaved = false;
   #warnings = 0;
   /** The status that the type has reported in the current lifecycle, and why. */
   #status: ReportedStatus = {};
@@ -112,6 +115,7 @@ export class ResourceRunner {
       ...(this.#permitEnded ? { permitEnded: true } : {}),
       ...(this.#startNews.reported === null ? {} : { waits: this.#startNews.reported }),
       ...(this.#exceeded === null ? {} : { exceeded: this.#exceeded }),
+      ...(this.#isSaved ? { isSaved: true } : {}),
       ...(this.#copy === null ? {} : { copy: this.#copy }),
       ...(this.#stopProblem === null ? {} : { stopProblem: this.#stopProblem }),
     });
@@ -140,6 +144,23 @@ export class ResourceRunner {
       return;
     }
     this.#end(graceful, { state: "offline", reason, effect });
+  }
+
+  /** As `offline` with grace, but a resource that cannot be saved keeps running, and reports that. */
+  async offlineIfSaved({ generation, reason, effect }: Extract<MonitorOrder, { kind: "offline" }>): Promise<void> {
+    const lifecycle = this.#lifecycle;
+    if (this.#status.refusedStop?.effect === effect) return this.reportLevel();
+    if (lifecycle === null || this.#outcome !== null || this.#state !== "online")
+      return this.offline(true, generation, reason, effect);
+    this.#set("offlinePending", reason, effect);
+    const saving = lifecycle.call((type, context, state) => type.migration?.save(context, state));
+    // After an error, it is not known whether it still runs.
+    const problem = (await saving?.catch(() => null)) ?? null;
+    if (this.#lifecycle !== lifecycle || this.#outcome !== null) return;
+    if (problem === null) return this.offline(true, generation, reason, effect);
+    lifecycle.stopMode = null;
+    this.#status = { ...this.#status, refusedStop: { effect, reason: printable(problem) } };
+    this.#set("online", reason, effect);
   }
 
   /** How the running copy is to be stopped by the next `offline`. */
@@ -180,6 +201,11 @@ export class ResourceRunner {
 
   update(resource: ResourceRecord): void {
     this.#lifecycle?.update(resource);
+    try {
+      if (this.isSteady) this.#lifecycle!.call((type, context, state) => type.changed?.(context, state));
+    } catch (error) {
+      this.#warn(this.#lifecycle!, { source: "type", text: `its new values are not in force: ${reasonOf(error)}` });
+    }
   }
 
   /** The resource's providers have changed. */
@@ -283,7 +309,8 @@ export class ResourceRunner {
       this.#outcome = null;
       this.#status = {};
       const { exceeded, copy, stopProblem } = lifecycle;
-      this.#set(state, reason, effect, { permitEnded, exceeded, copy, stopProblem });
+      const isSaved = lifecycle.call((type, context, own) => type.migration?.isSaved(context, own)) === true;
+      this.#set(state, reason, effect, { permitEnded, exceeded, copy, stopProblem, isSaved });
     });
   }
 
@@ -344,6 +371,7 @@ export class ResourceRunner {
     this.#exceeded = end.exceeded ?? null;
     this.#copy = end.copy ?? null;
     this.#stopProblem = end.stopProblem ?? null;
+    this.#isSaved = end.isSaved ?? false;
     this.#startNews.reset();
     this.#reason = reason;
     this.#effect = effect;

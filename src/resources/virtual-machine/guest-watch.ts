@@ -1,4 +1,6 @@
 import { QEMU_SILENCE_MS } from "../../model/fault-times.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { RBD_PREFIX } from "../../model/rbd.ts";
 import { RunningTime } from "../../model/running-time.ts";
 import { printable } from "../../model/untrusted.ts";
 import { vmSockets, vmValue } from "../../model/vms.ts";
@@ -15,6 +17,7 @@ const SPACE_CONFIRMED_MS = 30_000;
 const SILENCE_SHOWN_MS = 15_000;
 /** A guest can make its checks fail and pass in turn. */
 const WARNING_PAUSE_MS = 3_600_000;
+const POWERED_OFF = "the guest has powered itself off";
 /** The states in which a guest has failed. */
 const FAILURES: Readonly<Record<string, string>> = {
   "guest-panicked": "the guest's kernel has panicked",
@@ -70,6 +73,11 @@ export class GuestWatch {
     return new GuestWatch(context, qemu, agent);
   }
 
+  /** The guest is to run: it is not being migrated, saved or stopped. */
+  get isActive(): boolean {
+    return this.#isActive;
+  }
+
   /** A monitored service has failed. Restoring the guest's memory would not fix that. */
   get hasFailedService(): boolean {
     return this.#serviceProblem !== null;
@@ -111,7 +119,7 @@ export class GuestWatch {
     }
     if (name === "RESET") this.#silentSinceMs = null;
     if (name === "VSERPORT_CHANGE" && !this.#hasPortChangedSincePoll) this.#hasPortChangedSincePoll = true;
-    else if (name !== "STOP" && name !== "SHUTDOWN") return;
+    else if (!["STOP", "SHUTDOWN", "WAKEUP"].includes(name)) return;
     void this.#examineState(false);
   }
 
@@ -139,20 +147,29 @@ export class GuestWatch {
   #judge(state: string, isPoll: boolean): void {
     const context = this.#context;
     if (state !== "running") this.#silentSinceMs = null;
+    // A guest can sleep and wake at will, and each change is replicated to all nodes.
+    if (state !== "suspended" || isPoll) this.#noteSleep(state === "suspended");
     if (state in FAILURES) return this.#fail(FAILURES[state]!);
     if (state === "io-error") return this.#judgeDiskError(isPoll);
     if (state === "shutdown") {
-      if (vmValue(context.values, "ShutdownAction") === 1) return this.#fail("the guest has powered itself off");
+      if (vmValue(context.values, "ShutdownAction") === 1) return this.#fail(POWERED_OFF);
       this.deactivate();
-      context.log("the guest has powered itself off");
-      return context.requestOffline();
+      context.log(POWERED_OFF);
+      return context.requestOffline(POWERED_OFF);
     }
     if (state !== "running") return;
     if (this.#diskFullAtMs !== null && monotonicMs() - this.#diskFullAtMs >= SPACE_CONFIRMED_MS) {
       this.#diskFullAtMs = null;
+      context.setCondition("guestPaused", null);
       context.log("the guest continues: its disk has space again");
     }
     void this.#askAgent();
+  }
+
+  #noteSleep(isAsleep: boolean): void {
+    const command = `muster vm wake ${quoteWord(this.#context.groupName)}`;
+    this.#context.setCondition("guestAsleep", isAsleep ? { text: "the guest has suspended itself", command } : null);
+    this.#isClockBehind ||= isAsleep;
   }
 
   /** Another node would find the same full disk, and the guest would lose its memory. */
@@ -161,9 +178,10 @@ export class GuestWatch {
     if (!isFull) return this.#fail(`the guest's disk '${disk}' has failed: ${reason}`);
     if (this.#diskFullAtMs === null) {
       const source = this.#qemu.spec.disks.find(({ name }) => name === disk)?.source ?? disk;
-      this.#context.warn(
-        `the guest is paused because the storage of ${source} is full; it continues when there is space`,
-      );
+      const text = `the guest is paused because the storage of ${source} is full; it continues when there is space`;
+      const command = source.startsWith(RBD_PREFIX) ? "ceph df" : `df -h ${quoteWord(source)}`;
+      this.#context.log(text);
+      this.#context.setCondition("guestPaused", { text, command });
     }
     this.#diskFullAtMs = monotonicMs();
     this.#isClockBehind = true;

@@ -27,7 +27,8 @@ export const ERROR_LINE = new RegExp(String.raw`^${QEMU_PROGRAM}: (?:-\w+ \{.*\}
 
 /** One QEMU, in the role's process tree. */
 export class QemuProcess {
-  readonly spec: VmSpec;
+  /** Its media change while it runs. */
+  spec: VmSpec;
   readonly qmp: Qmp;
   readonly hasKvm: boolean;
   readonly user: VmUser;

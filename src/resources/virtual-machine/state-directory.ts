@@ -11,6 +11,7 @@ import type { VmSpec } from "../../model/vms.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
+import { probeSpace } from "../../platform/file-probe.ts";
 import { UEFI_VARIABLES_TEMPLATE } from "../../qemu/arguments.ts";
 import { connectWithin } from "../../qemu/json-lines.ts";
 import type { Pins } from "../../qemu/pins.ts";
@@ -85,6 +86,15 @@ export async function removeSavedState(context: ResourceContext, pins: Pins, pat
   await shell(context, "the saved state cannot be removed", script, directory, savedStatePath(directory));
 }
 
+/** Why the guest's memory would not fit, as a clause; null = it would, or that is not known. */
+export async function whyNoSpace({ stateDirectory, memoryMib }: VmSpec): Promise<string | null> {
+  if (stateDirectory === null) return null;
+  const space = await probeSpace(stateDirectory).catch(() => null);
+  // A guest soon fills its memory with caches, so the saved state is hardly smaller.
+  if (space === null || space.sizeBytes === 0 || space.freeBytes >= memoryMib * 1024 ** 2) return null;
+  return `${stateDirectory} has less than the ${memoryMib} MiB free that its memory needs`;
+}
+
 /** The socket through which the guest's memory passes between QEMU and the file. */
 export function memorySocket({ uuid }: VmSpec): string {
   return `${vmSockets(uuid).directory}/memory`;
@@ -109,6 +119,7 @@ export async function writeMemory(
   pins: Pins,
   { spec, user }: { readonly spec: VmSpec; readonly user: VmUser },
   send: () => Promise<unknown>,
+  signal: AbortSignal,
 ): Promise<void> {
   const unwritable = "StateDirectory cannot be written";
   const nextName = `${savedStatePath(await pins.directory(spec.stateDirectory!))}.next`;
@@ -116,6 +127,7 @@ export async function writeMemory(
   const next = await pins.directory(`${savedStatePath(spec.stateDirectory!)}.next`);
   const record = JSON.stringify({ spec, generation: context.startGeneration } satisfies SavedState);
   await shell(context, unwritable, `printf %s "$2" | ${CREATE} of="$1/machine.json"`, next, record);
+  signal.throwIfAborted();
   const path = memorySocket(spec);
   rmSync(path, { force: true });
   const server = createServer().listen(path);
@@ -123,7 +135,7 @@ export async function writeMemory(
   chmodSync(path, 0o600);
   chownSync(path, user.userId, user.groupId);
   const script = `${CREATE} iflag=fullblock of="$1/memory" && sync "$1" || { rm -rf "$2"; exit 1; }`;
-  const child = copier(context, script, next, nextName);
+  const child = copier({ signal }, script, next, nextName);
   const stored = succeeded(child);
   const copied = once(server, "connection").then(([socket]) => pipeline(socket as Socket, child.stdin!));
   try {
@@ -146,7 +158,7 @@ export async function publishSavedState(context: ResourceContext, pins: Pins, pa
 }
 
 /** The role's processes have no pipes. This one exits when its pipe closes. */
-function copier({ signal }: ResourceContext, script: string, ...args: string[]): ChildProcess {
+function copier({ signal }: { readonly signal: AbortSignal }, script: string, ...args: string[]): ChildProcess {
   const options = { cwd: "/", env: ENVIRONMENT, signal, killSignal: "SIGKILL" } as const;
   return spawn("/bin/sh", ["-c", `umask 077; ${script}`, "sh", ...args], options);
 }

@@ -1,13 +1,17 @@
+import { once } from "node:events";
+import { isDeepStrictEqual } from "node:util";
 import type { StopMode } from "../../model/migrations.ts";
+import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { hardwareValues } from "../../model/vm-plans.ts";
-import { vmSpecOf, vmValue, rbdDiskOf, whyLocked } from "../../model/vms.ts";
-import type { VmSpec } from "../../model/vms.ts";
+import { rbdDiskOf, vmSpecOf, vmValue, whyLocked, withMedia } from "../../model/vms.ts";
+import type { VmDisk, VmSpec } from "../../model/vms.ts";
 import type { Health, Receiving, ResourceContext, Sending } from "../../monitor/resource-type.ts";
 import { monotonicMs, PollLimit, pollUntil, sleepMs } from "../../platform/clock.ts";
 import { runTool } from "../../platform/run.ts";
+import { ejectMedium, insertMedium } from "../../qemu/media.ts";
 import { configure, describeTransfer, DoesNotConverge, listen, runState } from "../../qemu/migration.ts";
-import { takeBack, tcpUri, transfer } from "../../qemu/migration.ts";
+import { takeBack, tcpUri, transfer, wake } from "../../qemu/migration.ts";
 import type { MigrationInfo } from "../../qemu/migration.ts";
 import { Pins } from "../../qemu/pins.ts";
 import { ProgramClaim } from "../../storage/drivers/rbd/program-claim.ts";
@@ -16,7 +20,7 @@ import { GuestWatch } from "./guest-watch.ts";
 import { connectTaps, detachedNetworks, QemuProcess, removeRunDirectory } from "./qemu-process.ts";
 import { generationOf, memoOf, savedHardware } from "./saved-hardware.ts";
 import { createVariables, discardAdvice, memorySocket, publishSavedState, readMemory } from "./state-directory.ts";
-import { readSavedState, removeSavedState, writeMemory } from "./state-directory.ts";
+import { readSavedState, removeSavedState, whyNoSpace, writeMemory } from "./state-directory.ts";
 import { TapFilter } from "./tap-filter.ts";
 import { hardwareOf, whyDifferent } from "./ticket.ts";
 import type { Ticket } from "./ticket.ts";
@@ -31,10 +35,12 @@ const POLL_MS = 50;
 const LOADED_LIMIT_MS = 60_000;
 /** `cont` opens the disks for writing, which waits for a volume that is paused. */
 const CONTINUE_LIMIT_MS = 120_000;
+const SAVE_STALL_MAX_MS = 3_600_000;
 const QUIT_LIMIT_MS = 10_000;
 /** The guest may wait for this copy to be gone. */
 const PAUSED_QUIT_LIMIT_MS = 2_000;
 const TOOL_LIMIT_MS = 5_000;
+const NOT_RUNNING = "the guest has stopped";
 /** QEMU's own defaults. */
 const ANNOUNCEMENTS = { initial: 50, max: 550, rounds: 5, step: 100 };
 
@@ -53,6 +59,12 @@ export class Vm {
   #tapProblem: string | null = null;
   /** QEMU has exited in order. */
   #hasQuit = false;
+  #lacksSpace = false;
+  /** Resolves when the guest is paused with its memory written, or with the reason why it runs again. */
+  #saving: Promise<string | null> | null = null;
+  #mediaChange: Promise<void> | null = null;
+  /** The next start will find the guest's memory. */
+  isSaved = false;
 
   constructor(context: ResourceContext) {
     this.#context = context;
@@ -66,6 +78,7 @@ export class Vm {
     if (locked !== null) throw new Error(locked);
     const isSaved = await Pins.with(context.signal, async (pins) => {
       const saved = await this.#findSavedHardware(pins);
+      if (saved === null && context.savedOn !== null) throw this.#withoutSavedState(context.savedOn);
       this.#spec = saved ?? this.#spec;
       await this.#prepare();
       const fences = this.#claims.map((claim) => claim.fenceOthers());
@@ -95,9 +108,10 @@ export class Vm {
     const { qemu, watch } = this.#running!;
     const { values, groupName } = this.#context;
     const target = JSON.parse(ticket) as Ticket;
+    await this.followMedia();
     const difference = whyDifferent(await hardwareOf(qemu), target.hardware, groupName);
     if (difference !== null) throw new Error(difference);
-    const state = await runState(qemu.qmp);
+    const state = await wake(qemu.qmp);
     if (state !== "running" || watch.hasFailed) throw new Error(`the guest does not run (QEMU's state is ${state})`);
     watch.deactivate();
     try {
@@ -132,6 +146,8 @@ export class Vm {
     this.#running?.watch.check(withServices);
     this.#ceph?.check();
     this.#filter?.refresh();
+    void this.followMedia();
+    if (withServices || this.#lacksSpace) void this.#checkSpace();
     const detached = detachedNetworks(this.#spec);
     if (detached.length === 0) this.#tapProblem = null;
     else if (this.#context.isOnHold) return { reason: `'${detached[0]!.name}' is not connected to its bridge` };
@@ -139,6 +155,58 @@ export class Vm {
     if (this.#tapProblem !== null) return { reason: this.#tapProblem };
     const silence = this.#running?.watch.silence ?? null;
     return silence === null || { reason: silence, isWarning: true };
+  }
+
+  async #checkSpace(): Promise<string | null> {
+    const problem = await whyNoSpace(this.#spec);
+    if (this.#lacksSpace || problem !== null) this.#context.setSaveProblem(problem);
+    this.#lacksSpace = problem !== null;
+    return problem;
+  }
+
+  /** Gives the CD drives their configured media. Never throws: a failure is a condition, and is tried again. */
+  followMedia(): Promise<void> {
+    return (this.#mediaChange ??= this.#changeMedia()
+      .catch(({ message }: Error) =>
+        this.#context.setCondition("degraded", { text: `the medium of a CD drive cannot be changed: ${message}` }),
+      )
+      .finally(() => (this.#mediaChange = null)));
+  }
+
+  async #changeMedia(): Promise<void> {
+    // A migration or a save has compared or recorded the hardware.
+    if (this.#running?.watch.isActive !== true) return;
+    const { qemu } = this.#running;
+    const note = (at: number, disk: VmDisk): void => {
+      qemu.spec = this.#spec = { ...this.#spec, disks: this.#spec.disks.with(at, disk) };
+      this.#context.setMemo(memoOf(this.#context.startGeneration, this.#spec));
+    };
+    for (const [at, wanted] of withMedia(this.#spec.disks, vmSpecOf(this.#context.values).disks).entries()) {
+      const drive = this.#spec.disks[at]!;
+      if (isDeepStrictEqual(drive, wanted)) continue;
+      if (drive.kind !== "empty") await ejectMedium(qemu.qmp, drive);
+      note(at, { ...wanted, source: "", kind: "empty" });
+      if (wanted.kind !== "empty") await insertMedium(qemu.qmp, wanted);
+      note(at, wanted);
+      this.#context.log(`the drive '${wanted.name}' now has ${wanted.source || "no medium"}`);
+    }
+    this.#context.setCondition("degraded", null);
+  }
+
+  /** As `Migration.save`. */
+  async saveOrContinue(): Promise<string | null> {
+    const { qemu, watch } = this.#running!;
+    if (this.#phase !== "running" || watch.hasFailed) return null;
+    await this.followMedia();
+    const lack = await this.#checkSpace();
+    if (lack !== null || this.#isStopping) return lack;
+    watch.deactivate();
+    const problem = await (this.#saving = this.#writeState(qemu));
+    if (problem === null || this.#isStopping) return problem;
+    this.#saving = null;
+    this.#context.log(`the guest cannot be saved, and keeps running: ${problem}`);
+    watch.activate(true);
+    return problem;
   }
 
   /** A bridge that is created again has lost its ports. The filter is on the tap itself, and so still applies. */
@@ -164,12 +232,14 @@ export class Vm {
     const { qemu, watch } = this.#running;
     this.#isStopping = true;
     watch.deactivate();
+    await this.#mediaChange;
     if (this.#phase === "running" && !watch.hasFailed) {
       const configured = STOP_MODES[Number(vmValue(this.#context.values, "OfflineAction"))]!;
       const mode =
         this.#context.stopMode ?? (configured === "save" && watch.hasFailedService ? "shutDown" : configured);
-      const isSaved = mode === "save" && (await Pins.with(this.#context.signal, (pins) => this.#save(pins, qemu)));
-      if (mode !== "turnOff" && !isSaved) await this.#shutDown(qemu);
+      // A guest whose memory is being written is paused, and could not shut down.
+      if (mode === "save" || (this.#saving !== null && mode !== "turnOff")) await this.#save(qemu);
+      if (mode !== "turnOff" && !this.isSaved) await this.#shutDown(qemu);
     }
     this.#hasQuit = await qemu.quit(this.#phase === "running" ? QUIT_LIMIT_MS : PAUSED_QUIT_LIMIT_MS);
   }
@@ -223,6 +293,16 @@ export class Vm {
     // Switches must learn where the guest is now.
     if (wasPaused) qemu.qmp.execute("announce-self", ANNOUNCEMENTS).catch(() => undefined);
     watch.activate(wasPaused);
+    void this.#checkSpace();
+  }
+
+  /** The same path may lead to another file here, such as a copy that was made by hand. */
+  #withoutSavedState(node: string): Error {
+    const name = quoteWord(this.#context.groupName);
+    return new Error(
+      `the state that ${node} has saved is not in ${this.#spec.stateDirectory} here, so the disks may be old ` +
+        `copies. To boot from them anyway: muster vm stop ${name} && muster vm start ${name}`,
+    );
   }
 
   /** `cont` before the state is loaded would succeed, and let the guest run whenever the state arrives. */
@@ -295,32 +375,50 @@ export class Vm {
       );
   }
 
-  /** @returns false if it is not saved, and may be shut down instead */
-  async #save(pins: Pins, qemu: QemuProcess): Promise<boolean> {
+  /** The guest runs again unless {@link isSaved} is set. */
+  async #save(qemu: QemuProcess): Promise<void> {
+    const context = this.#context;
+    const problem = await (this.#saving ?? this.#writeState(qemu));
+    if (problem === NOT_RUNNING) return;
+    if (problem !== null) return context.warn(`the guest cannot be saved, and is shut down instead: ${problem}`);
+    await Pins.with(context.signal, (pins) => publishSavedState(context, pins, qemu.spec.stateDirectory!));
+    this.isSaved = true;
+    context.log("the guest is saved");
+  }
+
+  /** Pauses the guest and writes its memory, where no start finds it yet. @returns why it runs as before, or null */
+  async #writeState(qemu: QemuProcess): Promise<string | null> {
     const context = this.#context;
     const { qmp, spec } = qemu;
-    if (!["running", "io-error"].includes(await runState(qmp, CONTINUE_LIMIT_MS))) return false;
+    if (spec.stateDirectory === null) return "it has no StateDirectory";
+    if (!["running", "io-error"].includes(await wake(qmp, CONTINUE_LIMIT_MS))) return NOT_RUNNING;
+    const stalled = new AbortController();
+    const timer = setTimeout(() => stalled.abort(new Error("its StateDirectory does not answer")), this.#stallMs);
+    const signal = AbortSignal.any([context.signal, stalled.signal]);
+    const progress = (): void => void (timer.refresh(), context.progress());
+    const options = { uri: `unix:${memorySocket(spec)}`, downtimeMs: 300, bandwidthMibPerS: 0, signal, progress };
     try {
-      if (spec.stateDirectory === null) throw new Error("it has no StateDirectory");
       await configure(qmp, null);
       await qmp.execute("stop", undefined, { limitMs: CONTINUE_LIMIT_MS });
-      const options = {
-        downtimeMs: 300,
-        bandwidthMibPerS: 0,
-        signal: context.signal,
-        progress: () => context.progress(),
-      };
-      await writeMemory(context, pins, qemu, () => transfer(qmp, { uri: `unix:${memorySocket(spec)}`, ...options }));
+      await Promise.race([
+        Pins.with(signal, (pins) => writeMemory(context, pins, qemu, () => transfer(qmp, options), signal)),
+        once(stalled.signal, "abort").then(() => stalled.signal.throwIfAborted()),
+      ]);
+      return null;
     } catch (error) {
       context.signal.throwIfAborted();
-      context.warn(`the guest cannot be saved, and is shut down instead: ${pins.withNames((error as Error).message)}`);
       await takeBack(qmp);
       await qmp.execute("cont", undefined, { limitMs: CONTINUE_LIMIT_MS });
-      return false;
+      return ((stalled.signal.reason ?? error) as Error).message;
+    } finally {
+      clearTimeout(timer);
     }
-    await publishSavedState(context, pins, spec.stateDirectory);
-    context.log("the guest is saved");
-    return true;
+  }
+
+  /** How long a save may make no progress. */
+  get #stallMs(): number {
+    const limitMs = numberPropertyOf(resourceProperties, this.#context.resource.properties, "PendingTimeout");
+    return Math.min(limitMs, SAVE_STALL_MAX_MS);
   }
 
   /** Returns when the guest has stopped, or is late. */
@@ -329,7 +427,7 @@ export class Vm {
     const hasOwnLimit = vmValue(context.values, "OfflineAction") !== WITHIN_PENDING_TIMEOUT;
     const limitMs = hasOwnLimit ? Number(vmValue(context.values, "StopTimeout")) : Infinity;
     const limit = new PollLimit(limitMs);
-    for (let pressedMs = -Infinity; (await runState(qmp, CONTINUE_LIMIT_MS)) === "running"; await sleepMs(POLL_MS)) {
+    for (let pressedMs = -Infinity; (await wake(qmp, CONTINUE_LIMIT_MS)) === "running"; await sleepMs(POLL_MS)) {
       if (limit.isOver)
         return context.warn(`the guest did not shut down within ${limitMs / 1_000} s (StopTimeout), and is turned off`);
       if (monotonicMs() - pressedMs < POWER_BUTTON_MS) continue;

@@ -68,6 +68,7 @@ async function whyNoHardware(spec: VmSpec, memoryBytes: number, verb: string): P
 }
 
 async function whyNoDisk(disk: VmDisk, probe: Probe): Promise<string | null> {
+  if (disk.kind === "empty") return null;
   if (disk.kind === "file") return probe.whyNoFile(disk.source);
   if (!(await qemuCapabilities()).blockDrivers.includes(disk.kind))
     return `QEMU has no driver for ${disk.kind}. On Debian: apt install qemu-block-extra`;

@@ -1,19 +1,22 @@
 import {
   changeOfFileServer,
   checkVolumeNetwork,
-  FALLBACK_LEVEL,
-  findNetworks,
   describeDisks,
   describeIscsiTargets,
   describeNodes,
+  describeResource,
   describeResources,
   describeResourceTypes,
+  describeVm,
+  FALLBACK_LEVEL,
+  findNetworks,
   holderText,
   levelOf,
   resourceOfDisk,
   resourceOfVolume,
   resourceWithAddress,
   updateSettings,
+  whyNotSaved,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { wholeTypeName } from "../../model/agents.ts";
@@ -27,6 +30,7 @@ import { nodeProperties, requireProperties, validateProperties } from "../../mod
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { withWholeLists } from "../../model/property-lists.ts";
+import { quoteWord } from "../../model/quote.ts";
 import { resolveReferences } from "../../model/references.ts";
 import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
 import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
@@ -79,7 +83,10 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "iscsi.target-add": checkChapSecrets,
   "iscsi.target-set": checkChapSecrets,
   "resource.set": checkChange,
-  "group.offline": refuseLockedRole,
+  "group.offline": (state, command) => {
+    refuseLockedRole(state, command);
+    if (command.mode === "save") checkSave(state, command.group);
+  },
   "group.restart": refuseLockedRole,
   "resource.offline": refuseLockedResource,
   "resource.restart": refuseLockedResource,
@@ -137,6 +144,15 @@ export function checkOfSteps({ host }: ClusterConfiguration): (state: ClusterSta
     if (["resource.create", "resource.set", "disk.add", "volume.add"].includes(command.verb))
       checkCommand(state, command, { isGated: host !== undefined });
   };
+}
+
+/** A guest that cannot be saved would be shut down instead. */
+function checkSave(state: ClusterState, group: string): void {
+  const { name, resource, state: now } = describeVm(state, group);
+  const problem = now === "Online" ? whyNotSaved(state, describeResource(state, resource).id) : null;
+  if (problem === null) return;
+  const next = `To shut it down instead: muster vm stop ${quoteWord(name)} --shut-down`;
+  throw new MusterError("MUSTER_MACHINE_REFUSED", { problem: `'${name}' cannot be saved: ${problem}`, next });
 }
 
 function checkChange(state: ClusterState, command: CommandOf<"resource.set">, surroundings: Surroundings): void {

@@ -1,12 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
-import { agentTypeOf, isCheckedOn, nodesStillChecking, pathsThatFollow, readinessDigestOf } from "../../core/index.ts";
+import {
+  agentTypeOf,
+  asRunning,
+  isCheckedOn,
+  nodesStillChecking,
+  pathsThatFollow,
+  readinessDigestOf,
+} from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { BRIDGE_CHECK_MS } from "../../model/bridges.ts";
 import type { Member, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
-import { READINESS_INTERVAL_MS, READINESS_PROBLEMS_MAX, READINESS_TEXT_MAX } from "../../model/readiness.ts";
+import {
+  migrationProblem,
+  READINESS_INTERVAL_MS,
+  READINESS_PROBLEMS_MAX,
+  READINESS_TEXT_MAX,
+} from "../../model/readiness.ts";
 import type { ReadinessProblem, ReadinessReport } from "../../model/readiness.ts";
+import { isVm } from "../../model/vms.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { BridgeWatch } from "./bridge-watch.ts";
@@ -252,13 +265,18 @@ export class ReadinessWatch {
     // It was deleted a moment ago, and its result is about to be dropped.
     if (current === undefined) return null;
     const record = agentTypeOf(state(), resource.type);
-    return examine({
+    const proposal = {
       type: resource.type,
       ...(record === undefined ? {} : { record }),
-      privateProperties: valuesOf(resource),
       readiness: { round: this.#round, mayRunHere: mayRunHere(resource.id) },
       following: pathsThatFollow(state(), current),
-    });
+    };
+    const problem = await examine({ ...proposal, privateProperties: valuesOf(resource) });
+    // A migration needs the hardware that the guest runs with.
+    const running = isVm(resource) ? asRunning(state(), resource) : resource;
+    if (problem !== null || running === resource) return problem;
+    const lack = await examine({ ...proposal, privateProperties: valuesOf(running) });
+    return typeof lack === "string" ? migrationProblem(lack) : null;
   }
 
   #current(): ReadinessReport {

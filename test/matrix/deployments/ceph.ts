@@ -1,5 +1,6 @@
 import { FILE_SERVER_PROGRAMS, HOST_PROGRAMS, QEMU_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
+import type { Lab } from "../../../src/lab/lab.ts";
 import { CEPH_HEALTH_MS } from "../../../src/model/fault-times.ts";
 import type { ResourceView } from "../../../src/model/views.ts";
 import { withPassword } from "../../files/smb.ts";
@@ -15,7 +16,7 @@ import type { Deployment, Site, Workload } from "../site.ts";
 import { cable, clusterDaemons, daemon, localStorage, monitor, node, program, sharedStorage } from "../victims.ts";
 import type { Victim } from "../victims.ts";
 
-const watches = new WeakMap<Site, CopyWatch>();
+const watches = new WeakMap<Lab, CopyWatch>();
 
 const APP = ledger("app", "10.77.0.60", 5_000);
 const UNIT = ledger("unit", "10.77.0.62", 5_000);
@@ -32,7 +33,7 @@ const GUEST: Workload = {
   address: "10.79.0.100",
   startAllowanceMs: 25_000,
   bootMs: 20_000,
-  runs: (site) => watches.get(site)!.runs,
+  runs: (site) => watches.get(site.lab)!.runs,
 };
 const ON_CEPH = [GUEST.role, APP.role, FILES.role];
 const STORAGE_NAMES = new RegExp(`Ceph|rbd:|'${VOLUME}'`);
@@ -128,6 +129,20 @@ export const ceph: Deployment = {
     program("unit", ledgerPattern(UNIT), "unit service"),
     program("ctdbd", /^\S*ctdbd /, "files server"),
     program("qemu", /^\S*qemu-system/, "guest machine"),
+    {
+      name: "guest",
+      title: "The guest",
+      at: "owner",
+      part: {
+        kind: "guest",
+        address: GUEST.address,
+        execute: async (lab, host, command, args) => watches.get(lab)!.execute(host, command, args),
+      },
+      touches: [],
+      waiting: [GUEST.role],
+      cause: /guest (has suspended|is paused)/,
+      detectionMs: 15_000,
+    },
     program("smbd", FILES.instance!, "files server"),
     {
       ...program("smbd", FILES.instance!, "files server"),
@@ -165,10 +180,12 @@ async function createGuest(site: Site): Promise<void> {
   await sh(site.lab.client, `mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 ${image} 32M`);
   await site.muster(
     `vm create guest --rbd ${CEPH_POOL} --image ${image} --bridge ${BRIDGE} --memory ${GUEST_MEMORY}M ` +
-      `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${GUEST.address}/24`)}'`,
+      `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${GUEST.address}/24`)}' --no-start`,
   );
+  await site.muster("resource set 'guest machine' SleepStates=1");
+  await site.muster("vm start guest");
   const { privateProperties } = (await site.ask<ResourceView>("/resources/guest%20machine"))!;
   const watch = new CopyWatch(site.lab, String(privateProperties["Uuid"]));
-  watches.set(site, watch);
+  watches.set(site.lab, watch);
   site.cleanups.push(() => watch.close());
 }

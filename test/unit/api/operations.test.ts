@@ -75,15 +75,19 @@ test("the health of the cluster names a procedure whose node was lost, until it 
   const { client, started, restartNode, broken } = open("create");
   const created = assert.rejects(client.procedure("vm create", VM));
   await started;
+  const { id } = await client.ask("role show", "web");
+  const removal = "rbd --id muster rm p/web-disk0 || true";
   assert.deepEqual(await broken(), []);
   await restartNode();
   assert.deepEqual(await broken(), [
     {
       text: "Operation 1 (Create the virtual machine 'web') may be half done. n1 went down or was restarted meanwhile.",
-      command: "rbd --id muster rm p/web-disk0; muster role delete web && muster operation dismiss 1",
+      command: `${removal} && muster role delete ${id} --force && muster operation dismiss 1`,
     },
   ]);
   await created;
+  await client.command({ verb: "group.create", name: "web" });
+  assert.equal((await broken())[0]!.command, `${removal} && muster operation dismiss 1`, "a later role is left alone");
   await client.run("operation dismiss", { operation: "1" });
   assert.deepEqual(await broken(), []);
 });

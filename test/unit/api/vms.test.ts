@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { describeIscsiTargets, describeResource, describeRole, describeRoles } from "../../../src/core/index.ts";
-import type { VmOrderName } from "../../../src/model/vm-requests.ts";
+import type { VmOrder, VmOrderName } from "../../../src/model/vm-requests.ts";
 import { initiatorOf } from "../../../src/model/vms.ts";
 import { openOffice, TOKEN } from "../../automation/cluster.ts";
 import { addServers } from "./servers.ts";
@@ -72,4 +72,21 @@ test("a shared disk brings access to its target and forbids a live move; no othe
   await client.run("role stop", { group: "vm1" });
   await client.procedure("vm set", { group: "vm1", removeDisk: "shared0" });
   assert.deepEqual(target().initiators, []);
+});
+
+test("a deletion checks the disks first, and removes only those that Muster has recorded", async (context) => {
+  const { hooks, client } = await open(context);
+  await client.procedure("vm create", { ...INPUT, disks: ["rbd:p/vm1-disk1"] });
+  await client.procedure("vm set", { group: "vm1", addDiskBytes: 2 ** 30 });
+  await client.procedure("vm set", { group: "vm1", removeDisk: "disk2" });
+  await client.procedure("vm set", { group: "vm1", attachDisk: "rbd:p/vm1-disk2" });
+  const removed: string[] = [];
+  hooks.remove = (order) => void removed.push(...(order as VmOrder<"remove">).disks.map(({ source }) => source));
+  hooks.examineDisks = () => Promise.reject(new Error("it is in use"));
+  const remove = () => client.procedure("vm delete", { group: "vm1", deleteFiles: true });
+  await assert.rejects(remove(), /it is in use/);
+  assert.equal(removed.length, 0);
+  delete hooks.examineDisks;
+  assert.match((await remove()).warnings.join(), /are kept.*vm1-disk1, rbd:p\/vm1-disk2/);
+  assert.deepEqual(removed, ["rbd:p/vm1-disk0"]);
 });

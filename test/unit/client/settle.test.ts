@@ -73,3 +73,15 @@ test("a failure on the way is reported, although the move succeeds", async () =>
   assert.equal(reported.length, 1);
   assert.match(reported[0]!, /it went to the background/);
 });
+
+test("a warning that the command has caused is reported", async () => {
+  const reported: string[] = [];
+  const warnWhileStopping = (driver: Driver): void => {
+    const { id: effect, resource, generation } = driver.orders[0]!;
+    const status = { warning: { number: 1, source: "type", text: "the guest is turned off" } } as const;
+    const about = { from: driver.member(1), resource: resource.id, generation, effect, reason: "", processId: null };
+    driver.step({ kind: "report", ...about, state: "offlinePending", status });
+  };
+  assert.equal(await progressOf(warnWhileStopping, (text) => reported.push(text)), "web is online on node2");
+  assert.match(reported.join(), /the guest is turned off/);
+});

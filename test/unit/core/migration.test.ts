@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { rehearse } from "../../../src/core/answers/plan.ts";
+import { storageRisks } from "../../../src/core/answers/storage-risks.ts";
 import * as core from "../../../src/core/index.ts";
 import { BRIDGE_CHECK_MS, BRIDGE_FAILOVER_MS } from "../../../src/model/bridges.ts";
 import type { UplinkState } from "../../../src/model/bridges.ts";
@@ -10,6 +11,7 @@ import type { LoadReport } from "../../../src/model/load.ts";
 import { MIGRATION_CANCELLED } from "../../../src/model/migrations.ts";
 import type { SendingStatus } from "../../../src/model/migrations.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { migrationProblem } from "../../../src/model/readiness.ts";
 import type { MigrateOrder } from "../../../src/monitor/contract.ts";
 import { MigrationSource } from "../../../src/monitor/migration-source.ts";
 import { BridgeWatch } from "../../../src/service/checks/bridge-watch.ts";
@@ -52,6 +54,16 @@ class Cluster extends Driver {
 
   sending(send: Effect, phase: SendingStatus["phase"], text = "", percent = 0): core.StepResult {
     return this.report(send, { status: { sending: { attempt: send.migration!.attempt, phase, percent, text } } });
+  }
+
+  /** What the guest of "web" on node1 reports while it runs. */
+  status(status: ReportInput["status"]): void {
+    const [{ generation }, { id }] = [
+      core.describeGroup(this.state, "web"),
+      core.describeResource(this.state, "web-vm"),
+    ];
+    const about = { from: this.member(1), resource: id, generation, effect: null, reason: "", processId: null };
+    this.step({ kind: "report", ...about, state: "online", status });
   }
 
   load(node: number, report: Partial<LoadReport> = {}): void {
@@ -228,6 +240,107 @@ test("a node that shuts down waits until the source of a migration has exited", 
   assert.equal(core.describeNode(cluster.state, "node1").drainStatus, "Completed");
 });
 
+const UNFENCED = { Disks: ["disk0 source=/mnt/smb/web.raw slot=8"], StateDirectory: "/mnt/smb" };
+const DRAIN = { verb: "node.pause", node: "node1", drain: true } as const;
+const drainStatus = ({ state }: Cluster): string => core.describeNode(state, "node1").drainStatus;
+
+test("a guest without space for its memory is a risk, and only force or a shutdown of its host stops it", () => {
+  for (const last of [
+    { ...DRAIN, force: true },
+    { verb: "node.shutdown", node: "node1" },
+  ] as const) {
+    const cluster = withVm(UNFENCED);
+    cluster.status({ saveProblem: "/mnt/smb is full" });
+    assert.match(storageRisks(cluster.state).risks[0]!.text, /'web' cannot be saved on node1: \/mnt\/smb is full/);
+    const { outcome } = cluster.refused({ verb: "group.move", group: "web" }, "MUSTER_MIGRATION_IMPOSSIBLE");
+    assert.match(outcome!.error!.next, /--migration restart/);
+    assert.deepEqual(ordersOf(cluster.command(DRAIN)), []);
+    assert.deepEqual([drainStatus(cluster), cluster.groupState("web")], ["Failed", "Online node1"]);
+    const { effects, events } = cluster.command(last);
+    assert.equal(core.stopModeOf(cluster.state, effects[0]!.resource), "shutDown");
+    assert.match(events.map(({ text }) => text).join(), /is shut down and started .* \/mnt\/smb is full/);
+  }
+});
+
+test("a save that fails gives up a drain, unless the host has begun to shut down meanwhile", () => {
+  for (const isShutdown of [false, true]) {
+    const cluster = withVm(UNFENCED);
+    cluster.command(DRAIN);
+    const order = cluster.orders.shift()!;
+    assert.equal(core.isSaveRequired(cluster.state, order.resource), true);
+    if (isShutdown) cluster.command({ verb: "node.shutdown", node: "node1" });
+    cluster.report(order, { state: "online", status: { refusedStop: { effect: order.id, reason: "no space" } } });
+    if (isShutdown) assert.equal(core.stopModeOf(cluster.state, order.resource), "shutDown");
+    cluster.settle();
+    assert.equal(drainStatus(cluster), isShutdown ? "Completed" : "Failed");
+    assert.equal(cluster.groupState("web") === "Online node1", !isShutdown);
+  }
+});
+
+test("a guest whose saved state is not found returns, also to the node that is being drained", () => {
+  const cluster = withVm(UNFENCED);
+  cluster.command(DRAIN);
+  cluster.report(cluster.orders.shift()!, { isSaved: true });
+  const start = cluster.orders.shift()!;
+  assert.equal(core.savedElsewhere(cluster.state, start), "node1");
+  cluster.report(start, { state: "failed", reason: "it is not there" });
+  const [back] = cluster.orders;
+  assert.deepEqual([back?.node, back?.action, core.savedElsewhere(cluster.state, back!)], [1, "online", null]);
+  cluster.settle();
+  assert.deepEqual([drainStatus(cluster), cluster.groupState("web")], ["Failed", "Online node1"]);
+});
+
+test("a guest that only a restart can move does not fail back, and keeps its companion from moving", () => {
+  const cluster = withVm({ Disks: UNFENCED.Disks });
+  cluster.do({ ...DRAIN, force: true });
+  const there = cluster.groupState("web");
+  assert.deepEqual(ordersOf(cluster.command({ verb: "node.resume", node: "node1", failback: true })), []);
+  assert.equal(cluster.groupState("web"), there);
+  cluster.role("app", { preferred: [there.split(" ")[1]!] });
+  cluster.do({ verb: "affinity.create", name: "pair", type: "SameNode", groups: ["web", "app"] });
+  const { outcome } = cluster.refused({ verb: "group.move", group: "app" }, "MUSTER_MIGRATION_IMPOSSIBLE");
+  assert.match(outcome!.error!.message, /'web' must run with it/);
+  cluster.do({ verb: "group.move", group: "app", node: "node1", migration: "restart" });
+  assert.equal(cluster.groupState("web"), "Online node1");
+});
+
+test("the preview of a drain states how each role moves, and the drain does just that", () => {
+  const cluster = withVm();
+  cluster.addVm("saved", UNFENCED);
+  cluster.addVm("stopped", { Disks: ["disk0 source=/mnt/smb/other.raw slot=8"] });
+  cluster.role("app", { preferred: ["node1"] });
+  const drain = { ...DRAIN, force: true };
+  const how = Object.fromEntries(core.dryRun(cluster.state, drain).plan!.moves.map((one) => [one.group, one.how!]));
+  assert.match(how["web"]!, /^It migrates live\. .*keep their connections/);
+  assert.match(how["saved"]!, /^It is saved and restored .*cannot fence/);
+  assert.match(how["stopped"]!, /^It is shut down .*no StateDirectory/);
+  assert.match(how["app"]!, /^It is stopped and started .*lose their connections/);
+  const done = cluster
+    .command(drain)
+    .effects.map(({ groupName, action, resource }) =>
+      [groupName, action === "offline" ? (core.stopModeOf(cluster.state, resource) ?? "stop") : action].join(" "),
+    );
+  assert.deepEqual(done.sort(), ["app stop", "saved save", "stopped shutDown", "web receive"]);
+});
+
+test("a medium changes at once; other removed hardware keeps a guest from migrating, but not from restarting", () => {
+  const [disk, drive] = ["disk0 source=rbd:vms/web slot=8", "iso media=cdrom slot=9"];
+  const cluster = withVm({ Disks: [disk, `${drive} source=/a.iso`, "old source=rbd:vms/old slot=10"] });
+  const set = (...Disks: string[]) => {
+    cluster.do({ verb: "resource.set", resource: "web-vm", privateProperties: { Disks } });
+    return core.describeGroup(cluster.state, "web").restartPending?.map(({ from, to }) => `${from} ${to}`);
+  };
+  assert.equal(set(disk, drive, "old source=rbd:vms/old slot=10"), undefined);
+  assert.deepEqual(set(disk, drive), ["disk0,iso,old disk0,iso"]);
+  const vm = cluster.state.tables.resources.get(core.describeResource(cluster.state, "web-vm").id)!;
+  const problems = [{ resource: vm.id, digest: core.readinessDigestOf(vm), text: migrationProblem("no image") }];
+  cluster.step({ kind: "readiness", checked: cluster.state.readinessDigest, from: cluster.member(2), problems });
+  const move = { verb: "group.move", group: "web", node: "node2" } as const;
+  assert.match(cluster.refused(move, "MUSTER_MIGRATION_IMPOSSIBLE").outcome!.error!.message, /no image/);
+  const { after } = rehearse(cluster.state, [{ what: "command", command: { ...move, migration: "restart" } }]);
+  assert.equal(core.describeGroup(after, "web").ownerNode, "node2");
+});
+
 test("a failed migration fails a drain, but a node that shuts down stops the guest", () => {
   for (const isShutdown of [false, true]) {
     const cluster = withVm();
@@ -276,14 +389,13 @@ test("a dry run of a move predicts the target as owner, even during a migration"
 
 test("a guest that powers itself off sets its role to offline", () => {
   const cluster = withVm();
-  const { id, generation } = {
-    ...core.describeGroup(cluster.state, "web"),
-    ...core.describeResource(cluster.state, "web-vm"),
-  };
-  const about = { from: cluster.member(1), resource: id, generation, effect: null, reason: "", processId: null };
-  cluster.step({ kind: "report", ...about, state: "online", status: { wantsOffline: true } });
+  cluster.status({ wantsOffline: true, offlineReason: "the guest has powered itself off" });
   cluster.settle();
   assert.equal(core.describeGroup(cluster.state, "web").wantedState, "Offline");
+  assert.equal(cluster.reason(), "It is set to offline, because the guest has powered itself off.");
+  cluster.do({ verb: "group.online", group: "web" });
+  cluster.do({ verb: "group.offline", group: "web" });
+  assert.equal(cluster.reason(), "It is set to offline.");
 });
 
 test("machines are placed by memory, and one that fits nowhere starts when there is space", () => {
@@ -334,8 +446,7 @@ test("the balancer migrates a busy guest off a busy node, once, unless it is exc
 });
 
 test("a machine whose role requires fencing is stopped before it starts on the target", () => {
-  const cluster = new Cluster();
-  cluster.addVm("web");
+  const cluster = withVm({ StateDirectory: "/mnt/smb" });
   cluster.do({ verb: "group.set", group: "web", properties: { RequireFencing: 1 } });
   assert.deepEqual(ordersOf(cluster.command({ verb: "group.move", group: "web", node: "node2" })), [
     "1 offline web-vm",

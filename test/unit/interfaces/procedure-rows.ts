@@ -8,6 +8,10 @@ import type { Site } from "./site.ts";
 /** The requests of procedures.test.ts. Each procedure needs one with good input, and one that is rejected. */
 
 const withVm = ({ client }: Site) => client.procedure("vm create", { name: "web", rbdPool: "p", sizeBytes: GIB });
+const withRunningVm = async (site: Site) => {
+  await withVm(site);
+  await site.client.command({ verb: "group.online", group: "web" });
+};
 const withSnapshot = async (site: Site) => {
   await withVm(site);
   await site.client.procedure("vm snapshot create", { group: "web", snapshot: "first" });
@@ -96,6 +100,16 @@ const vmRows: Rows = {
       error: /leave out --iso/,
     },
   ],
+  "vm wake": [
+    {
+      before: withRunningVm,
+      line: "web",
+      form: ["web", {}],
+      input: { group: "web" },
+      compares: ({ calls }) => calls.join(),
+    },
+    { before: withVm, line: "web", form: ["web", {}], input: { group: "web" }, error: /does not run/ },
+  ],
   "vm resize": [
     {
       before: withVm,
@@ -113,7 +127,7 @@ const vmRows: Rows = {
     },
   ],
   "vm snapshot create": [snapshotRow("second"), snapshotRow("1st", /beginning with a letter/)],
-  "vm snapshot revert": [snapshotRow("first"), snapshotRow("second", /does not exist/)],
+  "vm snapshot revert": [{ ...snapshotRow("first"), warning: /is lost/ }, snapshotRow("second", /does not exist/)],
   "vm snapshot delete": [snapshotRow("first"), snapshotRow("second", /does not exist/)],
   "vm delete": [
     {

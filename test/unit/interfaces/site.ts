@@ -43,7 +43,10 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
   const snapshots: VmSnapshot[] = [];
   const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
   const results: Readonly<Record<string, unknown>> = { support, snapshots, leaveLibvirt: [] };
-  answers.machineQuery = (_node, { name }) => ({ result: results[name] ?? null }) as never;
+  answers.machineQuery = (node, { name }) => {
+    if (name === "wake") calls.push(`wake on ${node}`);
+    return { result: results[name] ?? null } as never;
+  };
   answers.machineChange = (node, { name, order }) => {
     const { dryRun, action, name: snapshot } = order as VmOrder<"snapshot"> & { readonly dryRun?: boolean };
     if (dryRun !== true) calls.push(`${action ?? name} on ${node}`);

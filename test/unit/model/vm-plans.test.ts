@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { InputOf } from "../../../src/model/procedures/index.ts";
-import { commonCpuModel, commonMachineType, hardwareValues, isOwnDisk } from "../../../src/model/vm-plans.ts";
+import { commonCpuModel, commonMachineType, hardwareValues } from "../../../src/model/vm-plans.ts";
 import { planChange, planVm } from "../../../src/model/vm-plans.ts";
 import { vmSpecOf } from "../../../src/model/vms.ts";
 import type { VmSpec } from "../../../src/model/vms.ts";
@@ -53,12 +53,6 @@ test("devices keep their slots through changes, and a new medium keeps its drive
   spec = change(spec, { addNetwork: "br1", addDiskBytes: 2 ** 30 });
   assert.equal(slots(spec), "disk0:8 iso:10 disk1:12 net0:11 net1:9");
   assert.throws(() => change(spec, { removeNetwork: "net7" }), /It has: net0, net1/);
-});
-
-test("only the disks that Muster named count as the machine's own", () => {
-  const { spec } = plan({ rbdPool: "p", image: "/a", iso: "/ClusterStorage/v/my web/x.iso", disks: ["rbd:p/other"] });
-  const own = spec.disks.filter((disk) => isOwnDisk("web", spec, disk)).map(({ source }) => source);
-  assert.deepEqual(own, ["rbd:p/web-disk0", "rbd:p/web-seed"]);
 });
 
 test("requests that cannot work are refused", () => {

@@ -29,7 +29,8 @@ async function watchedGuest(t: TestContext) {
   const qemu = { qmp, spec: { uuid: "", disks: [] }, exited: new Promise(() => {}) };
   const context = {
     values: {},
-    warn: () => seen.warnings++,
+    groupName: "web",
+    setCondition: (_kind: string, condition: object | null) => (seen.warnings += Number(condition !== null)),
     log: (line: string) => (seen.recoveries += Number(line.includes("has space again"))),
     setStatus: () => heartbeat.changes++,
     signalFailure: assert.fail,

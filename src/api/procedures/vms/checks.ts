@@ -1,15 +1,16 @@
+import { randomBytes } from "node:crypto";
+import { dirname } from "node:path";
 import { describeVms, describeResources, describeVolumes } from "../../../core/index.ts";
 import { PHYSICAL_DISK } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
-import { quoteWord } from "../../../model/quote.ts";
+import { roundedSize, writeSize } from "../../../model/sizes.ts";
 import { hardwareValues } from "../../../model/vm-plans.ts";
 import type { VmPlan } from "../../../model/vm-plans.ts";
-import type { VmSupport } from "../../../model/vm-requests.ts";
-import type { VmSpec } from "../../../model/vms.ts";
-import { volumesNamedIn } from "../../../model/volumes.ts";
+import type { NewImage, VmSupport } from "../../../model/vm-requests.ts";
+import type { VmDisk, VmSpec } from "../../../model/vms.ts";
+import { isOnVolume, volumesNamedIn } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { orderOn, refused, tryOrderOn } from "./nodes.ts";
-import type { ValidVm } from "./nodes.ts";
 
 /** Checks that run before a VM is created or changed. All of them throw MusterError. */
 
@@ -77,14 +78,60 @@ export function clusterDisksOf(work: Work, role: string) {
   return describeResources(work.state).filter(({ group, type }) => group === role && type === PHYSICAL_DISK);
 }
 
-/** The node that can reach the VM's files: its owner, if it runs or has a cluster disk. */
-export function nodeWithFiles(work: Work, { name, state, ownerNode }: ValidVm): string {
-  const disks = clusterDisksOf(work, name);
-  const offline = disks.find((disk) => disk.state !== "Online");
-  if (offline !== undefined)
-    throw refused(
-      `The files of '${name}' are on the disk '${offline.name}', which is not online`,
-      `muster resource start ${quoteWord(offline.name)}`,
-    );
-  return (state === "Online" || disks.length > 0 ? ownerNode : null) ?? work.here;
+/** Warns if the guest could write more to these disks than their storage holds. Never throws. */
+export async function warnOfCapacity(work: Work, node: string, disks: readonly (readonly [VmDisk, bytes: number])[]) {
+  for (const [disk, sizeBytes] of disks) {
+    const answer = await tryOrderOn(work, node, "capacity", { disk });
+    const capacity = answer !== null && "result" in answer ? answer.result : null;
+    if (capacity !== null && capacity < sizeBytes)
+      work.warn(
+        `${disk.name} has ${writeSize(sizeBytes)}, but its storage has space for only ${roundedSize(capacity)}. ` +
+          "The guest is paused when that is full.",
+      );
+  }
+}
+
+/** The new disks whose sizes are known. */
+export function sizesOf(images: readonly NewImage[]): (readonly [VmDisk, number])[] {
+  return images.flatMap(({ disk, content }) =>
+    content.kind === "seed" || content.sizeBytes === null ? [] : [[disk, content.sizeBytes] as const],
+  );
+}
+
+/**
+ * The same path need not be the same file on every node. So this node writes a token into the VM's directories for a
+ * moment, and the others look for it. Muster mounts volumes itself, so they need none.
+ *
+ * @param force the VM is kept off the nodes that have other directories
+ * @returns its possible owners; undefined = all nodes
+ */
+export async function checkSharedPaths(work: Work, spec: VmSpec, force = false): Promise<string[] | undefined> {
+  const files = spec.disks.filter(({ kind, media }) => kind === "file" && media === "disk").map(({ source }) => source);
+  const paths = [...files, ...(spec.stateDirectory === null ? [] : [spec.stateDirectory])];
+  const own = paths.filter((path) => !isOnVolume(path) && !path.startsWith("/dev/"));
+  const others = work.nodes.filter((node) => node !== work.here);
+  if (own.length === 0 || others.length === 0) return undefined;
+  const name = `.muster-token-${randomBytes(8).toString("hex")}`;
+  const ask = async (node: string, action: "write" | "read" | "remove", directories: readonly string[]) => {
+    const answer = await tryOrderOn(work, node, "token", { action, name, directories });
+    return answer !== null && "result" in answer ? answer.result : null;
+  };
+  const wanted = [...new Set(own.map((path) => dirname(path)))];
+  const apart = new Map<string, string>();
+  try {
+    const written = (await ask(work.here, "write", wanted)) ?? [];
+    const answers = await Promise.all(others.map((node) => ask(node, "read", written)));
+    for (const [at, found] of answers.entries()) {
+      const directory = written.find((one) => found?.includes(one) === false);
+      if (directory !== undefined) apart.set(others[at]!, directory);
+    }
+  } finally {
+    await ask(work.here, "remove", wanted);
+  }
+  if (apart.size === 0) return undefined;
+  const nodes = [...apart.keys()].join(", ");
+  const problem = `${[...apart.values()][0]} is not the same directory on ${nodes} as on ${work.here}`;
+  if (!force) throw refused(`${problem}. Use shared storage, or add --force to keep the machine off those nodes`);
+  work.warn(`${problem}, so the machine is kept off those nodes. A copy of its files there would soon be out of date.`);
+  return work.nodes.filter((node) => !apart.has(node));
 }

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { describeDisks } from "../../../core/index.ts";
+import { describeDisks, describeRole } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
@@ -17,7 +17,8 @@ import { rbdDiskOf, VIRTUAL_MACHINE } from "../../../model/vms.ts";
 import type { VmDisk } from "../../../model/vms.ts";
 import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
-import { checkNodes, checkNotShared, supportOfNodes } from "./checks.ts";
+import { checkNodes, checkNotShared, checkSharedPaths, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
+import { hasRecords } from "./files.ts";
 import { newMac, orderOn, tryOrderOn } from "./nodes.ts";
 
 /** A VM to be, with its role. */
@@ -38,6 +39,7 @@ export async function createVm(work: Work, input: InputOf<"vm create">): Promise
     machineType: commonMachineType(support, input.machineType),
     cpuModel: input.cpuModel ?? commonCpuModel(support),
     stateDirectory: directoryIn(parent, name),
+    ...(hasRecords(work) && { isSleepless: true }),
     newMac: () => newMac(work),
   });
   if (input.image !== undefined && (input.userData ?? input.sshKeys?.[0]) === undefined)
@@ -77,6 +79,9 @@ export function imageStep({ disk, content }: NewImage): string {
 export async function build(work: Work, plan: Blueprint, beforeResource?: () => Promise<void>): Promise<void> {
   const { name, spec, images, disks = [], preferredOwners } = plan;
   const { stateDirectory: directory } = spec;
+  const created = images.map(({ disk }) => disk);
+  const CreatedFiles = [...created.map(({ source }) => source), ...(directory === null ? [] : [directory])];
+  const privateProperties = { ...hardwareValues(spec), ...(hasRecords(work) && { CreatedFiles }) };
   const commands = newRole({
     name,
     properties: { GroupType: GroupType.VirtualMachine },
@@ -84,7 +89,7 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
     disks,
     address: null,
     port: null,
-    part: { word: "machine", type: VIRTUAL_MACHINE, privateProperties: hardwareValues(spec) },
+    part: { word: "machine", type: VIRTUAL_MACHINE, privateProperties },
   });
   await work.rehearse(commands, { examine: false });
   checkNotShared(work, spec);
@@ -93,18 +98,13 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
   await checkNodes(work, plan, following, plan.force);
   if (disks.length === 0) await orderOn(work, work.here, "checkDisks", { disks: existing });
   await orderOn(work, work.here, "create", { directory, images, dryRun: true });
+  const possibleOwners = disks.length === 0 ? await checkSharedPaths(work, spec, plan.force) : undefined;
+  const resource = { ...(commands.at(-1) as CommandOf<"resource.create">), ...(possibleOwners && { possibleOwners }) };
+  if (disks.length === 0) await warnOfCapacity(work, work.here, sizesOf(images));
   for (const image of images) work.step(imageStep(image));
   const { memoryMib, processors, cpuModel, machineType } = spec;
   work.step(`Create the role '${name}': ${memoryMib} MiB, ${processors} × ${cpuModel}, ${machineType}`);
   if (work.dryRun) return beforeResource?.();
-  const created = images.map(({ disk }) => disk);
-  const deleteRole = `muster role delete ${name}${disks.length > 0 ? " --force" : ""}`;
-  await work.recordOperation({
-    title: `Create the virtual machine '${name}'`,
-    creates: (commands.at(-1) as CommandOf<"resource.create">).name,
-    recovery: [...removalCommands(created, directory), deleteRole].join("; "),
-    isCancellable: true,
-  });
   // The role comes first: it reserves the name, and brings a cluster disk.
   await work.command(commands[0]!);
   let removal: Promise<unknown> | undefined;
@@ -119,7 +119,18 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
     // The image to copy is on this node, so the disk must be too.
     await work.complete({ verb: "group.online", group: name, node: work.here });
     await orderOn(work, work.here, "checkDisks", { disks: existing });
+    // Only now can a file that exists be refused, and it must be before the recovery names it.
+    await orderOn(work, work.here, "create", { directory, images, dryRun: true });
+    await warnOfCapacity(work, work.here, sizesOf(images));
   }
+  await work.refresh();
+  await work.recordOperation({
+    title: `Create the virtual machine '${name}'`,
+    creates: resource.name,
+    recovery: removalCommand(created, directory),
+    role: describeRole(work.state, name).id,
+    isCancellable: true,
+  });
   await orderOn(work, work.here, "create", { directory, images, dryRun: false });
   work.undo(async () => {
     const answer = await tryOrderOn(work, work.here, "remove", { directory, disks: created });
@@ -128,7 +139,7 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
   // The role goes before the files unless it holds them: after a timeout, the resource may exist.
   if (disks.length === 0) undoRole();
   await beforeResource?.();
-  await work.command(commands.at(-1)!);
+  await work.command(resource);
   work.keep();
   if (disks.length > 0) await work.command({ verb: "group.offline", group: name });
 }
@@ -138,11 +149,11 @@ export function filesRemain(disks: readonly VmDisk[]): string {
   return `Its new files may remain${disks.map(({ source }, at) => `${at === 0 ? ":" : ","} ${source}`).join("")}`;
 }
 
-/** Shell commands that remove new disks, and their directory if it is empty then. */
-export function removalCommands(disks: readonly VmDisk[], directory: string | null): string[] {
+/** A shell command that removes disks, and their directory if it is empty then. They need not exist. */
+export function removalCommand(disks: readonly VmDisk[], directory: string | null): string {
   const files = disks.filter(({ kind }) => kind === "file").map(({ source }) => source);
   const images = disks.filter(({ kind }) => kind === "rbd").map(rbdDiskOf);
-  return [
+  const commands = [
     ...(files.length === 0 ? [] : [["rm", "-f", ...files]]),
     ...images.map(({ user, path, configuration: conf }) => [
       "rbd",
@@ -154,4 +165,5 @@ export function removalCommands(disks: readonly VmDisk[], directory: string | nu
     ]),
     ...(directory === null ? [] : [["rmdir", directory]]),
   ].map((command) => command.map(quoteWord).join(" "));
+  return commands.length === 0 ? "true" : `${commands.join("; ")} || true`;
 }

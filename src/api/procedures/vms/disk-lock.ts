@@ -21,7 +21,7 @@ export function refuseMoving(work: Work, name: string): void {
  * start is either seen here or sees the lock. If this node dies meanwhile the lock stays: the disks may be half
  * changed, and the VM stays off until an administrator removes it.
  */
-export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan, action: () => Promise<void>) {
+export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan, action: () => Promise<unknown>) {
   const { name, resource } = vm;
   const lock = `${work.here}-${randomBytes(4).toString("hex")}`;
   const check = (): void => {
@@ -35,7 +35,7 @@ export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan,
     if (why !== null) throw refused(`'${name}' is locked: ${why}`);
   };
   check();
-  if (work.dryRun) return action();
+  if (work.dryRun) return void (await action());
   const set = (key: string): Promise<void> =>
     work.internally({ verb: "resource.set", resource, privateProperties: { [key]: [lock] }, force: true });
   const unlock = `muster resource set ${quoteWord(resource)} DiskLocks=`;
@@ -52,10 +52,10 @@ export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan,
 }
 
 /** Runs `action` while the running VM stays on its node. A failover is not held back. */
-export async function whileInPlace(work: Work, vm: ValidVm, plan: ProcedurePlan, action: () => Promise<void>) {
+export async function whileInPlace(work: Work, vm: ValidVm, plan: ProcedurePlan, action: () => Promise<unknown>) {
   const { name: group, ownerNode } = vm;
   refuseMoving(work, group);
-  if (work.dryRun) return action();
+  if (work.dryRun) return void (await action());
   const wasLocked = describeRole(work.state, group).properties["LockedFromMoving"] === 1;
   const set = async (LockedFromMoving: number): Promise<void> => {
     if (!wasLocked) await work.internally({ verb: "group.set", group, properties: { LockedFromMoving } });

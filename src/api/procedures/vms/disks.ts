@@ -1,12 +1,13 @@
-import { invalid } from "../../../model/errors.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import type { VmSnapshot, SnapshotAction } from "../../../model/vm-requests.ts";
 import type { VmDisk } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
-import { nodeWithFiles } from "./checks.ts";
+import { warnOfCapacity } from "./checks.ts";
 import { refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
+import { examineDisks, unmountedDisksOf, withFiles } from "./files.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 
@@ -33,7 +34,18 @@ function orderFor(work: Work, vm: ValidVm, disks: readonly VmDisk[]) {
 export async function listSnapshots(work: Work, name: string): Promise<readonly VmSnapshot[]> {
   const vm = await findVm(work, name);
   const order = orderFor(work, vm, vm.hardware.disks.filter(takesSnapshots));
-  return orderOn(work, nodeWithFiles(work, vm), "snapshots", order);
+  let snapshots: readonly VmSnapshot[] = [];
+  const read = () => withFiles(work, vm, async (node) => (snapshots = await orderOn(work, node, "snapshots", order)));
+  if (unmountedDisksOf(work, vm).length === 0) return (await read())!;
+  const plan = { title: `List the snapshots of '${vm.name}'`, recovery: `muster vm show ${quoteWord(vm.name)}` };
+  await whileStopped(work, vm, plan, read).then(
+    () => work.finishOperation(null),
+    async (error: unknown) => {
+      await work.finishOperation(MusterError.from(error));
+      throw error;
+    },
+  );
+  return snapshots;
 }
 
 /** Creates, deletes or reverts to a snapshot of the VM's disks. Only a stopped VM can be reverted. */
@@ -55,7 +67,6 @@ export async function changeSnapshot(
       `snapshots need qcow2 files or RBD images, and ${raw ? `'${raw.name}' is a raw file` : "it has none"}`,
     );
   const order = orderFor(work, vm, own.filter(takesSnapshots));
-  const node = nodeWithFiles(work, vm);
   const verb = { create: "Create", revert: "Revert to", delete: "Delete" }[action];
   const quoted = quoteWord(vm.name);
   const plan = {
@@ -64,18 +75,30 @@ export async function changeSnapshot(
     recovery: action === "revert" ? `muster vm snapshot revert ${quoted} ${name}` : `muster vm snapshot list ${quoted}`,
     isCancellable: action === "create",
   };
-  await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, vm, plan, async () => {
+  const change = async (node: string): Promise<readonly VmDisk[]> => {
     const found = (await orderOn(work, node, "snapshots", order)).find((one) => one.name === name);
     const see = `See: muster vm snapshot list ${quoted}`;
     if ((found === undefined) !== (action === "create"))
       throw invalid("snapshot", `'${name}' ${found ? "exists already" : "does not exist"}. ${see}`);
     const disks = order.disks.filter((disk) => found?.disks.includes(disk.name) ?? true);
+    const doomed = { ...order, disks, snapshot: action === "delete" ? name : "" };
+    const contents = action === "create" ? null : await examineDisks(work, node, doomed);
     if (!work.dryRun) await orderOn(work, node, "snapshot", { ...order, disks, action, name });
+    if (action === "revert") work.warn(lossOfRevert(disks, found!, contents?.isSaved === true));
+    return disks;
+  };
+  await (order.isRunning && action !== "revert" ? whileInPlace : whileStopped)(work, vm, plan, async () => {
+    const disks = (await withFiles(work, vm, change)) ?? order.disks;
     work.step(`${verb} the snapshot '${name}' of ${namesOf(disks)}`);
     const left = vm.hardware.disks.filter((disk) => disk.media === "disk" && !disks.includes(disk));
     if (action !== "delete" && left.length > 0) work.warn(`The snapshot does not include ${namesOf(left)}.`);
   });
   return work.outcome(vm.name);
+}
+
+function lossOfRevert(disks: readonly VmDisk[], { atMs }: VmSnapshot, isSaved: boolean): string {
+  const time = `${new Date(atMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+  return `What was written to ${namesOf(disks)} after ${time} is lost${isSaved ? ", and so is the saved memory" : ""}.`;
 }
 
 /** Grows a disk. @param diskName absent = its only one */
@@ -91,14 +114,16 @@ export async function resizeDisk(
   if (disks.length !== 1)
     throw invalid("disk", own.length === 0 ? "it has none that can grow" : `give one of ${namesOf(own)}`);
   const order = { ...orderFor(work, vm, disks), sizeBytes, dryRun: work.dryRun };
-  const node = nodeWithFiles(work, vm);
   const plan = {
     title: `Grow ${namesOf(disks)} of '${vm.name}'`,
     recovery: `muster vm resize ${quoteWord(vm.name)} --size ${writeSize(sizeBytes)} --disk ${namesOf(disks)}`,
   };
-  await (order.isRunning ? whileInPlace : whileStopped)(work, vm, plan, async () => {
-    await orderOn(work, node, "resize", order);
-  });
+  await (order.isRunning ? whileInPlace : whileStopped)(work, vm, plan, () =>
+    withFiles(work, vm, async (node) => {
+      await warnOfCapacity(work, node, [[disks[0]!, sizeBytes]]);
+      await orderOn(work, node, "resize", order);
+    }),
+  );
   work.step(`Grow ${namesOf(disks)} to ${writeSize(sizeBytes)}`);
   work.warn("The guest must still grow its partitions and file systems.");
   return work.outcome(vm.name);

@@ -1,14 +1,17 @@
 import type { vmProcedures } from "../../../model/procedures/vms.ts";
 import type { Handlers } from "../handlers.ts";
-import { changeVm, deleteVm } from "./change.ts";
+import { changeVm } from "./change.ts";
 import { createVm } from "./create.ts";
+import { deleteVm } from "./delete.ts";
 import { changeSnapshot, resizeDisk } from "./disks.ts";
 import { importVm } from "./libvirt.ts";
+import { wakeVm } from "./wake.ts";
 
 export const vmHandlers: Handlers<keyof typeof vmProcedures> = {
   "vm create": createVm,
   "vm import": importVm,
   "vm set": changeVm,
+  "vm wake": (work, { group }) => wakeVm(work, group),
   "vm resize": (work, { group, sizeBytes, disk }) => resizeDisk(work, group, sizeBytes, disk),
   "vm snapshot create": (work, { group, snapshot }) => changeSnapshot(work, group, "create", snapshot),
   "vm snapshot revert": (work, { group, snapshot }) => changeSnapshot(work, group, "revert", snapshot),

@@ -37,8 +37,9 @@ export function vmCommands(program: Program): void {
   procedureCommands(vm, { "vm import": importAdaptation });
   const several = (verb: string, text: string): Program =>
     waiting(vm.command(verb).argument("<name...>", "one or more names").description(text));
-  several("start", "Start a machine, or restore one that was saved").action((names: string[], options: ChangeOptions) =>
-    runOnRoles("role start", names, options, (group) => ({ verb: "group.online", group })),
+  several("start", "Start a machine, restore a saved one, or wake its guest").action(
+    (names: string[], options: ChangeOptions) =>
+      runOnRoles("role start", names, options, (group) => ({ verb: "group.online", group })),
   );
   several("stop", "Stop a machine according to its OfflineAction: by default the guest shuts down")
     .addOption(new Option("--save", "save its memory, to resume later").conflicts(["turnOff", "shutDown"]))
@@ -61,6 +62,9 @@ async function runOnRoles(
 ): Promise<void> {
   const client = await connect(options);
   const vms = await Promise.all(names.map((name) => client.ask("vm show", name)));
+  const isAsleep = ({ conditions = [] }: VmView): boolean => conditions.some(({ kind }) => kind === "guestAsleep");
+  for (const { name } of as === "role start" && options.dryRun !== true ? vms.filter(isAsleep) : [])
+    await client.procedure("vm wake", { group: name });
   const commands = vms.map(({ name }) => commandFor(name));
   await runCommands(client, namedCommands.get(as)!, commands, options);
 }
@@ -84,7 +88,7 @@ function vmText(one: VmView): string {
       name,
       `${slot}`,
       media === "disk" ? format : media,
-      source,
+      source || "(empty)",
     ]),
     ...networks.map(({ name, slot, mac, bridge }) => [name, `${slot}`, "network", `${mac} on ${bridge}`]),
   ];

@@ -66,7 +66,7 @@ function Overview({ vm }: { readonly vm: VmView }) {
   const { name, resource, hardware, problem } = vm;
   const why = useWhy(name);
   const devices: Fact[] = [
-    ...(hardware?.disks ?? []).map((one): Fact => [one.name, <code key={one.name}>{one.source}</code>]),
+    ...(hardware?.disks ?? []).map((one): Fact => [one.name, <code key={one.name}>{one.source || "(empty)"}</code>]),
     ...(hardware?.networks ?? []).map((one): Fact => [one.name, `${one.mac} on ${one.bridge}`]),
   ];
   return (

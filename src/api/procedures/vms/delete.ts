@@ -1,0 +1,62 @@
+import { describeResources, describeVms } from "../../../core/index.ts";
+import { PHYSICAL_DISK } from "../../../model/disks.ts";
+import type { Command } from "../../../model/inputs.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import type { DiskContents } from "../../../model/vm-requests.ts";
+import type { VmDisk } from "../../../model/vms.ts";
+import { VOLUME_ACCESS } from "../../../model/volumes.ts";
+import type { Work } from "../work.ts";
+import { whileStopped } from "./disk-lock.ts";
+import { createdFilesOf, examineDisks, withFiles } from "./files.ts";
+import { findVm, orderOn } from "./nodes.ts";
+import { withdraw } from "./shared-disks.ts";
+
+/**
+ * Deletes a VM that is off, with its role.
+ *
+ * @param deleteFiles also the disks and the directory that Muster has recorded as created for it
+ * @throws MusterError
+ */
+export async function deleteVm(work: Work, name: string, deleteFiles: boolean): Promise<ProcedureOutcome> {
+  const vm = await findVm(work, name);
+  const { hardware, name: group, resource } = vm;
+  const command: Command = { verb: "group.delete", group, force: true };
+  const others = describeVms(work.state).flatMap((one) => (one.name === group ? [] : (one.hardware ?? [])));
+  const used = others.flatMap(({ disks, stateDirectory }) => [stateDirectory, ...disks.map(({ source }) => source)]);
+  const own = deleteFiles ? createdFilesOf(work, vm).filter((one) => !used.includes(one)) : [];
+  const disks = hardware.disks.filter(({ source }) => own.includes(source));
+  const directory = own.find((one) => one === hardware.stateDirectory) ?? null;
+  // Cluster disks return to Available Storage.
+  const parts = describeResources(work.state)
+    .filter((one) => one.group === group && one.name !== resource && ![PHYSICAL_DISK, VOLUME_ACCESS].includes(one.type))
+    .map((one) => `'${one.name}'`);
+  const recovery = `muster vm delete ${quoteWord(group)}${deleteFiles ? " --delete-files" : ""}`;
+  await whileStopped(work, vm, { title: `Delete the virtual machine '${group}'`, recovery }, async () => {
+    await work.rehearse([command], { examine: false });
+    const remove = async (node: string): Promise<DiskContents | null> => {
+      const contents = await examineDisks(work, node, { uuid: hardware.uuid, isRunning: false, disks, directory });
+      if (!work.dryRun) await orderOn(work, node, "remove", { directory, disks });
+      return contents;
+    };
+    const contents = disks.length > 0 || directory !== null ? await withFiles(work, vm, remove) : null;
+    for (const disk of disks) reportDisk(work, disk, contents ?? null);
+    if (contents?.isSaved === true) work.step("Delete its saved memory");
+    if (directory !== null && hardware.firmware === "uefi") work.step("Delete its UEFI variables");
+    await withdraw(work, vm, []);
+    await work.command(command);
+  });
+  work.step(`Delete the role '${group}'${parts.length === 0 ? "" : `, with ${parts.join(", ")}`}`);
+  const kept = hardware.disks.filter((disk) => !disks.includes(disk) && disk.media === "disk" && disk.kind !== "iscsi");
+  const why = deleteFiles ? ", because Muster has no record that it created them for this machine alone" : "";
+  if (kept.length > 0) work.warn(`These disks are kept${why}: ${kept.map(({ source }) => source).join(", ")}.`);
+  if (deleteFiles && directory === null && hardware.stateDirectory !== null)
+    work.warn(`The directory ${hardware.stateDirectory} is kept.`);
+  return work.outcome(group);
+}
+
+function reportDisk(work: Work, { name, source }: VmDisk, contents: DiskContents | null): void {
+  if (contents?.missing.includes(name) === true) return work.warn(`${source} does not exist.`);
+  const snapshots = contents?.snapshots.filter(({ disks }) => disks.includes(name)).map((one) => one.name) ?? [];
+  work.step(`Delete ${source}${snapshots.length === 0 ? "" : `, with the snapshots ${snapshots.join(", ")}`}`);
+}

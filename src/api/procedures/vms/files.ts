@@ -1,0 +1,82 @@
+import { describeResource, describeRole, levelOf } from "../../../core/index.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import type { VmOrder } from "../../../model/vm-requests.ts";
+import { VM_RECORDS_LEVEL, vmValue } from "../../../model/vms.ts";
+import { pollUntil } from "../../../platform/clock.ts";
+import type { Work } from "../work.ts";
+import { clusterDisksOf } from "./checks.ts";
+import { orderOn, refused } from "./nodes.ts";
+import type { ValidVm } from "./nodes.ts";
+
+/** Reaching the files of a VM. All of them throw MusterError. */
+
+const POLL_MS = 40;
+
+/** false during an upgrade from a release that has neither the newer properties nor the newer orders. */
+export function hasRecords(work: Work): boolean {
+  return levelOf(work.state) >= VM_RECORDS_LEVEL;
+}
+
+/** The sources of the disks, and the directory, that Muster has created for the VM. */
+export function createdFilesOf(work: Work, { resource }: ValidVm): readonly string[] {
+  return vmValue(describeResource(work.state, resource).privateProperties, "CreatedFiles") as readonly string[];
+}
+
+/** The names of its cluster disks that are not mounted. */
+export function unmountedDisksOf(work: Work, { name }: ValidVm): string[] {
+  return clusterDisksOf(work, name).flatMap((disk) => (disk.state === "Online" ? [] : [disk.name]));
+}
+
+/**
+ * Runs `action` with a node that can reach the VM's files. Cluster disks that are offline are mounted meanwhile, so the
+ * VM must be locked by `whileStopped` then. A dry run mounts nothing, and leaves `action` out with a warning.
+ *
+ * @returns undefined if `action` was left out
+ */
+export async function withFiles<Result>(work: Work, vm: ValidVm, action: (node: string) => Promise<Result>) {
+  const disks = unmountedDisksOf(work, vm);
+  if (disks.length > 0 && work.dryRun)
+    return void work.warn(`Its files were not checked, because only the command itself mounts '${disks[0]}'.`);
+  try {
+    for (const disk of disks) await mount(work, disk);
+    return await action(nodeWithFiles(work, vm));
+  } finally {
+    for (const disk of disks)
+      await unmount(work, vm, disk).catch(() =>
+        work.warn(`The disk '${disk}' may still be mounted: muster resource stop ${quoteWord(disk)}`),
+      );
+  }
+}
+
+async function mount(work: Work, disk: string): Promise<void> {
+  await work.internally({ verb: "resource.online", resource: disk });
+  await work.refresh();
+  const isSettled = (): boolean => ["Online", "Failed"].includes(describeResource(work.state, disk).state);
+  await pollUntil(isSettled, { everyMs: POLL_MS, limitMs: work.limitMs });
+  const { state, reason } = describeResource(work.state, disk);
+  if (state !== "Online")
+    throw refused(`The disk '${disk}' could not be mounted. ${reason.text}`, `muster why ${quoteWord(disk)}`);
+}
+
+async function unmount(work: Work, { resource }: ValidVm, disk: string): Promise<void> {
+  await work.refresh();
+  // The machine was set to online meanwhile, and needs the disk.
+  if (describeResource(work.state, resource).wantedState === "Online") return;
+  await work.internally({ verb: "resource.offline", resource: disk });
+  await work.refresh();
+  const isOffline = (): boolean => describeResource(work.state, disk).state === "Offline";
+  if (!(await pollUntil(isOffline, { everyMs: POLL_MS, limitMs: work.limitMs }))) throw new Error("it is not offline");
+}
+
+/** Its owner, if it runs or has a cluster disk. Otherwise this node, unless the VM is kept off it. */
+function nodeWithFiles(work: Work, { name, resource, state }: ValidVm): string {
+  const { ownerNode } = describeRole(work.state, name);
+  if (ownerNode !== null && (state === "Online" || clusterDisksOf(work, name).length > 0)) return ownerNode;
+  const { possibleOwners } = describeResource(work.state, resource);
+  return possibleOwners?.includes(work.here) === false ? (ownerNode ?? possibleOwners[0] ?? work.here) : work.here;
+}
+
+/** Checks all disks before the first is changed. @returns null during an upgrade */
+export async function examineDisks(work: Work, node: string, order: VmOrder<"examineDisks">) {
+  return hasRecords(work) ? orderOn(work, node, "examineDisks", order) : null;
+}

@@ -1,0 +1,42 @@
+import { dirname } from "node:path";
+import type { VmOrder } from "../model/vm-requests.ts";
+import { rbdDiskOf } from "../model/vms.ts";
+import type { VmDisk } from "../model/vms.ts";
+import { run as runCeph } from "../storage/ceph/programs.ts";
+import { diskExists, exists, inDirectory, run, sizeOfDisk } from "./images.ts";
+
+/** Questions about the storage of VMs. Every function throws an Error that is a clause. */
+
+/** As the order "capacity". A disk that exists counts with the space that it has taken already. */
+export async function capacityOf(disk: VmDisk): Promise<number | null> {
+  const isThere = await diskExists(disk);
+  if (disk.kind === "rbd") {
+    const image = rbdDiskOf(disk);
+    type Usage = { pools: { name: string; stats: { max_avail: number } }[] };
+    const { pools } = JSON.parse(await runCeph(image, "ceph", ["df", "--format=json"])) as Usage;
+    const free = pools.find(({ name }) => name === image.pool)?.stats.max_avail;
+    return free === undefined ? null : free + (isThere ? await sizeOfDisk(disk) : 0);
+  }
+  // The machine's directory may be about to be created.
+  const parent = dirname(disk.source);
+  const free = await productOf("--file-system", "--format=%a %S", (await exists(parent)) ? parent : dirname(parent));
+  return free + (isThere ? await productOf("--format=%b %B", disk.source) : 0);
+}
+
+async function productOf(...args: string[]): Promise<number> {
+  const [count, bytes] = (await run(["stat", ...args])).split(" ").map(Number);
+  return count! * bytes!;
+}
+
+/** As the order "token". */
+export async function handleToken({ action, name, directories }: VmOrder<"token">): Promise<string[]> {
+  const found: string[] = [];
+  for (const directory of directories)
+    await inDirectory(directory, async (pinned) => {
+      const path = `${pinned}/${name}`;
+      if (action === "write") await run(["dd", "if=/dev/null", `of=${path}`, "conv=excl,fsync", "status=none"]);
+      if (action === "remove") await run(["rm", "-f", path]);
+      if (await exists(path)) found.push(directory);
+    });
+  return found;
+}
