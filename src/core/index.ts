@@ -192,5 +192,4 @@ export { stalledResources } from "./state/stalled-storage.ts";
 export { decideOutages } from "./answers/storage-verdicts.ts";
 export { bridgesOf, hasUplinkElsewhere, uplinkOn } from "./state/bridges.ts";
 export { cephClientsOf } from "./state/ceph.ts";
-export { asRunning } from "./state/started-values.ts";
 export { whyNotSaved } from "./roles/migration-obstacles.ts";
