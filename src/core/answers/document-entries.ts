@@ -71,7 +71,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       { property: "Disks", noun: "virtual disk" },
       { property: "Networks", noun: "network adapter" },
     ],
-    records: ["DiskLocks"],
+    records: ["DiskLocks", "CreatedFiles"],
   },
   [PHYSICAL_DISK]: { lists: [], records: ["DiskCopies"] },
 };
