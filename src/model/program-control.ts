@@ -11,8 +11,8 @@ import { serviceTemplateOf } from "./service-templates.ts";
 
 export interface ConfigurationTest {
   readonly command: readonly string[];
-  /** "output" = it fails by printing something. Its exit code then only shows whether the server could be asked. */
-  readonly failsBy: "exit" | "output";
+  /** It fails if it prints such a line, whatever its exit code is. Absent = the exit code decides. */
+  readonly finding?: RegExp;
 }
 
 export type Reload = { readonly signal: string } | { readonly unit: string };
@@ -33,25 +33,30 @@ const HBA_ERRORS =
 export function configurationTestsOf(type: string, values: PropertyBag): ConfigurationTest[] {
   if (type !== GENERIC_APPLICATION && type !== GENERIC_SERVICE) return [];
   const line = String(values["ConfigTestCommand"] ?? "");
-  if (line !== "") return [{ command: parseCommandLine(line, "ConfigTestCommand"), failsBy: "exit" }];
+  if (line !== "") return [{ command: parseCommandLine(line, "ConfigTestCommand") }];
   if (type === GENERIC_SERVICE) {
     const command = serviceTemplateOf(String(values[SERVICE_NAME]))?.configurationTest;
-    return command === undefined ? [] : [{ command, failsBy: "exit" }];
+    // Added arguments may name other configuration files.
+    return command === undefined || (values["StartupParameters"] ?? "") !== "" ? [] : [{ command }];
   }
   const server = values["DatabaseServer"] ?? "none";
   if (server === "none") return [];
   const [program = "", ...args] = parseCommandLine(String(values["CommandLine"]));
   // Behind a wrapper, the added options could start a second server.
-  if (server === "mariadb" && program.endsWith("mariadbd"))
-    return [{ command: [program, ...args, "--help"], failsBy: "exit" }];
+  if (server === "mariadb" && program.endsWith("mariadbd")) {
+    // It must not open the files of the running server.
+    // After some errors it exits with 0 (findings/mariadb-option-check.sh).
+    const command = [program, ...args, "--help", "--verbose", "--datadir=/nonexistent"];
+    return [{ command, finding: /\[ERROR\]/ }];
+  }
   if (server !== "postgresql" || !program.endsWith("postgres")) return [];
   const connection = ["-h", String(values[DATA_DIRECTORY]), "-p", String(values[PORT] ?? 5432)];
   return [
     // As the first option, -C prints one setting and exits. That reads postgresql.conf, but not pg_hba.conf.
-    { command: [program, "-C", "data_directory", ...args], failsBy: "exit" },
+    { command: [program, "-C", "data_directory", ...args] },
     {
       command: [program.replace(/postgres$/, "psql"), "-XAtw", ...connection, "-c", HBA_ERRORS, "postgres"],
-      failsBy: "output",
+      finding: /^pg_hba/,
     },
   ];
 }

@@ -46,7 +46,7 @@ export async function controlProgram(
   }
 }
 
-async function runTest({ command, failsBy }: ConfigurationTest, values: PropertyBag): Promise<string | null> {
+async function runTest({ command, finding }: ConfigurationTest, values: PropertyBag): Promise<string | null> {
   const user = await userOf(values);
   const asUser =
     user === null ? [] : ["setpriv", `--reuid=${user.userId}`, `--regid=${user.groupId}`, "--init-groups", "--"];
@@ -61,7 +61,8 @@ async function runTest({ command, failsBy }: ConfigurationTest, values: Property
     hasOwnGroup: true,
     excessOutput: "drop",
   });
-  if (failsBy === "output") return result.code === 0 && result.output.trim() !== "" ? result.output.trim() : null;
+  const lines = `${result.output}\n${result.errors}`.split("\n");
+  if (finding !== undefined) return lines.filter((line) => finding.test(line)).join("\n") || null;
   if (result.code === 0) return null;
   return result.errors.trim() === "" && result.output.trim() !== "" ? result.output.trim() : failureOf(result);
 }

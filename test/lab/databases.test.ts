@@ -21,8 +21,8 @@ interface Client {
   /** Runs SQL as a client elsewhere. */
   readonly remote: string;
   readonly setUp: string;
-  /** Its configuration files, each with the refusal after a mistake in it. */
-  readonly files: Readonly<Record<string, RegExp>>;
+  /** Wrong lines in its configuration files. */
+  readonly mistakes: readonly (readonly [file: string, line: string, refusal: RegExp])[];
 }
 
 const CLIENTS: Readonly<Record<DatabaseServer, Client>> = {
@@ -30,16 +30,19 @@ const CLIENTS: Readonly<Record<DatabaseServer, Client>> = {
     local: `cd /; runuser -u ${USER} -- psql -XAt -h ${PLACE}/postgresql postgres -c`,
     remote: `PGPASSWORD=secret psql -XAt -h ${ADDRESS} -U shop postgres -c`,
     setUp: "create user shop password 'secret'; create table orders (n int); grant all on orders to shop",
-    files: {
-      "postgresql.conf": /parameter "no_such_setting" in file .* line \d+/,
-      "pg_hba.conf": /pg_hba.conf, line \d+/,
-    },
+    mistakes: [
+      ["postgresql.conf", "no_such_setting = 1", /parameter "no_such_setting" in file .* line \d+/],
+      ["pg_hba.conf", "no_such_type all all", /pg_hba.conf, line \d+/],
+    ],
   },
   mariadb: {
     local: `mariadb --no-defaults --socket=${PLACE}/mariadb/mariadb.sock -Ne`,
     remote: `mariadb --no-defaults -h ${ADDRESS} -u shop -psecret shop -Ne`,
     setUp: "create database shop; create table shop.orders (n int); grant all on shop.* to shop identified by 'secret'",
-    files: { "my.cnf": /unknown variable 'no_such_setting/ },
+    mistakes: [
+      ["my.cnf", "no_such_setting = 1", /unknown variable 'no_such_setting/],
+      ["my.cnf", "innodb_buffer_pool_size = lots", /setting value 'lots'/],
+    ],
   },
 };
 
@@ -54,9 +57,9 @@ async function testConfiguration({ cluster }: Site, server: DatabaseServer): Pro
   const host = cluster.host("n1");
   const processId = async () => (await cluster.json<ResourceView>("n3", "resource", "show", "db database")).processId;
   const before = await processId();
-  for (const [name, finding] of Object.entries(CLIENTS[server].files)) {
+  for (const [name, wrong, finding] of CLIENTS[server].mistakes) {
     const file = `${PLACE}/${server}/${name}`;
-    await sh(host, `echo 'no_such_setting = 1' >> ${file}`);
+    await sh(host, `echo '${wrong}' >> ${file}`);
     for (const line of ["role restart db", "role restart db --dry-run", "resource restart data"])
       assert.match((await cluster.refused("n3", ...line.split(" "))).message, finding, line);
     await sh(host, `sed -i '$d' ${file}`);
