@@ -1,5 +1,6 @@
 import { family } from "../http/prometheus.ts";
 import type { Labels, Sample } from "../http/prometheus.ts";
+import { COPY_STATES } from "../model/disks.ts";
 import type { DiskView } from "../model/disks.ts";
 import type { DomainView } from "../model/domain.ts";
 import type { FileServerView } from "../model/file-servers.ts";
@@ -49,7 +50,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...roleFamilies(view, own),
     ...readinessFamilies(view, own),
     conditionFamily(view, own),
-    copyFamily(view, own),
+    ...copyFamilies(view, own),
     ...iscsiFamilies(view, own),
     ...vmFamilies(view.vms, own),
     ...volumeFamilies(view, own),
@@ -68,11 +69,22 @@ function conditionFamily({ groups }: ViewFigures, { cluster = "" }: Labels): str
   return family("muster_resource_condition", "gauge", "1 for each lasting condition, such as a paused guest.", samples);
 }
 
-function copyFamily({ disks }: ViewFigures, { cluster = "" }: Labels): string {
+function copyFamilies({ disks }: ViewFigures, { cluster = "" }: Labels): string[] {
   const samples = disks.flatMap(({ name, copies }) =>
     copies.map(({ node, isComplete }): Sample => [{ cluster, disk: name, member: node }, Number(isComplete)]),
   );
-  return family("muster_disk_copy_complete", "gauge", "1 = this copy of a replicated disk has every write.", samples);
+  const states = disks.flatMap(({ name, copies }) =>
+    copies.flatMap((copy) =>
+      COPY_STATES.map((state): Sample => [
+        { cluster, disk: name, member: copy.node, state },
+        Number(copy.state === state),
+      ]),
+    ),
+  );
+  return [
+    family("muster_disk_copy_complete", "gauge", "1 = this copy of a replicated disk has every write.", samples),
+    family("muster_disk_copy_state", "gauge", "1 = this copy of a replicated disk is in this state.", states),
+  ];
 }
 
 function iscsiFamilies({ iscsiTargets }: ViewFigures, { cluster = "" }: Labels): string[] {

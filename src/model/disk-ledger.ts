@@ -25,6 +25,37 @@ export interface CopiesLedger {
   readonly fresh: readonly FreshCopy[];
   /** An administrator has declared this copy the valid one. No start has used it, and the list is unchanged. */
   readonly chosen: string | null;
+  /** The chosen copy was taken for intact, so it must not be promoted if DRBD finds it partly copied. */
+  readonly isChosenAsIntact?: boolean;
+  /** By copy. They explain the list and guard the commands of administrators. No start depends on them. */
+  readonly records?: Readonly<Record<string, CopyRecord>>;
+}
+
+/** Below this functional level, nodes send no {@link CopyReport}. */
+export const COPY_REPORTS_LEVEL = 6;
+
+/** _refused_: DRBD drops each connection for another reason than a split brain, such as unrelated data. */
+export const COPY_FAULTS = ["failed", "splitBrain", "refused", "disconnected"] as const;
+export type CopyFault = (typeof COPY_FAULTS)[number];
+
+/** What is known about a copy, besides whether it is complete. It outlasts the loss of the copy's node. */
+export interface CopyRecord {
+  /** It has never been complete since it was initialized. */
+  readonly isNew?: true;
+  /** When it was struck from the list. */
+  readonly completeUntilWallMs?: number;
+  /** How far its synchronization has come; absent = DRBD did not call it Inconsistent when it was last attached. */
+  readonly percent?: number;
+  readonly fault?: CopyFault;
+}
+
+/** What a node sees of its own copy. */
+export interface CopyReport {
+  /** null = it is not attached. */
+  readonly content: "whole" | "partial" | null;
+  /** A whole number; null = no synchronization is running. */
+  readonly percent: number | null;
+  readonly fault: CopyFault | null;
 }
 
 export interface FreshCopy {
@@ -66,6 +97,8 @@ export type CopyChange =
   | { readonly kind: "confirm"; readonly version: number }
   /** It has initialized its copy, as the {@link FreshCopy} with this version allowed. */
   | { readonly kind: "initialized"; readonly version: number }
+  /** What it has seen after it read `version`. This changes only the record of its copy, and not the version. */
+  | ({ readonly kind: "report"; readonly version: number } & CopyReport)
   /** It only reports its lineage. */
   | { readonly kind: "lineage" };
 
@@ -99,6 +132,30 @@ export function copyOn(copies: readonly string[], node: string): string | undefi
   return copies.find((copy) => nodeOfCopy(copy) === node);
 }
 
+/** Empty if nothing is recorded. */
+export function recordOfCopy({ records }: CopiesLedger, copy: string): CopyRecord {
+  return records?.[copy] ?? {};
+}
+
+/** The records of the ledger, with this one for the copy. */
+export function withRecord({ records }: CopiesLedger, copy: string, record: CopyRecord): Record<string, CopyRecord> {
+  return { ...records, [copy]: record };
+}
+
+/** The record of a copy after a report of its node. */
+export function recordAfter(ledger: CopiesLedger, copy: string, { content, percent, fault }: CopyReport): CopyRecord {
+  const { isNew, completeUntilWallMs, percent: last } = recordOfCopy(ledger, copy);
+  // Until a copy is initialized, DRBD may still have the device that it replaces.
+  const seen = isNew === true && ledger.fresh.some((one) => one.copy === copy) ? null : content;
+  const copied = seen === null ? last : seen === "partial" ? (percent ?? last ?? 0) : undefined;
+  return {
+    ...(isNew === true && seen !== "whole" && { isNew }),
+    ...(completeUntilWallMs !== undefined && { completeUntilWallMs }),
+    ...(copied !== undefined && { percent: copied }),
+    ...(fault !== null && { fault }),
+  };
+}
+
 /** @param configured the copies that the disk has now; none unless it is replicated */
 export function changeLedger(
   before: DiskLedger,
@@ -117,7 +174,8 @@ export function changeLedger(
 /** A forced start may have lost the entry that struck a copy from the list. */
 function trusted(copies: CopiesLedger, lineage: number): CopiesLedger {
   if (copies.lineage === null || copies.lineage === lineage) return { ...copies, lineage };
-  return { ...UNKNOWN_COPIES, version: copies.version + 1, lineage };
+  const { version, records } = copies;
+  return { ...UNKNOWN_COPIES, version: version + 1, lineage, ...(records && { records }) };
 }
 
 function changeOwner(ledger: DiskLedger, node: string, change: DriverChange): DiskLedger | string {
@@ -153,8 +211,14 @@ function changeCopies(
   switch (change.kind) {
     case "lineage":
       return ledger;
-    case "initialized":
-      return next({ fresh: copies.fresh.filter(({ copy, version }) => copy !== own || version !== change.version) });
+    case "report":
+      if (change.version !== copies.version) return "the list of complete copies has changed meanwhile";
+      return { ...ledger, copies: { ...copies, records: withRecord(copies, own, recordAfter(copies, own, change)) } };
+    case "initialized": {
+      const fresh = copies.fresh.filter(({ copy, version }) => copy !== own || version !== change.version);
+      const isErased = fresh.length < copies.fresh.length && !isComplete;
+      return next({ fresh, ...(isErased && { records: withRecord(copies, own, { isNew: true }) }) });
+    }
     case "confirm":
       if (!isComplete || change.version !== copies.version) return "the list of complete copies has changed meanwhile";
       return next({ fresh: copies.fresh.map(({ copy, force, version }) => ({ copy, force, version })) });

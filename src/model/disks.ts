@@ -157,6 +157,30 @@ export interface DisksOfNode {
   readonly disks: readonly SeenDisk[] | null;
 }
 
+/** A fault takes precedence over what the copy holds. _Unknown_: after a forced start or a restore. */
+export const COPY_STATES = [
+  "Complete",
+  "Outdated",
+  "PartlyCopied",
+  "Unknown",
+  "NodeDown",
+  "DeviceFailed",
+  "Refused",
+  "LinkDown",
+] as const;
+export type CopyState = (typeof COPY_STATES)[number];
+
+/** A copy of a replicated disk, as people see it. */
+export interface CopyView {
+  readonly node: string;
+  readonly device: string;
+  /** It has every acknowledged write, whatever its state is. */
+  readonly isComplete: boolean;
+  readonly state: CopyState;
+  /** What it holds, and what is wrong with it, as the end of a sentence "The copy …". */
+  readonly text: string;
+}
+
 /** A cluster disk, as people see it. */
 export interface DiskView {
   readonly name: string;
@@ -171,7 +195,7 @@ export interface DiskView {
   /** The nodes that have checked within the last minute that they reach it. */
   readonly reachedBy: readonly string[];
   /** The copies of a replicated disk; otherwise empty. */
-  readonly copies: readonly { readonly node: string; readonly device: string; readonly isComplete: boolean }[];
+  readonly copies: readonly CopyView[];
   readonly reason: string;
 }
 

@@ -36,19 +36,17 @@ export async function showDisk(name: string, options: CommonOptions): Promise<vo
 
 function textOf(disk: DiskView, operations: readonly OperationView[]): string {
   const { name, state, role, ownerNode, driver, id, fileSystem, mountPoint, reachedBy, reason, copies } = disk;
-  const isUnknown = copies.length > 0 && !copies.some(({ isComplete }) => isComplete);
-  const rows = copies.map(({ node, device, isComplete }) => [
-    node,
-    device,
-    isUnknown ? "?" : isComplete ? "yes" : "no",
-  ]);
+  const needsChoice = copies.some((copy) => copy.state === "Refused") || !copies.some(({ isComplete }) => isComplete);
+  const rows = copies.map((copy) => [copy.node, copy.device, copy.state, `It ${copy.text}.`]);
   const shown = operations.filter((one) => one.status === "running" || one === operations.at(-1));
-  const choose = copies.map(({ node }) => `  muster disk use-copy ${quoteWord(name)} --node ${node}`);
+  const choose = copies.map(({ node }) => `  muster disk use-copy ${quoteWord(name)} --node ${node} --dry-run`);
   return [
     `Disk '${name}' of role '${role}' is ${state}${ownerNode === null ? "" : ` on ${ownerNode}`}. ${reason}`,
     `Driver ${driver}, id ${id}, ${fileSystem}${mountPoint && ` at ${mountPoint}`}. Reached by: ${list(reachedBy)}`,
-    ...(copies.length === 0 ? [] : ["", table(["COPY ON", "DEVICE", "COMPLETE"], rows)]),
-    ...(isUnknown ? ["If the copies cannot connect, choose the valid one:", ...choose] : []),
+    ...(copies.length === 0 ? [] : ["", table(["COPY ON", "DEVICE", "STATE", "DETAIL"], rows)]),
+    ...(needsChoice && copies.length > 0
+      ? ["If the copies cannot connect, choose one. To see what would be lost:", ...choose]
+      : []),
     ...shown.map((one) => `Operation ${one.id} (${one.status}): ${one.title}: ${progressText(one)}`),
   ].join("\n");
 }

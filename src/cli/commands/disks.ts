@@ -28,7 +28,7 @@ export function diskCommands(program: Program): void {
 
 async function listDisks(options: CommonOptions): Promise<void> {
   const disks = await (await connect(options)).ask("disk list");
-  const rowOf = ({ name, state, role, ownerNode, driver, mountPoint, reachedBy, id }: DiskView): string[] => [
+  const rowOf = ({ name, state, role, ownerNode, driver, mountPoint, reachedBy, copies, id }: DiskView): string[] => [
     name,
     state,
     role,
@@ -36,9 +36,10 @@ async function listDisks(options: CommonOptions): Promise<void> {
     driver,
     mountPoint || "-",
     list(reachedBy),
+    list(copies.map((copy) => `${copy.node}:${copy.state}`)),
     id,
   ];
-  const heading = ["DISK", "STATE", "ROLE", "OWNER", "DRIVER", "MOUNT POINT", "REACHED BY", "ID"];
+  const heading = ["DISK", "STATE", "ROLE", "OWNER", "DRIVER", "MOUNT POINT", "REACHED BY", "COPIES", "ID"];
   const none = "There are no cluster disks. To see what could become one: muster disk list --available";
   print(
     options,

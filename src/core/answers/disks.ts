@@ -1,10 +1,12 @@
-import { copyOn, deviceOfCopy, nodeOfCopy } from "../../model/disk-ledger.ts";
+import { copyOn } from "../../model/disk-ledger.ts";
 import { diskOf } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
+import type { GroupRecord } from "../../model/objects.ts";
 import { quote } from "../context/text.ts";
 import { replicationPath } from "../networks/traffic.ts";
-import { describeCopies, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
+import { copyViews, describeCopies, isDegraded } from "../state/copy-states.ts";
+import { replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { diskConsentOf } from "../state/disks.ts";
 import { hasChecked, whyStartFails } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -42,11 +44,7 @@ export function describeDisks(state: ClusterState): DiskView[] {
           fileSystem: String(privateProperties["FileSystem"]),
           mountPoint: String(privateProperties["MountPoint"]),
           reachedBy: reachedBy.map((node) => nodeName(state, node)),
-          copies: copies.map((copy) => ({
-            node: nodeOfCopy(copy),
-            device: deviceOfCopy(copy),
-            isComplete: ledger!.complete.includes(copy),
-          })),
+          copies: replicated ? copyViews(state, replicated) : [],
           reason: [reason.text, ...fallbacks].join(" "),
         },
       ];
@@ -54,11 +52,11 @@ export function describeDisks(state: ClusterState): DiskView[] {
     .sort(byName);
 }
 
-/** One line for each replicated disk that lacks a complete copy. */
-export function incompleteDisks(state: ClusterState): HealthLine[] {
-  return replicatedDisks(state)
-    .filter(({ ledger }) => ledger.complete.length < 2)
-    .map((disk) => ({ text: describeCopies(disk), command: `muster disk show ${quote(disk.resource.name)}` }));
+/** One line for each replicated disk that lacks its redundancy. @param group only those of this role */
+export function degradedDisks(state: ClusterState, group?: GroupRecord): HealthLine[] {
+  return replicatedDisks(state, group)
+    .filter((disk) => isDegraded(state, disk))
+    .map((disk) => ({ text: describeCopies(state, disk), command: `muster disk show ${quote(disk.resource.name)}` }));
 }
 
 /** One line for each disk whose next start may erase it, or take it from a stranger. */

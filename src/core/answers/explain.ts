@@ -13,6 +13,7 @@ import type { Sight } from "../state/sight.ts";
 import type { ClusterState } from "../state/state.ts";
 import { changedFiles } from "./checkpoints.ts";
 import { describeGroup, describeResource, groupRow, nodeName, resourcesOf } from "./describe.ts";
+import { degradedDisks } from "./disks.ts";
 import { failoverTimeOf } from "./failover-time.ts";
 import { ifNodeFails } from "./losses.ts";
 import { contextOf, untilMs } from "./query-context.ts";
@@ -130,6 +131,7 @@ function changes(
   const sentences = resourcesOf(state, group.id)
     .flatMap(({ record }) => changedFiles(state, record) ?? [])
     .map(({ text, command }) => `${text} To go back: ${command}`);
+  sentences.push(...degradedDisks(state, group).map(({ text, command }) => `${text} See: ${command}`));
   for (const resource of resources) {
     if (resource.nextAttemptMs !== null)
       sentences.push(

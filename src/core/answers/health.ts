@@ -17,7 +17,7 @@ import { guestsWithoutNetwork } from "./bridges.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { conditionLines } from "./conditions.ts";
 import { byName, describeNodes, groupStateOf } from "./describe.ts";
-import { armedDisks, incompleteDisks } from "./disks.ts";
+import { armedDisks, degradedDisks } from "./disks.ts";
 import { lossyLinks, trafficOnFallbacks } from "./fallbacks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
 import { describeRole } from "./roles.ts";
@@ -78,7 +78,7 @@ export function brokenThings(
     ...conditionLines(state),
     ...guestsWithoutNetwork(state),
     ...failedInside(state, groups),
-    ...incompleteDisks(state),
+    ...degradedDisks(state),
     ...unhealthyVolumes(state),
     ...trafficOnFallbacks(state),
     ...unsavedFiles(state),

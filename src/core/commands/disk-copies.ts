@@ -1,5 +1,6 @@
 import { changeLedger, copyOn, deviceOfCopy, nodeOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
-import type { CopiesLedger, DiskLedger, LedgerChange } from "../../model/disk-ledger.ts";
+import { COPY_FAULTS, recordOfCopy, withRecord } from "../../model/disk-ledger.ts";
+import type { CopiesLedger, CopyRecord, DiskLedger, LedgerChange } from "../../model/disk-ledger.ts";
 import { copiesOf, diskOf, isReplicated } from "../../model/disks.ts";
 import { DRBD_ID, DRBD_PORTS } from "../../model/drbd.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
@@ -11,11 +12,13 @@ import { findNetworks } from "../networks/traffic.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { nodeAvailable } from "../roles/failback.ts";
 import { retryWhenReady } from "../roles/readiness.ts";
-import { describeCopies, ledgerOf, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
+import { contentOfCopy, describeCopies, isPartlyCopied } from "../state/copy-states.ts";
+import { ledgerOf, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { diskRecord } from "../state/disks.ts";
 import { findNode, findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { checkChoice, checkReplacement } from "./copy-losses.ts";
 import { addDisk, newUuid } from "./disks.ts";
 import { NO_REACTION, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
@@ -32,6 +35,8 @@ export const diskCopiesHandlers = {
   "disk.ledger": recordChange,
 } satisfies Partial<Handlers>;
 
+const NEW: CopyRecord = { isNew: true };
+
 function putLedger(state: ClusterState, id: string, ledger: DiskLedger): void {
   state.tables.disks.put(id, { ...diskRecord(state, id), ledger });
 }
@@ -41,6 +46,19 @@ function putCopies(state: ClusterState, id: string, changed: Partial<CopiesLedge
   const ledger = ledgerOf(state, id);
   const copies = ledger.copies ?? UNKNOWN_COPIES;
   putLedger(state, id, { ...ledger, copies: { ...copies, ...changed, version: copies.version + 1 } });
+}
+
+/** The records after a change of the list: a copy that has left it was complete until now. */
+function followRecords(before: CopiesLedger, after: CopiesLedger, wallMs: number): Record<string, CopyRecord> {
+  const records = { ...after.records };
+  for (const copy of before.complete.filter((one) => !after.complete.includes(one)))
+    if (!isPartlyCopied(before, copy)) records[copy] = { ...records[copy], completeUntilWallMs: wallMs };
+  // Only DRBD completes a copy. The choice of an administrator does not change what it holds.
+  for (const copy of after.complete.filter((one) => !before.complete.includes(one) && one !== after.chosen)) {
+    const { fault } = recordOfCopy(after, copy);
+    records[copy] = fault === undefined ? {} : { fault };
+  }
+  return records;
 }
 
 /** The next start may promote the chosen copy although DRBD does not call it up to date. */
@@ -88,24 +106,29 @@ function createDisk(configuring: Configuring, command: CommandOf<"disk.create">)
   // Whether the devices are empty is checked when their copies are initialized.
   const reaction = addDisk(configuring, { verb: "disk.add", driver: "drbd", force: true, ...added }, copies);
   const fresh = copies.map((copy) => ({ copy, force: command.force === true, version: 0 }));
-  putCopies(state, id, { complete: [copies[0]!], chosen: copies[0]!, fresh });
+  putCopies(state, id, { complete: [copies[0]!], chosen: copies[0]!, fresh, records: { [copies[1]!]: NEW } });
   allowTakeOver(state, id);
   return reaction;
 }
 
 function replaceCopy(configuring: Configuring, command: CommandOf<"disk.replace">): Reaction {
-  const { state } = configuring;
+  const { state, stamp } = configuring;
   const before = findReplicated(state, command.resource);
   const { resource, disk, copies, ledger } = before;
   const [old, copy] = [findCopy(before, command.node), checkCopy(state, command.copy, "copy")];
   const kept = copies.find((one) => one !== old)!;
-  if (!ledger.complete.includes(kept))
-    throw invalid("node", `the other copy, on ${nodeOfCopy(kept)}, is not known to be complete, so this one is needed`);
+  checkReplacement(before, old, copy === old, command.force === true);
   const privateProperties = { DiskCopies: copies.map((one) => (one === old ? copy : one)) };
   const set = { verb: "resource.set", resource: resource.id, privateProperties } as const;
   const reaction = resourcesHandlers["resource.set"](configuring, set);
   const fresh = { copy, force: command.force === true, version: ledger.version + 1, isUnconfirmed: true } as const;
-  putCopies(state, disk.id, { complete: [kept], fresh: [...ledger.fresh.filter((one) => one.copy === kept), fresh] });
+  const struck = followRecords(ledger, { ...ledger, complete: [kept] }, stamp.wallTimeMs);
+  putCopies(state, disk.id, {
+    complete: [kept],
+    fresh: [...ledger.fresh.filter((one) => one.copy === kept), fresh],
+    // A copy that is rebuilt in place keeps its data until it is initialized.
+    records: { [kept]: recordOfCopy(ledger, kept), [copy]: copy === old ? (struck[old] ?? {}) : NEW },
+  });
   return (context) => {
     reaction(context);
     followList(context, before);
@@ -120,6 +143,7 @@ export function strikeCopy(state: ClusterState, before: ReplicatedDisk, copy: st
     complete: complete.filter((one) => one !== copy),
     fresh: fresh.filter((one) => one.copy !== copy),
     chosen: chosen === copy ? null : chosen,
+    records: withRecord(before.ledger, copy, NEW),
   });
   return (context) => {
     followList(context, before);
@@ -127,35 +151,39 @@ export function strikeCopy(state: ClusterState, before: ReplicatedDisk, copy: st
   };
 }
 
-function chooseCopy({ state }: Configuring, command: CommandOf<"disk.choose">): Reaction {
+function chooseCopy({ state, stamp }: Configuring, command: CommandOf<"disk.choose">): Reaction {
   const { name: node } = findNode(state, command.node);
   const before = findReplicated(state, command.resource);
   const { resource, disk, ledger } = before;
   const copy = findCopy(before, node);
-  if (ledger.complete.length > 0 && !ledger.complete.includes(copy) && command.force !== true)
-    throw invalid("node", `${describeCopies(before)} To lose what only that complete copy has, add --force`);
+  const loss = checkChoice(before, copy, command.force === true);
   const fresh = ledger.fresh.filter((one) => one.copy !== copy);
-  putCopies(state, disk.id, { complete: [copy], chosen: copy, lineage: null, fresh });
+  const choice = { complete: [copy], chosen: copy, lineage: null, fresh };
+  const mayBePartial = isPartlyCopied(ledger, copy) || (ledger.chosen === copy && ledger.isChosenAsIntact !== true);
+  const records = followRecords(ledger, { ...ledger, ...choice }, stamp.wallTimeMs);
+  putCopies(state, disk.id, { ...choice, isChosenAsIntact: !mayBePartial, records });
   allowTakeOver(state, disk.id);
   return (context) => {
-    const text = `Disk '${resource.name}' continues with the copy on ${nodeOfCopy(copy)}.`;
+    const text = `Disk '${resource.name}' continues with the copy on ${nodeOfCopy(copy)}. ${loss}`;
     logChanged(context, groupOf(state, resource).name, text, resource.name);
     followList(context, before);
     const { owner } = context.group(resource.group);
     if (owner !== null) retryWhenReady(context, resource, owner);
-    return null;
+    return text;
   };
 }
 
 function verifyCopies(configuring: Configuring, command: CommandOf<"disk.verify">): Reaction {
   const disk = findReplicated(configuring.state, command.resource);
-  if (disk.ledger.complete.length < 2) throw invalid("resource", describeCopies(disk).replace(/\.$/, ""));
+  const behind = disk.copies.find((copy) => !disk.ledger.complete.includes(copy));
+  if (behind !== undefined)
+    throw invalid("resource", `the copy on ${nodeOfCopy(behind)} ${contentOfCopy(disk.ledger, behind).text}`);
   const node = nodeOfCopy(disk.copies[0]!);
   const { id } = beginOperation(configuring, { kind: "disk.verify", resource: disk.resource.id, node });
   return () => `The copies of disk '${disk.resource.name}' are being compared. Next: muster operation wait ${id}`;
 }
 
-function recordChange({ state }: Configuring, command: CommandOf<"disk.ledger">): Reaction {
+function recordChange({ state, stamp }: Configuring, command: CommandOf<"disk.ledger">): Reaction {
   const id = requireText(command.id, "id");
   const { resources } = state.tables;
   const key = resources.keys().find((one) => diskOf(resources.get(one)!)?.id === id);
@@ -166,7 +194,14 @@ function recordChange({ state }: Configuring, command: CommandOf<"disk.ledger">)
   const { refusal, ledger } = changeLedger(ledgerOf(state, id), from, checkChange(command.change), before?.copies);
   if (refusal !== null) throw invalid("change", refusal);
   putLedger(state, id, ledger);
-  if (before === null || String(before.ledger.complete) === String(ledger.copies?.complete)) return NO_REACTION;
+  const { copies } = ledger;
+  if (before === null || copies === undefined) return NO_REACTION;
+  if (String(before.ledger.complete) === String(copies.complete))
+    return command.change.kind !== "report" ? NO_REACTION : ({ touched }) => (touched.add(before.resource.group), null);
+  putLedger(state, id, {
+    ...ledger,
+    copies: { ...copies, records: followRecords(before.ledger, copies, stamp.wallTimeMs) },
+  });
   return (context) => {
     followList(context, before);
     return null;
@@ -176,10 +211,8 @@ function recordChange({ state }: Configuring, command: CommandOf<"disk.ledger">)
 const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every((one) => typeof one === "string");
 
 function checkChange(value: unknown): LedgerChange {
-  const { kind, generation, version, client, fenced, complete } = requireBag(value, "change") as Record<
-    string,
-    unknown
-  >;
+  const change = requireBag(value, "change") as Record<string, unknown>;
+  const { kind, generation, version, client, fenced, complete, content, percent, fault } = change;
   const isValid: Readonly<Record<LedgerChange["kind"], boolean>> = {
     take: Number.isSafeInteger(generation),
     client: Number.isSafeInteger(generation) && (client === null || typeof client === "string") && isTexts(fenced),
@@ -187,6 +220,11 @@ function checkChange(value: unknown): LedgerChange {
     observed: Number.isSafeInteger(version) && isTexts(complete),
     confirm: Number.isSafeInteger(version),
     initialized: Number.isSafeInteger(version),
+    report:
+      Number.isSafeInteger(version) &&
+      [null, "whole", "partial"].some((one) => one === content) &&
+      (percent === null || Number.isSafeInteger(percent)) &&
+      [null, ...COPY_FAULTS].some((one) => one === fault),
     lineage: true,
   };
   if (typeof kind !== "string" || isValid[kind as LedgerChange["kind"]] !== true)
@@ -204,7 +242,7 @@ function followList(context: StepContext, before: ReplicatedDisk): void {
   if (has < had)
     context.event("DiskCopyIncomplete", {
       ...about,
-      text: describeCopies(now),
+      text: describeCopies(state, now),
       next: `muster disk show ${quote(name)}`,
     });
   if (has === 2 && had < 2)
@@ -234,7 +272,7 @@ export function followCopies(state: ClusterState): void {
     const disk = resource === undefined ? null : diskOf(resource);
     const [old, formerId] = before === undefined ? [[], undefined] : [copiesOf(before), diskOf(before)?.id];
     // A consent must not outlast the resource: its devices may be put to another use.
-    if (old.length > 0 && disk?.id !== formerId) putCopies(state, formerId!, UNKNOWN_COPIES);
+    if (old.length > 0 && disk?.id !== formerId) putCopies(state, formerId!, { ...UNKNOWN_COPIES, records: {} });
     if (disk === null || (!isReplicated(disk) && copiesOf(resource!).length === 0)) continue;
     checkCopies(state, resource!, old);
     const { copies, ledger } = replicatedDisk(state, resource)!;
@@ -243,7 +281,9 @@ export function followCopies(state: ClusterState): void {
     if (complete.length === 0 && ledger.complete.length > 0)
       throw invalid("DiskCopies", `the copy ${ledger.complete[0]} is complete, and no complete copy would be left`);
     const chosen = copies.find((copy) => copy === ledger.chosen) ?? null;
-    putCopies(state, disk.id, { complete, chosen, fresh: ledger.fresh.filter(({ copy }) => copies.includes(copy)) });
+    const fresh = ledger.fresh.filter(({ copy }) => copies.includes(copy));
+    const records = Object.fromEntries(copies.map((copy) => [copy, recordOfCopy(ledger, copy)]));
+    putCopies(state, disk.id, { complete, chosen, fresh, records });
   }
 }
 

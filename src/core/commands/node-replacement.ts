@@ -13,6 +13,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode } from "../state/unmanaged-copies.ts";
 import { awaitedNodes, isAwaited } from "../storage/lost-claims.ts";
+import { whyUnusable } from "./copy-losses.ts";
 import { strikeCopy } from "./disk-copies.ts";
 import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
@@ -93,11 +94,14 @@ function giveUpHost(state: ClusterState, node: NodeRecord): Reaction {
     const other = disk.copies.find((copy) => copy !== own)!;
     if (disk.ledger.complete.includes(other)) return strikeCopy(state, disk, own);
     const { name } = disk.resource;
+    const unusable = whyUnusable(disk, other);
     throw refusal(
       node,
       `it may have the only complete copy of disk '${name}'`,
-      "To continue with the other copy, and lose what that lacks: " +
-        `muster disk use-copy ${quoteWord(name)} --node ${nodeOfCopy(other)} --force`,
+      unusable === null
+        ? "To continue with the other copy, and lose what that lacks: " +
+            `muster disk use-copy ${quoteWord(name)} --node ${nodeOfCopy(other)} --force`
+        : `Repair the machine, because ${unusable}. To give up all its data: muster disk remove ${quoteWord(name)}`,
     );
   });
   return (context) => {

@@ -2,7 +2,8 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";
 import { bestNode } from "../placement/placement.ts";
-import { describeCopies, incompleteDiskOn } from "../state/disk-copies.ts";
+import { describeCopies } from "../state/copy-states.ts";
+import { incompleteDiskOn } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { move } from "./moving.ts";
 
@@ -29,7 +30,7 @@ export function leaveStaleCopy(context: StepContext, group: GroupRecord): boolea
 export function hasCompleteCopy(context: StepContext, group: GroupRecord, resource: ResourceRecord): boolean {
   const stale = staleDisk(context, group);
   if (stale === null) return true;
-  const text = `It waits: ${stale.why}. ${describeCopies(stale)}`;
+  const text = `It waits: ${stale.why}. ${describeCopies(context.state, stale)}`;
   if (context.resource(resource.id).reason.text !== text) {
     const reason = context.reason("waits", text, `muster disk show ${quote(stale.resource.name)}`);
     context.setResource(resource.id, { reason, waitsFor: "copy" });

@@ -1,4 +1,4 @@
-import { copyOn, EMPTY_LEDGER, nodeOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
+import { copyOn, EMPTY_LEDGER, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, DiskLedger } from "../../model/disk-ledger.ts";
 import { AVAILABLE_STORAGE, copiesOf, diskSpecOf } from "../../model/disks.ts";
 import type { DiskSpec } from "../../model/disks.ts";
@@ -60,17 +60,4 @@ export function incompleteDiskOn(state: ClusterState, group: GroupRecord, node: 
   const isIncomplete = ({ resource, ledger }: ReplicatedDisk): boolean =>
     resourceWantedOnline(group, resource) && copyOn(ledger.complete, nameOf(state, node)) === undefined;
   return replicatedDisks(state, group).find(isIncomplete) ?? null;
-}
-
-/** Describes the copies of a disk that has fewer than two complete ones, in whole sentences. */
-export function describeCopies({ resource, copies, ledger }: ReplicatedDisk): string {
-  const [first, second] = copies.map(nodeOfCopy);
-  if (ledger.complete.length === 0)
-    return (
-      `After a forced start or a restore, it is not known which copy of disk '${resource.name}' is complete. ` +
-      `The copies on ${first} and ${second} must connect, or you must choose one.`
-    );
-  const good = nodeOfCopy(ledger.complete[0]!);
-  const other = good === first ? second : first;
-  return `Disk '${resource.name}' has one complete copy, on ${good}. The copy on ${other} has yet to catch up.`;
 }

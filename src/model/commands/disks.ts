@@ -69,7 +69,7 @@ export const diskCommands = {
     fields: {
       resource,
       node: name("the node of that copy"),
-      force: optional(flag("even though the other copy is known to be newer")),
+      force: optional(flag("even though it is outdated, or its synchronization was interrupted")),
     },
   }),
   "disk.ledger": command({

@@ -1,8 +1,8 @@
 import { isStruck, nextCopyStep } from "../../core/index.ts";
 import type { CopyStep } from "../../core/index.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";
-import type { CopiesLedger, CopyChange } from "../../model/disk-ledger.ts";
-import { isDisconnected, isInStep, isResyncing } from "../../model/drbd.ts";
+import type { CopiesLedger, CopyChange, CopyFault, CopyReport } from "../../model/disk-ledger.ts";
+import { isAttached, isDisconnected, isInStep, isResyncing } from "../../model/drbd.ts";
 import { attributeOf, findWritableDevice, pathOfDevice } from "../../storage/devices.ts";
 import { connect } from "../../storage/drivers/drbd/connect.ts";
 import { attach, configured, demote, disconnect, drbdsetup } from "../../storage/drivers/drbd/device.ts";
@@ -49,6 +49,8 @@ type Action = CopyStep["kind"] | "compare" | "demote" | "handler";
 const RETRY_MS = 10_000;
 /** A node that takes the disk disconnects its copy first, and needs a moment to promote it. */
 const RECONNECT_MS = 1_000;
+/** DRBD calls no handler for unrelated data. It drops the connection, as Muster itself does now and then. */
+const REFUSED_AFTER_DROPS = 3;
 
 /** Keeps one copy of a replicated disk attached and connected, and the log informed (core/storage/copy-steps.ts). */
 export class CopyKeeper {
@@ -59,6 +61,8 @@ export class CopyKeeper {
   #hasFailed = false;
   #holdsCopy = false;
   #wasDisconnected = false;
+  /** How often DRBD has stopped waiting for its peer since the last connection. */
+  #drops = 0;
   /** It is about to be initialized, so it need not work yet. */
   #awaitsConfirmation = false;
   #last: DeviceStatus | null = null;
@@ -91,7 +95,7 @@ export class CopyKeeper {
     else if (step !== null) this.#begin(step.kind, nowMs, () => this.#carryOut(step, plan));
     // The keys were rotated, or this copy was struck, while it waited for its peer.
     else if (status?.connection === "WFConnection" && this.#connectedWith !== connectionOf(plan))
-      this.#begin("connect", nowMs, () => disconnect(names));
+      this.#begin("connect", nowMs, () => this.#disconnect());
     else if (status !== null && !isHandlerInstalled()) this.#begin("handler", nowMs, async () => installHandler(names));
   }
 
@@ -105,11 +109,32 @@ export class CopyKeeper {
     if (this.#awaitsConfirmation) return null;
     if (this.#failure !== null) return this.#failure;
     if (this.#hasFailed) return { text: "its device has failed. See: dmesg", needsReplacing: true };
+    // Which of the copies has the data that matter is for an administrator to decide.
     if (hasSplitBrain(this.#options.names))
-      return { text: "both copies have changed, and DRBD does not connect them", needsReplacing: true };
+      return { text: "both copies have changed, and DRBD does not connect them", needsReplacing: false };
+    if (this.#drops >= REFUSED_AFTER_DROPS)
+      return { text: "DRBD refuses to connect the copies. See: dmesg", needsReplacing: false };
     return status?.connection === "Connected" && status.disk === status.peerDisk && status.outOfSyncKib > 0
       ? { text: `it differs from the other copy in ${status.outOfSyncKib} KiB`, needsReplacing: true }
       : null;
+  }
+
+  /** The copy as DRBD shows it now. The ledger that the report refers to must be read first. */
+  report(): CopyReport {
+    const status = statusOf(this.#options.names);
+    const isPartial = status?.disk === "Inconsistent";
+    return {
+      content: status === null || !isAttached(status.disk) ? null : isPartial ? "partial" : "whole",
+      percent: isPartial && status.fraction !== null ? Math.floor(100 * status.fraction) : null,
+      fault: this.#faultOf(status),
+    };
+  }
+
+  #faultOf(status: DeviceStatus | null): CopyFault | null {
+    if (this.#hasFailed || this.#failure?.needsReplacing === true) return "failed";
+    if (status !== null && (isInStep(status) || isResyncing(status))) return null;
+    if (hasSplitBrain(this.#options.names)) return "splitBrain";
+    return this.#drops >= REFUSED_AFTER_DROPS ? "refused" : "disconnected";
   }
 
   /** Notes what has happened to the device since the last look. */
@@ -122,8 +147,11 @@ export class CopyKeeper {
       this.#hasFailed = true;
       this.#notBeforeMs.set("attach", nowMs + RETRY_MS);
     }
-    if (status.connection === "StandAlone" && last.connection !== "StandAlone")
+    if (status.connection === "StandAlone" && last.connection !== "StandAlone") {
       this.#notBeforeMs.set("connect", nowMs + (hasSplitBrain(names) ? RETRY_MS : RECONNECT_MS));
+      this.#drops++;
+    }
+    if (isInStep(status) || isResyncing(status)) this.#drops = 0;
     if ((isInStep(status) || isResyncing(status)) && status.connection !== last.connection) clearSplitBrain(names);
   }
 
@@ -153,6 +181,12 @@ export class CopyKeeper {
     if (!isGranted && status?.role === "Primary" && status.isSuspended) await failHeldWrites(names);
   }
 
+  /** This is not a refusal by DRBD. */
+  #disconnect(): Promise<void> {
+    this.#drops = 0;
+    return disconnect(this.#options.names);
+  }
+
   /** It was promoted by hand, or a process had it open when its role stopped. */
   async #demote(): Promise<void> {
     const { names } = this.#options;
@@ -171,7 +205,7 @@ export class CopyKeeper {
     // check-resize notes where the metadata are, so that they are found after the device has grown.
     if (now?.backing != null) await drbdsetup(isRight ? "check-resize" : "detach", names.minor);
     const isOther = typeof endpoints !== "string" && JSON.stringify(now?.endpoints) !== JSON.stringify(endpoints);
-    if (now?.endpoints != null && isOther) await disconnect(names);
+    if (now?.endpoints != null && isOther) await this.#disconnect();
     this.#comparedWith = wanted;
     if (!isRight) [this.#last, this.#holdsCopy] = [null, false];
   }
@@ -187,14 +221,14 @@ export class CopyKeeper {
         if (this.#holdsCopy) return;
         await commit({ kind: "initialized", version: step.fresh.version });
         clearSplitBrain(names);
-        this.#last = null;
+        [this.#last, this.#drops] = [null, 0];
         return this.#notBeforeMs.clear();
       case "attach":
         await attach(names, backing(), plan.mark);
         this.#hasFailed = false;
         return;
       case "disconnect":
-        return disconnect(names);
+        return this.#disconnect();
       case "connect":
         if (typeof plan.endpoints === "string") throw new Error(plan.endpoints);
         this.#options.protect();

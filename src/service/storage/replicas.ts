@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { replicatedDisks, replicationAddresses } from "../../core/index.ts";
+import { levelOf, replicatedDisks, replicationAddresses } from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
-import { copyOn, deviceOfCopy, nodeOfCopy } from "../../model/disk-ledger.ts";
+import { COPY_REPORTS_LEVEL, copyOn, deviceOfCopy, nodeOfCopy } from "../../model/disk-ledger.ts";
 import type { CopyChange } from "../../model/disk-ledger.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { quoteWord } from "../../model/quote.ts";
@@ -11,6 +11,7 @@ import { endpointOf, ownResources, takeDown } from "../../storage/drivers/drbd/d
 import { hasAbandonedRequests, namesOf, readProcDrbd, statusOf } from "../../storage/drivers/drbd/status.ts";
 import { CopyKeeper } from "./copy-keeper.ts";
 import type { CopyPlan } from "./copy-keeper.ts";
+import { CopyReporter } from "./copy-reporter.ts";
 import { commitToLedger } from "./ledger.ts";
 
 export interface ReplicasOptions {
@@ -20,6 +21,12 @@ export interface ReplicasOptions {
   /** Filters the ports, and throws if that fails. */
   readonly protect: () => void;
   readonly log: (line: string) => void;
+}
+
+interface OwnCopy {
+  readonly keeper: CopyKeeper;
+  readonly reporter: CopyReporter;
+  readonly disk: ReplicatedDisk;
 }
 
 /** A failover waits for a verdict, so the look for questions is frequent. It reads one directory and one file. */
@@ -33,7 +40,7 @@ const SECRET_LENGTH = 48;
 /** The copies of replicated disks on this node. They stay attached and connected when the service stops. */
 export class Replicas {
   readonly #options: ReplicasOptions;
-  readonly #keepers = new Map<string, { readonly keeper: CopyKeeper; disk: ReplicatedDisk }>();
+  readonly #keepers = new Map<string, OwnCopy>();
   #checkAtMs = 0;
   #cleanAtMs = 0;
   #isCleaning = false;
@@ -53,9 +60,11 @@ export class Replicas {
       if (!own.some((disk) => keyOf(disk) === key) && this.#keepers.delete(key)) this.#cleanAtMs = 0;
     if (nowMs >= this.#cleanAtMs) this.#clean(own, nowMs);
     for (const disk of own) {
-      const known = this.#keepers.get(keyOf(disk)) ?? { keeper: this.#keeperOf(disk), disk };
+      const known = this.#keepers.get(keyOf(disk)) ?? this.#open(disk);
       this.#keepers.set(keyOf(disk), { ...known, disk });
-      known.keeper.tick(this.#planOf(state, disk), nowMs);
+      const plan = this.#planOf(state, disk);
+      known.keeper.tick(plan, nowMs);
+      if (levelOf(state) >= COPY_REPORTS_LEVEL) known.reporter.tick(plan.ledger, plan.own, nowMs);
     }
   }
 
@@ -88,16 +97,18 @@ export class Replicas {
     return [];
   }
 
-  #keeperOf({ disk, resource }: ReplicatedDisk): CopyKeeper {
+  #open(replicated: ReplicatedDisk): OwnCopy {
+    const { disk, resource } = replicated;
     const { node, protect, log } = this.#options;
     const commit = async (change: CopyChange): Promise<boolean> =>
       (await commitToLedger(node, disk.id, change)).refusal === null;
-    return new CopyKeeper({
+    const keeper = new CopyKeeper({
       names: namesOf(disk),
       commit,
       protect,
       log: (line) => log(`disk ${resource.name}: ${line}`),
     });
+    return { keeper, reporter: new CopyReporter(() => keeper.report(), commit), disk: replicated };
   }
 
   #planOf(state: ClusterState, replicated: ReplicatedDisk): CopyPlan {

@@ -8,8 +8,8 @@ import { sleepMs } from "../../../src/platform/clock.ts";
 import { verifyCopies } from "../../../src/service/storage/verification.ts";
 import { findDevice } from "../../../src/storage/devices.ts";
 import { connect } from "../../../src/storage/drivers/drbd/connect.ts";
-import { disconnect, endpointOf } from "../../../src/storage/drivers/drbd/device.ts";
-import { HUNG_MS } from "../../../src/storage/drivers/drbd/device.ts";
+import { disconnect, endpointOf, initialize } from "../../../src/storage/drivers/drbd/device.ts";
+import { HUNG_MS, initialize } from "../../../src/storage/drivers/drbd/device.ts";
 import { drbdDriver } from "../../../src/storage/drivers/drbd/driver.ts";
 import { hasAbandonedRequests } from "../../../src/storage/drivers/drbd/status.ts";
 import { releaseVolume, takeVolume } from "../../../src/storage/file-system.ts";
@@ -243,6 +243,48 @@ describe("drbd: last resorts", () => {
     await until("both are complete", () => complete() === "ab");
     await chosen.release();
     assert.equal(await readWord((await take(a)).device), "chosen");
+  });
+});
+
+describe("drbd: the states of a copy", () => {
+  afterEach(() => rig.reset());
+
+  /** Leaves b with new metadata, which has never met a. */
+  async function eraseWhileCut(version: number): Promise<void> {
+    await cut();
+    await until("the link is reported down", () => b.keeper.report().fault === "disconnected");
+    await b.shutDown();
+    await initialize(b.names, "/dev/mapper/b", "00c0ffee", {
+      fresh: { copy: b.copy, force: true, version },
+      mayErase: true,
+    });
+    b.restartService();
+    await until("it is reported as partial", () => b.keeper.report().content === "partial");
+  }
+
+  test("rule 9: a partly copied copy that was taken for intact is not promoted", async () => {
+    await eraseWhileCut(20);
+    setCopies({ complete: [b.copy], chosen: b.copy, isChosenAsIntact: true });
+    const abort = new AbortController();
+    const work = { ...workOf(b), signal: abort.signal, progress: (how: string) => abort.abort(new Error(how)) };
+    try {
+      await assert.rejects(drbdDriver.acquire(b.disk, nextClaimant(b, { takeOver: true }), work), /only partly copied/);
+    } finally {
+      setCopies({ complete: [a.copy], chosen: null, isChosenAsIntact: false });
+    }
+  });
+
+  test("copies with unrelated data are reported as refused", async () => {
+    await eraseWhileCut(21);
+    setCopies({ complete: [b.copy], chosen: b.copy });
+    await (await take(b, nextClaimant(b, { takeOver: true }))).release();
+    await heal();
+    await until("it is reported", () => [a, b].some(({ keeper }) => keeper.report().fault === "refused"));
+    assert.match(await shHere("dmesg"), /Unrelated data/);
+    await eraseWhileCut(22);
+    setCopies({ complete: [a.copy] });
+    await rig.reset();
+    assert.deepEqual(b.keeper.report(), { content: "whole", percent: null, fault: null });
   });
 });
 

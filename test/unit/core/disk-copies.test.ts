@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import type { LedgerChange } from "../../../src/model/disk-ledger.ts";
+import type { CopyReport, LedgerChange } from "../../../src/model/disk-ledger.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { Driver } from "./driver.ts";
 
@@ -95,7 +95,6 @@ test("no command gives up the only complete copy by accident", () => {
   const { driver, disk, refusal } = replicated();
   const resource = "data";
   assert.match(refusal({ verb: "disk.replace", resource, node: "node1", copy: "node3:c" }), /this one is needed/);
-  assert.match(refusal({ verb: "disk.choose", resource, node: "node2" }), /add --force/);
   const set = (DiskCopies: string[]): Command => ({
     verb: "resource.set",
     resource,
@@ -107,7 +106,7 @@ test("no command gives up the only complete copy by accident", () => {
     refusal({ verb: "disk.create", name: "more", copies: ["node1:a", "node3:c"] }),
     /holds a copy of 'data'/,
   );
-  assert.match(refusal({ verb: "disk.verify", resource }), /one complete copy/);
+  assert.match(refusal({ verb: "disk.verify", resource }), /node2 is partly copied/);
   driver.do({ verb: "disk.replace", resource, node: "node2", copy: "NODE3:c" });
   assert.deepEqual(disk().copies, ["node1:a", "node3:c"]);
 });
@@ -168,4 +167,102 @@ test("a copy is not initialized while DRBD calls the other one only Consistent",
   // The other copy may have failed since, and this one is not connected to it.
   assert.equal(stepOf("node2:b", "UpToDate"), null);
   assert.equal(stepOf("node2:b", "Outdated")?.kind, "initialize");
+});
+
+/** As {@link replicated}, with the reports that nodes send about their own copies. */
+function reporting() {
+  const site = replicated();
+  const report = (node: string, seen: Partial<CopyReport>, version = site.disk().ledger.version) =>
+    site.ask(node, { kind: "report", version, content: "whole", percent: null, fault: null, ...seen });
+  const copies = () => core.describeDisks(site.driver.state)[0]!.copies;
+  const choose = (node: string, force: boolean) => site.refusal({ verb: "disk.choose", resource: "data", node, force });
+  return { ...site, report, choose, copies, states: () => copies().map(({ state }) => state) };
+}
+
+test("a copy that was never complete cannot be chosen, also not by force or after a forced start", () => {
+  const { driver, ask, observe, report, choose } = reporting();
+  assert.match(choose("node2", true), /node2 has never been complete/);
+  observe("node1");
+  driver.do({ verb: "disk.replace", resource: "data", node: "node2", copy: "node2:new" });
+  // DRBD still has the old device.
+  report("node2", { content: "whole" });
+  assert.match(choose("node2", true), /node2 has never been complete/);
+  ask("node2", { kind: "lineage" }, 64);
+  assert.match(choose("node2", true), /node2 has never been complete/);
+  assert.equal(choose("node1", false), "accepted");
+});
+
+test("a copy that is rebuilt on its device can be chosen until it is erased", () => {
+  for (const isErased of [false, true]) {
+    const { driver, disk, ask, observe, report, choose } = reporting();
+    observe("node1");
+    driver.do({ verb: "disk.replace", resource: "data", node: "node2", copy: "node2:b" });
+    const { version } = disk().ledger;
+    if (isErased) ask("node2", { kind: "initialized", version });
+    report("node2", { content: "whole" }, version);
+    assert.match(choose("node2", true), isErased ? /never been complete/ : /^accepted$/);
+  }
+});
+
+test("use-copy names what is lost with an outdated copy, and what is wrong with an interrupted one", () => {
+  const { driver, disk, ask, observe, report, choose } = reporting();
+  observe("node1");
+  ask("node1", { kind: "alone" });
+  assert.match(choose("node2", false), /Writes after \d{4}-\S+ [\d:]+ UTC are lost.*add --force/);
+  const command = { verb: "disk.choose", resource: "data", node: "node2", force: true } as const;
+  assert.match(core.whatIf(driver.state, [{ what: "command", command }]).notes.join(), /Writes after .* are lost/);
+  report("node2", { content: "partial", percent: 40 });
+  assert.match(choose("node2", false), /interrupted at 40 %.*old and new blocks.*add --force/);
+  assert.equal(choose("node2", true), "accepted");
+  assert.equal(disk().ledger.isChosenAsIntact, false);
+  assert.equal(choose("node1", true), "accepted");
+  assert.equal(disk().ledger.isChosenAsIntact, true);
+});
+
+test("each state of a copy has its own name, which status and why show too", () => {
+  const { driver, ask, observe, report, copies, states } = reporting();
+  const expect = (state: string, text: RegExp): void => {
+    assert.deepEqual(states(), ["Complete", state]);
+    assert.match(copies()[1]!.text, text);
+    const lines = core.describeHealth(driver.state, null).broken.map((line) => line.text);
+    for (const view of [lines.join(), JSON.stringify(core.explainRole(driver.state, "db"))])
+      assert.ok(view.includes(`The copy on node2 ${copies()[1]!.text}.`), view);
+  };
+  report("node2", { content: "partial", percent: 1 });
+  expect("PartlyCopied", /^is partly copied \(1 %\), and has never been complete$/);
+  observe("node1");
+  assert.deepEqual(states(), ["Complete", "Complete"]);
+  ask("node1", { kind: "alone" });
+  expect("Outdated", /^is outdated \(complete until .* UTC\)$/);
+  report("node1", { fault: "disconnected" });
+  expect("LinkDown", /outdated.*link is down/);
+  report("node1", { fault: "refused" });
+  expect("Refused", /DRBD refuses/);
+  report("node2", { content: null, fault: "failed" });
+  expect("DeviceFailed", /device has failed/);
+  driver.down(2);
+  expect("NodeDown", /node2 is down/);
+});
+
+test("two complete copies without a link are reported", () => {
+  const { driver, observe, report, states } = reporting();
+  observe("node1");
+  report("node2", { fault: "disconnected" });
+  assert.deepEqual(states(), ["LinkDown", "LinkDown"]);
+  assert.match(core.describeHealth(driver.state, null).broken[0]!.text, /two complete copies.*link is down/);
+});
+
+test("disk replace does not overwrite a copy that may have the only real data", () => {
+  const { observe, ask, report, refusal } = reporting();
+  const replace = (copy: string, force: boolean) =>
+    refusal({ verb: "disk.replace", resource: "data", node: "node2", copy, force });
+  observe("node1");
+  report("node1", { content: null, fault: "failed" });
+  assert.match(replace("node2:b", true), /node1, .*device has failed.*this one is needed/);
+  ask("node1", { kind: "alone" });
+  report("node1", { fault: "splitBrain" });
+  assert.match(replace("node2:b", false), /may have data that the other lacks.*add --force/);
+  report("node1", { fault: "refused" });
+  assert.match(replace("node2:b", true), /may have data that the other lacks.*another device/);
+  assert.equal(replace("node2:new", false), "accepted");
 });

@@ -163,7 +163,13 @@ test("a consent to erase a device of the old machine does not pass to the new on
 });
 
 test("the only complete copy is given up only by disk use-copy", () => {
-  const { driver } = withCopies("node3:b");
+  const filling = withCopies("node3:b").driver;
+  filling.down(3);
+  refuses(filling, REPLACE, /only complete copy.*node1 has never been complete.*muster disk remove data/);
+  const { driver, disk, ask } = withCopies("node3:b");
+  for (const node of ["node1", "node3"]) ask(node, { kind: "initialized", version: 0 });
+  for (const complete of [disk().copies, ["node3:b"]])
+    ask("node3", { kind: "observed", version: disk().ledger.version, complete });
   driver.down(3);
   refuses(driver, REPLACE, /only complete copy.*muster disk use-copy data --node node1 --force/);
   driver.do({ verb: "disk.choose", resource: "data", node: "node1", force: true });

@@ -12,7 +12,13 @@ const seen = (id: string, gib: number, rest: Partial<SeenDisk> = {}): SeenDisk =
   problem: null,
   ...rest,
 });
-const copies = ["n1", "n2"].map((node) => ({ node, device: `old-${node}`, isComplete: true }));
+const copies = ["n1", "n2"].map((node) => ({
+  node,
+  device: `old-${node}`,
+  isComplete: true,
+  state: "Complete" as const,
+  text: "",
+}));
 const data = { name: "data", id: "drbd:00000001", copies } as Partial<DiskView> as DiskView;
 const inUse = { problem: "it is in use" };
 const nodes = [

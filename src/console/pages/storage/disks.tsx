@@ -1,6 +1,6 @@
 import { HardDrive } from "lucide-preact";
 import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
-import type { DisksOfNode, DiskView } from "../../../model/disks.ts";
+import type { CopyState, CopyView, DisksOfNode, DiskView } from "../../../model/disks.ts";
 import { roundedSize } from "../../../model/sizes.ts";
 import { SLOW } from "../../actions/steps.ts";
 import type { PageProps } from "../../app/page.ts";
@@ -39,13 +39,27 @@ function subjectOf({ name, state, role, copies }: DiskView): Subject {
   return { name, state, role, isReplicated: copies.length > 0 };
 }
 
+const COPY_LABELS = {
+  Complete: ["good", "Complete"],
+  Outdated: ["warn", "Outdated"],
+  PartlyCopied: ["warn", "Partly copied"],
+  Unknown: ["unknown", "Unknown"],
+  NodeDown: ["bad", "Node down"],
+  DeviceFailed: ["bad", "Device failed"],
+  Refused: ["bad", "Refused by DRBD"],
+  LinkDown: ["bad", "Link down"],
+} as const satisfies Record<CopyState, unknown>;
+
+function copyBadge({ node, state }: CopyView, prefix = "") {
+  const [variant, label] = COPY_LABELS[state];
+  return <Badge key={node} variant={variant} word={prefix + label} />;
+}
+
 function copiesOf({ copies }: DiskView) {
-  const complete = copies.filter(({ isComplete }) => isComplete).length;
   if (copies.length === 0) return <span class="quiet">–</span>;
-  if (complete === 0) return <Badge variant="unknown" word="Unknown" />;
-  return (
-    <Badge variant={complete === copies.length ? "good" : "warn"} word={`${complete} of ${copies.length} complete`} />
-  );
+  const notable = copies.filter(({ state }) => state !== "Complete");
+  if (notable.length === 0) return <Badge variant="good" word="2 of 2 complete" />;
+  return <>{notable.map((copy) => copyBadge(copy, `${copy.node}: `))}</>;
 }
 
 export function List() {
@@ -140,15 +154,17 @@ function Paths({ disk: { id, copies, reachedBy } }: { readonly disk: DiskView })
   const copyOn = (node: string) => copies.find((copy) => copy.node === node);
   const deviceOn = (node: string) =>
     scan?.find((one) => one.node === node)?.disks?.find((one) => one.id === (copyOn(node)?.device ?? id));
-  const isUnknown = !copies.some(({ isComplete }) => isComplete);
   const copyColumn: Column<string> = {
     name: "Copy",
     value: (node) => Number(copyOn(node)?.isComplete ?? -1),
     cell: (node) => {
       const copy = copyOn(node);
       if (copy === undefined) return <span class="quiet">none</span>;
-      if (isUnknown) return <Badge variant="unknown" word="Unknown" />;
-      return <Badge variant={copy.isComplete ? "good" : "warn"} word={copy.isComplete ? "Complete" : "Incomplete"} />;
+      return (
+        <>
+          {copyBadge(copy)} {copy.state !== "Complete" && <span class="quiet">It {copy.text}.</span>}
+        </>
+      );
     },
   };
   const paths = (node: string) =>

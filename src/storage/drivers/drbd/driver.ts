@@ -35,9 +35,9 @@ export const drbdDriver: DiskDriver = {
     const problem = await drbdDriver.whyUnreachable(disk);
     if (problem !== null) throw new Error(problem);
     const take = { kind: "take", generation: claimant.generation } as const;
-    const chosen = (await commit(take, claimant, work)).copies?.chosen ?? null;
+    const { chosen = null, isChosenAsIntact = false } = (await commit(take, claimant, work)).copies ?? {};
     const isForced = claimant.consent.takeOver === true && chosen !== null && !!copyOn([chosen], claimant.nodeName);
-    await promote(namesOf(disk), claimant, work, isForced);
+    await promote(namesOf(disk), claimant, work, isForced, isChosenAsIntact);
     // After the first write this copy can fall behind, so no later start may force it.
     if (isForced) await commit({ ...take, isPromoted: true }, claimant, work);
     return fenced(namesOf(disk).device);
@@ -90,7 +90,14 @@ async function commit(change: DriverChange, claimant: Claimant, work: Work): Pro
   return ledger;
 }
 
-async function promote(names: DrbdNames, claimant: Claimant, work: Work, isForced: boolean): Promise<void> {
+/** @param mustBeIntact the administrator who chose the copy was not warned that it may be partly copied */
+async function promote(
+  names: DrbdNames,
+  claimant: Claimant,
+  work: Work,
+  isForced: boolean,
+  mustBeIntact: boolean,
+): Promise<void> {
   const limit = new PollLimit(isForced ? FIRST_PROMOTE_LIMIT_MS : PROMOTE_LIMIT_MS);
   let isOurs = false;
   for (let problem = ""; ; await sleepMs(RETRY_MS)) {
@@ -101,6 +108,8 @@ async function promote(names: DrbdNames, claimant: Claimant, work: Work, isForce
     // DRBD would promote a node without a disk over the copy of its peer, however old that is.
     if (status === null || !isAttached(status.disk)) {
       problem = "its copy on this node is not attached. See: muster status";
+    } else if (!hasData(status) && status.disk === "Inconsistent" && isForced && mustBeIntact) {
+      problem = `the copy on this node is only partly copied. Start the other node. See: muster disk show ${claimant.diskName}`;
     } else if (!hasData(status) && !isForced) {
       problem =
         `DRBD cannot prove that the copy on this node is the newest (it is ${status.disk}) until the other copy ` +

@@ -1,0 +1,59 @@
+import { nodeOfCopy, recordOfCopy } from "../../model/disk-ledger.ts";
+import { invalid } from "../../model/errors.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { contentOfCopy, hasFault, isPartlyCopied, timeText } from "../state/copy-states.ts";
+import type { ReplicatedDisk } from "../state/disk-copies.ts";
+
+/** What is lost when an administrator gives up a copy of a replicated disk, and when that is refused. */
+
+/** Why the copy must never be used, as a clause; null = it can be. */
+export function whyUnusable({ ledger }: ReplicatedDisk, copy: string): string | null {
+  const { isNew, percent = 0, completeUntilWallMs } = recordOfCopy(ledger, copy);
+  if (!isPartlyCopied(ledger, copy) || (isNew !== true && completeUntilWallMs !== undefined)) return null;
+  const past = isNew === true ? "has never been complete" : "is not known to have ever been complete";
+  return `the copy on ${nodeOfCopy(copy)} ${past} (${percent} % copied), so it has no usable file system`;
+}
+
+/** @returns what the choice of the copy loses, in whole sentences @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function checkChoice(disk: ReplicatedDisk, copy: string, force: boolean): string {
+  const { ledger, copies } = disk;
+  const [node, other] = [nodeOfCopy(copy), nodeOfCopy(copies.find((one) => one !== copy)!)];
+  const unusable = whyUnusable(disk, copy);
+  if (unusable !== null)
+    throw invalid("node", `${unusable}. Bring back the copy on ${other}, or create a new disk and restore a backup`);
+  const { percent, completeUntilWallMs } = recordOfCopy(ledger, copy);
+  const { state } = contentOfCopy(ledger, copy);
+  const overwritten = `the copy on ${other} is overwritten when it connects`;
+  const writes =
+    completeUntilWallMs === undefined ? "Its newer writes" : `Writes after ${timeText(completeUntilWallMs)}`;
+  if (state === "Complete" || state === "Unknown") return `Writes that ${node} lacks are lost: ${overwritten}.`;
+  const loss =
+    state === "Outdated"
+      ? `The copy on ${node} is intact, but older than that on ${other}. ${writes} are lost: ${overwritten}.`
+      : `The synchronization of the copy on ${node} was interrupted at ${percent} %. It is a mix of old and new ` +
+        `blocks, so any file may be damaged, and ${overwritten}.`;
+  if (!force) throw invalid("node", `${loss} To accept that, add --force`);
+  return loss;
+}
+
+/**
+ * @param old the copy that is given up
+ * @param isInPlace its device is erased. Otherwise it keeps its data
+ * @throws MusterError MUSTER_INVALID_ARGUMENT unless the other copy has all that this one has
+ */
+export function checkReplacement(disk: ReplicatedDisk, old: string, isInPlace: boolean, force: boolean): void {
+  const { resource, ledger, copies } = disk;
+  const kept = copies.find((one) => one !== old)!;
+  const needed = (why: string) =>
+    invalid("node", `the other copy, on ${nodeOfCopy(kept)}, ${why}, so this one is needed`);
+  if (!ledger.complete.includes(kept)) throw needed("is not known to be complete");
+  if (isPartlyCopied(ledger, kept)) throw needed("is partly copied");
+  if (recordOfCopy(ledger, kept).fault === "failed") throw needed("is not attached, because its device has failed");
+  if (!isInPlace || whyUnusable(disk, old) !== null) return;
+  const risk =
+    `DRBD refuses to connect the copies, so the one on ${nodeOfCopy(old)} may have data that the other lacks. ` +
+    `To keep it instead: muster disk use-copy ${quoteWord(resource.name)} --node ${nodeOfCopy(old)} --dry-run`;
+  // A copy is erased only while it is connected (docs/safety.md), and only a split brain resolves itself.
+  if (hasFault(disk, "refused")) throw invalid("copy", `${risk}. To give it up, replace it with another device`);
+  if (hasFault(disk, "splitBrain") && !force) throw invalid("copy", `${risk}. To erase it, add --force`);
+}

@@ -1,0 +1,94 @@
+import { deviceOfCopy, nodeOfCopy, recordOfCopy } from "../../model/disk-ledger.ts";
+import type { CopiesLedger, CopyFault } from "../../model/disk-ledger.ts";
+import type { CopyState, CopyView } from "../../model/disks.ts";
+import { isNodeUp } from "./disk-copies.ts";
+import type { ReplicatedDisk } from "./disk-copies.ts";
+import type { ClusterState } from "./state.ts";
+
+/** The state of each copy of a replicated disk. Every view, event and refusal takes it from here. */
+
+type Described = Pick<CopyView, "state" | "text">;
+
+/** "2026-01-31 12:00:00 UTC" */
+export function timeText(wallMs: number): string {
+  return `${new Date(wallMs).toISOString().slice(0, 19).replace("T", " ")} UTC`;
+}
+
+/** Whether the copy is known to lack blocks, so that its file system cannot be trusted. */
+export function isPartlyCopied(ledger: CopiesLedger, copy: string): boolean {
+  const { isNew, percent } = recordOfCopy(ledger, copy);
+  // The first copy of a new disk is Inconsistent until its first start.
+  const isListed = ledger.complete.includes(copy) && !(ledger.chosen === copy && ledger.isChosenAsIntact === true);
+  return !isListed && (isNew === true || percent !== undefined);
+}
+
+/** What the copy holds, without regard to faults. It needs only durable tables. */
+export function contentOfCopy(ledger: CopiesLedger, copy: string): Described {
+  const { isNew, percent = 0, completeUntilWallMs } = recordOfCopy(ledger, copy);
+  if (isPartlyCopied(ledger, copy)) {
+    const text = `is partly copied (${percent} %)${isNew === true ? ", and has never been complete" : ""}`;
+    return { state: "PartlyCopied", text };
+  }
+  if (ledger.complete.includes(copy)) return { state: "Complete", text: "is complete" };
+  if (ledger.complete.length === 0) return { state: "Unknown", text: "is not known to be complete" };
+  const since = completeUntilWallMs === undefined ? "" : ` (complete until ${timeText(completeUntilWallMs)})`;
+  return { state: "Outdated", text: `is outdated${since}` };
+}
+
+/** Whether either node has reported this fault. */
+export function hasFault({ copies, ledger }: ReplicatedDisk, fault: CopyFault): boolean {
+  return copies.some((copy) => recordOfCopy(ledger, copy).fault === fault);
+}
+
+function faultOfCopy(state: ClusterState, disk: ReplicatedDisk, copy: string): Described | null {
+  const { copies, ledger } = disk;
+  const other = copies.find((one) => one !== copy)!;
+  if (!isNodeUp(state, nodeOfCopy(copy))) return { state: "NodeDown", text: `${nodeOfCopy(copy)} is down` };
+  if (recordOfCopy(ledger, copy).fault === "failed")
+    return { state: "DeviceFailed", text: "its device has failed or cannot be used" };
+  // A missing connection counts against the copy that causes it, or else against the one that it leaves behind.
+  const isAhead = ledger.complete.includes(copy) && !ledger.complete.includes(other);
+  if (isAhead || !isNodeUp(state, nodeOfCopy(other)) || hasFault(disk, "failed")) return null;
+  if (hasFault(disk, "splitBrain"))
+    return { state: "Refused", text: "DRBD refuses to connect it, because both copies have changed" };
+  if (hasFault(disk, "refused")) return { state: "Refused", text: "DRBD refuses to connect it (see dmesg)" };
+  return hasFault(disk, "disconnected") ? { state: "LinkDown", text: "its link is down" } : null;
+}
+
+/** In the order of the property DiskCopies. */
+export function copyViews(state: ClusterState, disk: ReplicatedDisk): CopyView[] {
+  return disk.copies.map((copy) => {
+    const [content, fault] = [contentOfCopy(disk.ledger, copy), faultOfCopy(state, disk, copy)];
+    return {
+      node: nodeOfCopy(copy),
+      device: deviceOfCopy(copy),
+      isComplete: disk.ledger.complete.includes(copy),
+      state: (fault ?? content).state,
+      text:
+        fault === null
+          ? content.text
+          : `${content.text}, ${content.state === "Complete" ? "but" : "and"} ${fault.text}`,
+    };
+  });
+}
+
+/** Whether the disk lacks its redundancy. A lost node that has missed no write is reported as a node. */
+export function isDegraded(state: ClusterState, disk: ReplicatedDisk): boolean {
+  const harmless: readonly CopyState[] = ["Complete", "NodeDown"];
+  return copyViews(state, disk).some((copy) => !copy.isComplete || !harmless.includes(copy.state));
+}
+
+/** Describes the copies of a disk, in whole sentences. */
+export function describeCopies(state: ClusterState, disk: ReplicatedDisk): string {
+  const { name } = disk.resource;
+  const views = copyViews(state, disk);
+  const complete = views.filter(({ isComplete }) => isComplete).map(({ node }) => node);
+  const summary = [
+    `After a forced start or a restore, it is not known which copy of disk '${name}' is complete. ` +
+      `The copies on ${views[0]!.node} and ${views[1]!.node} must connect, or you must choose one.`,
+    `Disk '${name}' has one complete copy, on ${complete[0]}.`,
+    `Disk '${name}' has two complete copies.`,
+  ][complete.length]!;
+  const notable = views.filter((copy) => copy.state !== "Complete" && copy.state !== "Unknown");
+  return [summary, ...notable.map(({ node, text }) => `The copy on ${node} ${text}.`)].join(" ");
+}
