@@ -1,4 +1,5 @@
 import type { Settled } from "../model/commands/declaration.ts";
+import { PHYSICAL_DISK } from "../model/disks.ts";
 import { same } from "../model/identifiers.ts";
 import type { ClusterView, GroupView, ResourceView } from "../model/views.ts";
 import type { NodeAnswer } from "./queries.ts";
@@ -121,7 +122,9 @@ function waitingFor(one: ResourceView, nowMs: number): string {
     ? Number(own["StopTimeout"] ?? one.properties["PendingTimeout"])
     : Number(one.properties["PendingTimeout"]) + Number(own["HealthCheckDelay"] ?? 0);
   const untilMs = nowMs - one.reason.forMs + limitMs;
-  const bound = untilMs > nowMs ? `, at most until ${timeOfDay(untilMs)}` : "";
+  // A disk is offline only when nothing has it open, however long that takes.
+  const isBounded = !isEnding || (one.type !== PHYSICAL_DISK && one.conditions === undefined);
+  const bound = isBounded && untilMs > nowMs ? `, at most until ${timeOfDay(untilMs)}` : "";
   return `it waits for '${one.name}' to ${isEnding ? "stop" : "be ready"}${bound}. ${one.reason.text}`;
 }
 

@@ -132,7 +132,7 @@ export { requiresFencing } from "./state/role-claims.ts";
 export { runsRoles } from "./state/shutdown.ts";
 export { versionsOf } from "./state/checkpoint-versions.ts";
 export { originalId } from "./state/instances.ts";
-export { describeDisks } from "./answers/disks.ts";
+export { describeDisks, offlineProviders } from "./answers/disks.ts";
 export { describeOperation, describeOperations } from "./answers/operations.ts";
 export { incarnationOf } from "./operations/procedures.ts";
 export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";

@@ -316,6 +316,11 @@ export class LabHost {
     rmSync(labPaths.paused(this.record.name, this.name), { force: true });
     const switchProcess = readProcess(labPaths.switchProcess(this.record.name));
     if (switchProcess === null) throw switchIsGone(this.record.name);
+    // It has died without a power-off, and its ports and control groups may still exist.
+    if (existsSync(labPaths.init(this.record.name, this.name))) {
+      await this.#switch().removePorts(this.addresses.map(({ port }) => port));
+      await this.end();
+    }
     await this.#endHostPause();
     const init = await startHost(this.record, this.plan, switchProcess.processId);
     writeJson(labPaths.init(this.record.name, this.name), init);

@@ -5,6 +5,10 @@ export const CONDITION_LABELS = {
   guestPaused: "Paused",
   guestAsleep: "Asleep",
   storageStalled: "Stalled",
+  diskFull: "Disk full",
+  diskAlmostFull: "Disk almost full",
+  fileSystemDamaged: "Damaged",
+  stopStuck: "Stuck",
   degraded: "Degraded",
 } as const;
 

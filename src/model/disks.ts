@@ -1,7 +1,9 @@
+import type { WithConditions } from "./conditions.ts";
 import type { DiskLedger } from "./disk-ledger.ts";
 import type { Generation, NodeId, ResourceId } from "./identifiers.ts";
 import type { ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
+import { quoteWord } from "./quote.ts";
 
 /** Cluster disks: block devices that follow a role (docs/how-to/disks.md; Windows: Physical Disk). */
 
@@ -98,6 +100,13 @@ export interface DiskConsent {
   readonly format?: "ifEmpty" | "force";
   /** Take the disk even from a holder that the driver does not know as an earlier owner. */
   readonly takeOver?: true;
+  /** Check all of the file system, and correct every error. _force_ may also discard the log of XFS. */
+  readonly repair?: "safe" | "force";
+}
+
+/** The advice for a damaged file system. */
+export function repairCommand(diskName: string): string {
+  return `muster disk repair ${quoteWord(diskName)}`;
 }
 
 /** The cluster's record of a disk, by its id. */
@@ -182,7 +191,7 @@ export interface CopyView {
 }
 
 /** A cluster disk, as people see it. */
-export interface DiskView {
+export interface DiskView extends WithConditions {
   readonly name: string;
   readonly id: string;
   readonly driver: string;
@@ -192,6 +201,10 @@ export interface DiskView {
   readonly fileSystem: string;
   /** "" = it is not mounted anywhere. */
   readonly mountPoint: string;
+  /** Of its file system; null = it is not mounted, or its owner does not answer. */
+  readonly sizeBytes: number | null;
+  /** For programs that do not run as root. */
+  readonly freeBytes: number | null;
   /** The nodes that have checked within the last minute that they reach it. */
   readonly reachedBy: readonly string[];
   /** The copies of a replicated disk; otherwise empty. */

@@ -168,6 +168,12 @@ export const EventCatalogue = {
   NodeProblem: { code: 20080, level: "warning", title: "a node detected a local problem" },
   NodeProblemOver: { code: 20081, level: "information", title: "a node's local problem is resolved" },
   RoleNotReady: { code: 20130, level: "warning", title: "a node could not start a role" },
+  FileSystemDamaged: { code: 20220, level: "error", title: "the file system of a cluster disk needs a repair" },
+  FileSystemClean: {
+    code: 20221,
+    level: "information",
+    title: "the file system of a cluster disk has no known errors",
+  },
   DiskCopyIncomplete: { code: 20140, level: "warning", title: "a replicated disk has fewer than two complete copies" },
   DiskCopiesComplete: { code: 20141, level: "information", title: "both copies of a replicated disk are complete" },
   MigrationNotLive: { code: 20170, level: "warning", title: "a virtual machine is stopped to be moved" },

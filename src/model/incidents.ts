@@ -36,6 +36,7 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
     per: ["group", "subject"],
   },
   condition: { opens: ["ConditionBegan"], closes: ["ConditionEnded"], per: ["resource", "subject"] },
+  fileSystem: { opens: ["FileSystemDamaged"], closes: ["FileSystemClean"], per: ["resource"] },
   copies: { opens: ["DiskCopyIncomplete"], closes: ["DiskCopiesComplete"], per: ["resource"] },
   readiness: { opens: ["RoleNotReady"], closes: ["RoleReady"], per: ["node", "group"] },
   finding: { opens: ["NodeProblem"], closes: ["NodeProblemOver"], per: ["node", "subject"], check: "finding" },

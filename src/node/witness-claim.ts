@@ -2,16 +2,25 @@ import type { ClaimRequest } from "../quorum/claims.ts";
 import { claim } from "../quorum/witness.ts";
 import type { ClaimOutcome, Witness } from "../quorum/witness.ts";
 
+/** The limit of a claim grows to at most this multiple of its setting. */
+const PATIENCE_MAX = 8;
+
 /**
  * Asks the witness for its vote, for as long as QuorumArbitrationTimeMax allows (Windows: witnesses); an answer that
- * comes later counts for nothing.
+ * comes later counts for nothing. But it shows that the witness works, so further claims get twice the time that it
+ * took, until there is a view. Otherwise a slow witness or an overloaded node would never decide.
  */
 export class WitnessClaim {
   #asked: {
-    readonly untilMs: number;
+    readonly sinceMs: number;
     readonly limitMs: number;
     readonly done: (outcome: ClaimOutcome) => void;
   } | null = null;
+
+  /** The time of the last tick. */
+  #nowMs = 0;
+  /** How long the slowest of the late answers since the last view has taken. */
+  #slowestMs = 0;
 
   /** The end of the other side's head start; null = there has been no claim since the last view. */
   #turnAtMs: number | null = null;
@@ -37,21 +46,27 @@ export class WitnessClaim {
     limitMs: number,
     done: (outcome: ClaimOutcome) => void,
   ): void {
-    const asked = { untilMs: nowMs + limitMs, limitMs, done };
+    const asked = { sinceMs: nowMs, limitMs, done };
     this.#asked = asked;
     claim(witness, request, (outcome) => {
-      if (this.#asked !== asked) return;
+      if (this.#asked !== asked) {
+        if (outcome.kind !== "failed") this.#slowestMs = Math.max(this.#slowestMs, this.#nowMs - nowMs);
+        return;
+      }
       this.#asked = null;
       done(outcome);
     });
   }
 
   tick(nowMs: number, hasView: boolean): void {
-    if (hasView) this.#turnAtMs = this.#waiting = null;
+    this.#nowMs = nowMs;
+    if (hasView) [this.#turnAtMs, this.#waiting, this.#slowestMs] = [null, null, 0];
     if (this.#waiting !== null) this.inTurn(nowMs, () => 0, this.#waiting);
     const asked = this.#asked;
-    if (asked === null || nowMs < asked.untilMs) return;
+    if (asked === null) return;
+    const limitMs = Math.min(PATIENCE_MAX * asked.limitMs, Math.max(asked.limitMs, Math.ceil(2 * this.#slowestMs)));
+    if (nowMs < asked.sinceMs + limitMs) return;
     this.#asked = null;
-    asked.done({ kind: "failed", reason: `it did not answer within ${asked.limitMs / 1000} s` });
+    asked.done({ kind: "failed", reason: `it did not answer within ${limitMs / 1000} s` });
   }
 }

@@ -10,11 +10,12 @@ import type { Examining, PrivateValues, ResourceContext } from "../monitor/resou
 import { TIMER_MAX_MS } from "../platform/clock.ts";
 import { programPath } from "../platform/programs.ts";
 import { TOOL_PATH } from "../platform/run.ts";
-import type { Claimant } from "../storage/contract.ts";
+import type { Claimant, Volume, VolumeWork } from "../storage/contract.ts";
 import { drivers } from "../storage/drivers/index.ts";
+import { DamageError, recordedErrors } from "../storage/file-system-check.ts";
 import { isMounted, PROGRAMS, releaseVolume, takeVolume, unblockVolume } from "../storage/file-system.ts";
-import { whyFull, whyNotWritable } from "../storage/file-system.ts";
-import type { Mounted, Volume, VolumeWork } from "../storage/file-system.ts";
+import { lackOfSpace, whyNotWritable } from "../storage/file-system.ts";
+import type { Mounted } from "../storage/file-system.ts";
 import { isInUse, numberOf } from "../storage/mounts.ts";
 import { whyUnreadable } from "../storage/read-probe.ts";
 import type { ReleaseOrder } from "../storage/release-main.ts";
@@ -40,8 +41,9 @@ interface Disk {
   mounted: Mounted | null;
   readonly writes: WriteCheck;
   defender: NodeJS.Timeout | null;
-  /** Problems of a disk that still works, as clauses. */
-  readonly troubles: Record<"paths" | "space", string | null>;
+  /** The problem that the driver has with a disk that still works, as a clause. */
+  trouble: string | null;
+  isReadingSpace: boolean;
 }
 
 /** Physical Disk (Windows: resource types): a disk that is fenced, checked and mounted on the owner of its role. */
@@ -83,7 +85,8 @@ export const physicalDisk = defineResourceType<Disk>({
       mounted: null,
       writes: new WriteCheck(context),
       defender: null,
-      troubles: { paths: null, space: null },
+      trouble: null,
+      isReadingSpace: false,
     };
   },
 
@@ -96,8 +99,14 @@ export const physicalDisk = defineResourceType<Disk>({
     context.mayStart();
     noteRemainder(context, disk, device === null ? null : numberOf(device));
     disk.isTaken = true;
-    disk.mounted = await takeVolume(volume, claimant, { ...workOf(context), onFenced: () => defend(context, disk) });
+    const work = { ...workOf(context), onFenced: () => defend(context, disk) };
+    disk.mounted = await takeVolume(volume, claimant, work).catch((error: unknown) => {
+      if (error instanceof DamageError) context.setMemo(error.damage);
+      throw error;
+    });
     noteRemainder(context, disk, disk.mounted.number);
+    context.setMemo(recordedErrors(disk.mounted.number) ?? "");
+    await watchFileSystem(context, disk);
   },
 
   looksAlive: (_context, { mounted, writes }) => mounted !== null && isMounted(mounted) && !writes.isStalled,
@@ -107,12 +116,9 @@ export const physicalDisk = defineResourceType<Disk>({
     if (mounted === null) return { reason: "it was not started" };
     // Its programs would write into the empty directory. On hold, an administrator may unmount it for a repair.
     if (!isMounted(mounted)) return { reason: `${mounted.path} was unmounted`, isFinal: !context.isOnHold };
+    void watchFileSystem(context, disk);
     const outcome = await disk.writes.run(() => whyNotWritable(mounted, TIMER_MAX_MS));
-    if (outcome === "waits") return true;
-    if (outcome === "written") {
-      noteTrouble(context, disk, "space", await whyFull(mounted, volume.name));
-      return true;
-    }
+    if (outcome === "waits" || outcome === "written") return true;
     // The programs of the role are stopped before the disk. On hold they run on, and their I/O may still succeed.
     if (context.isOnHold) return { reason: outcome.reason };
     // The clients of a shared volume wait for the next coordinator instead of getting errors, so there is no way back.
@@ -181,12 +187,29 @@ function workOf(context: ResourceContext): VolumeWork {
   };
 }
 
+/**
+ * Reports recorded errors and a lack of space. No restart would help with either. Errors outlast this start and its
+ * node, so they are the disk's memo (core/state/disks.ts).
+ */
+async function watchFileSystem(context: ResourceContext, disk: Disk): Promise<void> {
+  const { mounted, volume, claimant } = disk;
+  const isWatched = (): boolean => mounted !== null && disk.defender !== null && isMounted(mounted);
+  if (mounted === null || mounted.path === "" || !isWatched()) return;
+  context.setMemo(recordedErrors(mounted.number) ?? "");
+  if (disk.isReadingSpace) return;
+  disk.isReadingSpace = true;
+  const lack = await lackOfSpace(mounted, volume.name);
+  disk.isReadingSpace = false;
+  if (!isWatched()) return;
+  const condition = lack && { text: lack.text, command: `muster disk show ${claimant.diskName}` };
+  context.setCondition("diskFull", lack?.isFull === true ? condition : null);
+  context.setCondition("diskAlmostFull", lack?.isFull === false ? condition : null);
+}
+
 /** No restart would help, so it is only shown, for as long as it lasts. */
-function noteTrouble(context: ResourceContext, disk: Disk, kind: keyof Disk["troubles"], text: string | null): void {
-  if (disk.troubles[kind] === text) return;
-  disk.troubles[kind] = text;
-  const all = Object.values(disk.troubles).filter((one) => one !== null);
-  context.signalEmbeddedFailure(all.length === 0 ? null : all.join(". Also, "));
+function noteTrouble(context: ResourceContext, disk: Disk, text: string | null): void {
+  if (disk.trouble !== text) context.signalEmbeddedFailure(text);
+  disk.trouble = text;
 }
 
 /** Asks the driver every DiskArbInterval whether the disk is still this node's. */
@@ -199,7 +222,8 @@ function defend(context: ResourceContext, disk: Disk): void {
         .catch((error: Error) => ({ text: error.message, isLost: false }));
       if (disk.defender === null || context.signal.aborted) return;
       if (problem?.isLost === true) return context.signalFailure({ reason: problem.text, isFinal: true });
-      noteTrouble(context, disk, "paths", problem?.text ?? null);
+      noteTrouble(context, disk, problem?.text ?? null);
+      void watchFileSystem(context, disk);
       defend(context, disk);
     },
     1_000 * Number(context.values["DiskArbInterval"]),

@@ -17,6 +17,7 @@ import { Jobs } from "./operations/jobs.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 import { askNode } from "./peers/rpc.ts";
 import type { NodeAnswered, Rpc, RpcArguments, RpcMethod, RpcResult } from "./peers/rpc.ts";
+import { diskSpacesHere } from "./storage/disk-spaces.ts";
 import type { Sampler } from "./usage/sampler.ts";
 import type { UserTypes } from "./user-types.ts";
 
@@ -84,6 +85,7 @@ export class RpcHandlers implements Rpc {
       ping: () => true,
       checkReadiness: (incarnation, limitMs) => incarnation.subsystems.readiness.checkNow(limitMs).then(() => true),
       disks: async () => (await import("../storage/discovery.ts")).discoverDisks(),
+      diskSpaces: ({ node }) => diskSpacesHere(node.stateMachine.state, nodeName),
       rescanDisk: async (_incarnation, id) => ({ sizeBytes: await rescanDisk(id) }),
       growDisk: async (_incarnation, order) => ({ problem: await growFileSystem(order) }),
       rbdImage: async (_incarnation, order) =>

@@ -1,9 +1,9 @@
 import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
-import type { DiskConsent, DiskSpec } from "../model/disks.ts";
+import type { DiskConsent, DiskSpec, FileSystem } from "../model/disks.ts";
 
 /**
  * What a storage engine must do for a cluster disk. A driver arbitrates; it knows nothing of file systems. Those are
- * handled once, in `volume.ts`, and only with a {@link Fenced} from the driver.
+ * handled once, in `file-system.ts`, and only with a {@link Fenced} from the driver.
  */
 
 /** The start that wants the disk. */
@@ -84,4 +84,26 @@ export interface DiskDriver {
    * disk was lost: it must not touch what another owner holds. Nodes that were fenced must stay fenced.
    */
   release(disk: DiskSpec, claimant: Claimant): Promise<void>;
+}
+
+/** The file system of a cluster disk. */
+export interface Volume {
+  /** The name of the resource, for the commands in messages. */
+  readonly name: string;
+  readonly disk: DiskSpec;
+  readonly fileSystem: FileSystem;
+  readonly uuid: string;
+  /** "" = it is not mounted. */
+  readonly mountPoint: string;
+  readonly mountOptions: string;
+  readonly check: "ifNeeded" | "always" | "never";
+}
+
+export interface VolumeWork extends Work {
+  /** The disk is this node's. It must be defended from now on: a check of its file system can take long. */
+  onFenced?(): void;
+  /** Raises an event. @param text a clause */
+  warn?(text: string): void;
+  /** Runs a program that writes to the disk, so that it is killed with the resource. */
+  run(program: string, args: readonly string[]): Promise<{ readonly code: number | null; readonly output: string }>;
 }

@@ -1,42 +1,22 @@
-import { mkdirSync, realpathSync, rmSync } from "node:fs";
+import { mkdirSync, realpathSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { describeContent } from "../model/disks.ts";
+import { describeContent, repairCommand } from "../model/disks.ts";
 import type { DiskConsent, DiskContent, DiskSpec, FileSystem } from "../model/disks.ts";
 import { WRITE_LIMIT_MS } from "../model/fault-times.ts";
 import { quoteWord } from "../model/quote.ts";
 import { withinMs } from "../platform/clock.ts";
 import { runTool } from "../platform/run.ts";
-import { prepareProgressFile } from "./check-progress.ts";
 import { contentOf } from "./content.ts";
-import type { Claimant, Fenced, Work } from "./contract.ts";
+import type { Claimant, Fenced, Volume, VolumeWork } from "./contract.ts";
 import { drivers } from "./drivers/index.ts";
-import { isInUse, mountsOf, numberOf, unmountEverywhere, withSafeOptions } from "./mounts.ts";
+import { checkFileSystem, DamageError, repairFileSystem } from "./file-system-check.ts";
+import { isInUse, mountsOf, numberOf, withSafeOptions } from "./mounts.ts";
 import { whyUnreadable } from "./read-probe.ts";
 import { silenceServersOn } from "./shared/nfs/server.ts";
+import { unmountEverywhere } from "./unmount.ts";
 
 /** The file system of a cluster disk: fence, check and mount, the same for every driver. */
-
-export interface Volume {
-  /** The name of the resource, for the commands in messages. */
-  readonly name: string;
-  readonly disk: DiskSpec;
-  readonly fileSystem: FileSystem;
-  readonly uuid: string;
-  /** "" = it is not mounted. */
-  readonly mountPoint: string;
-  readonly mountOptions: string;
-  readonly check: "ifNeeded" | "always" | "never";
-}
-
-export interface VolumeWork extends Work {
-  /** The disk is this node's. It must be defended from now on: a check of its file system can take long. */
-  onFenced?(): void;
-  /** Raises an event. @param text a clause */
-  warn?(text: string): void;
-  /** Runs a program that writes to the disk, so that it is killed with the resource. */
-  run(program: string, args: readonly string[]): Promise<{ readonly code: number | null; readonly output: string }>;
-}
 
 /** A volume that is online on this node. */
 export interface Mounted {
@@ -47,10 +27,10 @@ export interface Mounted {
 }
 
 const TOOL_LIMIT_MS = 30_000;
-/** e2fsck: no errors, errors corrected, and corrected with a reboot advised, which means only the root file system. */
-const CHECKED = [0, 1, 2];
 const UNBLOCK_AGAIN_MS = 5_000;
 const FREE_SHARE_MIN = 0.02;
+/** 2 % of a large disk is still much. */
+const FULL_BELOW_BYTES = 1024 ** 3;
 const PROBE_FILE = ".muster-check";
 
 /** The programs that each file system needs, with their Debian packages. */
@@ -86,10 +66,10 @@ export function planFor(volume: Volume, content: DiskContent, { format }: DiskCo
   const word = quoteWord(name);
   if (content.kind === "signature" && content.uuid === uuid.toLowerCase())
     throw new Error(`${found}. To use that: muster resource set ${word} FileSystem=${quoteWord(content.type)}`);
-  const repair = fileSystem === "ext4" ? "e2fsck" : "xfs_repair";
+  const repair = fileSystem === "ext4" ? repairCommand(name) : "run xfs_repair on it before anything else";
   const first =
     content.kind === "unknown"
-      ? `If it is the right disk, its superblock may be damaged: try ${repair} on it before anything else`
+      ? `If it is the right disk, its superblock may be damaged: ${repair}`
       : "Check that it is the right disk";
   const force = content.kind === "empty" ? "" : " --force";
   throw new Error(`${found}. ${first}. To erase it and start over: muster disk format ${word}${force}`);
@@ -103,25 +83,16 @@ async function prepare({ device }: Fenced, volume: Volume, consent: DiskConsent,
   if (flushed.code !== 0) throw new Error(`the cache of ${device} cannot be dropped (${flushed.errors}). See: dmesg`);
   const content = await contentOf(device);
   if (content.kind === "unknown") await requireReadable(device);
+  if (content.kind === "unknown" && consent.repair !== undefined && volume.fileSystem === "ext4")
+    return repairFileSystem(device, volume, work, { hasSuperblock: false, isForced: false });
   if (planFor(volume, content, consent) === "format") {
     await format(device, volume, work);
     if (content.kind !== "empty")
       work.warn?.(`${device} held ${describeContent(content)}, and was formatted as allowed`);
     return;
   }
-  if (volume.fileSystem !== "ext4" || volume.check === "never") return;
-  work.progress("its file system is being checked");
-  const progress = prepareProgressFile(volume.disk.id);
-  const args = ["-p", "-C", "9", ...(volume.check === "always" ? ["-f"] : []), device];
-  const { code, output } = await work
-    .run("sh", ["-c", 'exec e2fsck "$@" 9> "$0"', progress, ...args])
-    .finally(() => rmSync(progress, { force: true }));
-  if (code === null || !CHECKED.includes(code))
-    throw new Error(
-      `its file system needs a repair by hand (${lastLine(output)}). ` +
-        `Put the role on hold, and run here: e2fsck ${device}`,
-    );
-  if (code !== 0) work.log(`e2fsck corrected the file system: ${output.trim()}`);
+  if (consent.repair === undefined) return checkFileSystem(device, volume, work);
+  await repairFileSystem(device, volume, work, { hasSuperblock: true, isForced: consent.repair === "force" });
 }
 
 /** A disk that returns errors must not be taken for one with foreign data, for which the advice is to erase it. */
@@ -139,6 +110,8 @@ async function format(device: string, { fileSystem, uuid }: Volume, work: Volume
       ? ["-F", "-E", "nodiscard", "-O", "ea_inode", "-U", uuid]
       : ["-f", "-K", "-m", `uuid=${uuid}`];
   for (const [program, ...rest] of [
+    // A trial that writes nothing: mkfs refuses a device that is too small, for example.
+    [`mkfs.${fileSystem}`, "-q", fileSystem === "ext4" ? "-n" : "-N", ...args, device],
     ["wipefs", "--all", "--quiet", device],
     [`mkfs.${fileSystem}`, "-q", ...args, device],
   ]) {
@@ -156,14 +129,12 @@ async function mount({ device }: Fenced, volume: Volume, work: VolumeWork): Prom
     throw new Error(`another file system is mounted at ${hidden.path}. Unmount it, or change MountPoint`);
   const options = withSafeOptions(volume.mountOptions);
   const { code, output } = await work.run("mount", ["-t", volume.fileSystem, "-o", options, device, path]);
+  if (code !== 0 && output.includes("Structure needs cleaning"))
+    throw new DamageError(volume, "mount: Structure needs cleaning");
   if (code !== 0) throw new Error(`mount failed: ${output.trim().split("\n")[0]}. See: dmesg`);
   const problem = await whyNotWritable({ number: numberOf(device), path });
   if (problem !== null) throw new Error(problem);
   return path;
-}
-
-function lastLine(output: string): string {
-  return output.trim().split("\n").at(-1)!.trim();
 }
 
 /** Whether the mount is still there. Needs no answer from the disk. */
@@ -202,12 +173,18 @@ export async function unblockVolume(
     .catch((error: Error) => log(`I/O that waits for the disk could not be stopped: ${error.message}`));
 }
 
-/** @param name of the disk. @returns a clause; null = programs can write, or the file system does not report it */
-export async function whyFull({ path }: Mounted, name: string): Promise<string | null> {
+/**
+ * @param name of the disk
+ * @returns null = it has space, or does not report that. _isFull_ = so little is left that programs fail for it
+ */
+export async function lackOfSpace({ path }: Mounted, name: string): Promise<{ text: string; isFull: boolean } | null> {
   const space = path === "" ? null : await withinMs(statfs(path), TOOL_LIMIT_MS, null).catch(() => null);
   if (space === null || (space.bavail >= space.blocks * FREE_SHARE_MIN && space.ffree > 0)) return null;
   const what = space.ffree > 0 ? "is more than 98 % full" : "has no free inode";
-  return `${path} ${what}. Delete files, or enlarge the disk and run: muster disk grow ${quoteWord(name)}`;
+  return {
+    text: `${path} ${what}. Delete files, or enlarge the disk and run: muster disk grow ${quoteWord(name)}`,
+    isFull: space.ffree === 0 || space.bavail * space.bsize < FULL_BELOW_BYTES,
+  };
 }
 
 /**

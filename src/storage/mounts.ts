@@ -3,18 +3,13 @@ import { open } from "node:fs/promises";
 import { basename } from "node:path";
 import { FILE_SYSTEMS } from "../model/disks.ts";
 import { sleepMs, withinMs } from "../platform/clock.ts";
-import { ownLineage } from "../platform/process-table.ts";
-import { runTool } from "../platform/run.ts";
 import { attributeOf } from "./devices.ts";
 
-/** Where a device is mounted, and taking it away from everywhere. */
+/** Where a device is mounted, in any mount namespace. */
 
-const UNMOUNT_LIMIT_MS = 60_000;
 const OPEN_LIMIT_MS = 10_000;
 const PROBES_MAX = 5;
 const PROBE_PAUSE_MS = 10;
-/** Processes that keep a mount busy get this long after SIGTERM. */
-const EXIT_MS = 2_000;
 
 export interface Mount {
   /** "major:minor" of the device. */
@@ -85,40 +80,6 @@ export function hasFileSystemMounted(name: string): boolean {
   return FILE_SYSTEMS.some((type) => existsSync(`/sys/fs/${type}/${name}`));
 }
 
-/**
- * Unmounts a device everywhere on this machine, and stops the processes that keep it busy.
- *
- * @param number of the device, which may have lost its node in /dev
- * @param device null = it has vanished
- * @returns what still has it, as a clause with what helps; null = nothing does
- */
-export async function unmountEverywhere(
-  number: string,
-  device: string | null,
-  log: (text: string) => void,
-): Promise<string | null> {
-  for (const path of pathsOf(number, "self")) {
-    // The unmount of a frozen file system succeeds and leaves the device busy.
-    await runTool("fsfreeze", ["--unfreeze", path], UNMOUNT_LIMIT_MS);
-    let result = await runTool("umount", ["--recursive", path], UNMOUNT_LIMIT_MS);
-    if (result.code !== 0 && (await stopUsers(path, log)))
-      result = await runTool("umount", ["--recursive", path], UNMOUNT_LIMIT_MS);
-    if (result.code !== 0 && pathsOf(number, "self").includes(path))
-      return `${path} cannot be unmounted (${result.errors}). To see what uses it: fuser -vm ${path}`;
-  }
-  if (device === null || !(await isInUse(device))) return null;
-  for (const processId of oneInEachNamespace())
-    for (const path of pathsOf(number, processId)) {
-      log(`${device} is also mounted at ${path} in the mount namespace of process ${processId}: it is unmounted there`);
-      await runTool("nsenter", [`--mount=/proc/${processId}/ns/mnt`, "umount", path], UNMOUNT_LIMIT_MS);
-    }
-  if (!(await isInUse(device))) return null;
-  const holder = oneInEachNamespace().find((processId) => pathsOf(number, processId).length > 0);
-  return holder === undefined
-    ? `${device} is still open: a device on top of it, or a file system that was unmounted lazily. See: lsblk ${device}`
-    : `${device} is still mounted in the mount namespace of process ${holder}. Stop that process`;
-}
-
 /** Newest first. */
 export function pathsOf(number: string, processId: number | "self"): string[] {
   return mountsOf(processId)
@@ -131,7 +92,8 @@ function processIds(): number[] {
   return readdirSync("/proc").flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : []));
 }
 
-function namespaceOf(processId: number | "self"): string {
+/** Identifies the mount namespace of a process; "" = it has exited. */
+export function namespaceOf(processId: number | "self"): string {
   return attempt(() => readlinkSync(`/proc/${processId}/ns/mnt`), "");
 }
 
@@ -139,37 +101,6 @@ function namespaceOf(processId: number | "self"): string {
 export function oneInEachNamespace(): number[] {
   const first = new Map(processIds().map((processId) => [namespaceOf(processId), processId]));
   return [...first].filter(([name]) => name !== "" && name !== namespaceOf("self")).map(([, processId]) => processId);
-}
-
-/**
- * The processes of the role are gone by now. These are others, such as a shell or a backup: the role cannot start
- * elsewhere while they hold on. @returns whether there were any
- */
-async function stopUsers(path: string, log: (text: string) => void): Promise<boolean> {
-  const own = ownLineage();
-  const users = (): number[] => processIds().filter((id) => id !== 1 && !own.has(id) && uses(id, path));
-  const found = users();
-  for (const processId of found) {
-    const name = attempt(() => readFileSync(`/proc/${processId}/comm`, "utf8").trim(), "");
-    log(`process ${processId} (${name}) keeps ${path} busy and is stopped`);
-    attempt(() => process.kill(processId, "SIGTERM"), false);
-  }
-  for (let waitedMs = 0; waitedMs < EXIT_MS && users().length > 0; waitedMs += 100) await sleepMs(100);
-  for (const processId of users()) attempt(() => process.kill(processId, "SIGKILL"), false);
-  await sleepMs(found.length > 0 ? 100 : 0);
-  return found.length > 0;
-}
-
-/** By the names of its open files, which needs no answer from the disk. Names differ between namespaces. */
-function uses(processId: number, path: string): boolean {
-  if (namespaceOf(processId) !== namespaceOf("self")) return false;
-  const descriptors = attempt(() => readdirSync(`/proc/${processId}/fd`), []).map((name) => `fd/${name}`);
-  const isInside = (link: string): boolean =>
-    `${attempt(() => readlinkSync(`/proc/${processId}/${link}`), "")}/`.startsWith(`${path}/`);
-  return (
-    ["cwd", "root", "exe", ...descriptors].some(isInside) ||
-    attempt(() => readFileSync(`/proc/${processId}/maps`, "utf8"), "").includes(` ${path}/`)
-  );
 }
 
 /** Processes come and go. */

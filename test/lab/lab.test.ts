@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, readdirSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, readdirSync, readlinkSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -682,3 +683,18 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
 function roundTripMaxMs(text: string): number {
   return Number(/= [\d.]+\/[\d.]+\/([\d.]+)/.exec(text)?.[1] ?? Number.NaN);
 }
+
+it("a host that has died by itself can be powered on", () =>
+  withLab({ hosts: 2 }, async (lab) => {
+    const n1 = lab.host("n1");
+    // A kernel that exits leaves its network namespace behind for a while, and with it the ports of the switch.
+    const namespace = openSync(`/proc/${n1.initProcessId}/ns/net`, "r");
+    try {
+      process.kill(n1.initProcessId, "SIGKILL");
+      await until("n1 is off", () => !n1.isOn);
+      await lab.powerOn("n1");
+      await reaches(n1, "10.77.0.2");
+    } finally {
+      closeSync(namespace);
+    }
+  }));

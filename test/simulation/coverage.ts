@@ -172,6 +172,8 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "ConditionBegan",
   "ConditionEnded",
   "DuplicateAddress",
+  "FileSystemClean",
+  "FileSystemDamaged",
   "HealthCheckFailed",
   "HealthCheckPassed",
   "LevelRaised",

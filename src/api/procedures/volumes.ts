@@ -8,6 +8,7 @@ import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import type { volumeProcedures } from "../../model/procedures/volumes.ts";
 import { quoteWord } from "../../model/quote.ts";
+import { volumePath } from "../../model/volumes.ts";
 import { growDisk } from "./disks/grow.ts";
 import type { Handlers } from "./handlers.ts";
 import type { Work } from "./work.ts";
@@ -56,7 +57,9 @@ async function send(
 }
 
 async function addVolume(work: Work, input: InputOf<"volume add">): Promise<ProcedureOutcome> {
-  const disk = input.disk === undefined ? undefined : (await findDisk(work.reader, input.disk)).name;
+  const { name: disk, id = "" } = input.disk === undefined ? {} : await findDisk(work.reader, input.disk);
+  if (work.state.tables.disks.get(id)?.consent.format === "force")
+    work.warn(`Disk '${disk}' is erased at this start, unless it has its file system, as 'disk format' has allowed.`);
   const name = input.name ?? disk ?? input.cephfs;
   if (name === undefined) throw invalid("disk", "give either a cluster disk or a file system of Ceph (--cephfs)");
   const start = {
@@ -76,6 +79,8 @@ async function removeVolume(work: Work, { volume: name }: InputOf<"volume remove
   const removal: Command = { verb: "volume.remove", volume: name };
   // A removal that would be refused must not stop the volume.
   const plan = await work.rehearse([stop, removal]);
+  if (volume.nodes.some(({ state }) => state === "Active"))
+    work.warn(`Processes that still use ${volumePath(name)} are stopped. No file is deleted.`);
   if (work.dryRun) return work.outcome(name, { plan });
   const recovery = `muster volume remove ${name}`;
   await work.recordOperation({ title: `Remove the volume '${name}'`, subject: volume.role, recovery });

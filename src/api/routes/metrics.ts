@@ -25,6 +25,7 @@ import type { HealthLevel } from "../../model/health.ts";
 import { version } from "../../model/version.ts";
 import { probeSpace } from "../../platform/file-probe.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { diskSpacesHere } from "../../service/storage/disk-spaces.ts";
 import { clusterMetricsText } from "../metrics.ts";
 import type { ClusterFigures } from "../metrics.ts";
 
@@ -61,21 +62,13 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
         validation: await facade.validationReports.newest(),
         process: processFigures(),
         disk: await diskFigures(facade.directory),
-        clusterDisks: view === null ? [] : await clusterDiskFigures(facade),
+        clusterDisks: view === null ? [] : await diskSpacesHere(facade.state(), facade.nodeName),
         level: view?.level ?? "broken",
         view,
       });
       return reply.type(METRICS_CONTENT_TYPE).send(text);
     },
   );
-}
-
-async function clusterDiskFigures(facade: ServiceFacade): Promise<ClusterFigures["clusterDisks"]> {
-  const own = describeDisks(facade.state()).filter(
-    ({ state, ownerNode, mountPoint }) => state === "Online" && ownerNode === facade.nodeName && mountPoint !== "",
-  );
-  const figures = await Promise.all(own.map(({ mountPoint }) => diskFigures(mountPoint)));
-  return own.flatMap(({ name }, at) => (figures[at] ? [{ name, ...figures[at] }] : []));
 }
 
 function processFigures(): ClusterFigures["process"] {

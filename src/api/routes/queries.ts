@@ -8,7 +8,6 @@ import {
   describeAlert,
   describeAlerts,
   describeCluster,
-  describeDisks,
   describeDomain,
   describeFileServers,
   describeIscsiTargets,
@@ -49,6 +48,7 @@ import { healthOf } from "../../model/health.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { version } from "../../model/version.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { disksWithSpace } from "../../service/storage/disk-spaces.ts";
 import { NameSchema, ReadQuerySchema, responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
@@ -90,7 +90,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource list": fromState(describeRoleResources),
   "resource show": fromState(describeRoleResource),
   "resource why": fromState(explainResource),
-  "disk list": fromState(describeDisks),
+  "disk list": (facade) => disksWithSpace(facade.state(), facade.rpc),
   "share list": fromState(describeFileServers),
   "iscsi list": fromState(describeIscsiTargets),
   "vm list": fromState(describeVms),

@@ -4,6 +4,7 @@ import { findDisk } from "../../client/disk-choice.ts";
 import { quoteWord } from "../../model/command-line.ts";
 import type { DisksOfNode, DiskView } from "../../model/disks.ts";
 import type { OperationView } from "../../model/operations.ts";
+import { roundedSize } from "../../model/sizes.ts";
 import { print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -36,6 +37,7 @@ export async function showDisk(name: string, options: CommonOptions): Promise<vo
 
 function textOf(disk: DiskView, operations: readonly OperationView[]): string {
   const { name, state, role, ownerNode, driver, id, fileSystem, mountPoint, reachedBy, reason, copies } = disk;
+  const { sizeBytes, freeBytes } = disk;
   const needsChoice = copies.some((copy) => copy.state === "Refused") || !copies.some(({ isComplete }) => isComplete);
   const rows = copies.map((copy) => [copy.node, copy.device, copy.state, `It ${copy.text}.`]);
   const shown = operations.filter((one) => one.status === "running" || one === operations.at(-1));
@@ -43,6 +45,7 @@ function textOf(disk: DiskView, operations: readonly OperationView[]): string {
   return [
     `Disk '${name}' of role '${role}' is ${state}${ownerNode === null ? "" : ` on ${ownerNode}`}. ${reason}`,
     `Driver ${driver}, id ${id}, ${fileSystem}${mountPoint && ` at ${mountPoint}`}. Reached by: ${list(reachedBy)}`,
+    ...(typeof sizeBytes === "number" ? [`Size ${roundedSize(sizeBytes)}, free ${roundedSize(freeBytes!)}`] : []),
     ...(copies.length === 0 ? [] : ["", table(["COPY ON", "DEVICE", "STATE", "DETAIL"], rows)]),
     ...(needsChoice && copies.length > 0
       ? ["If the copies cannot connect, choose one. To see what would be lost:", ...choose]

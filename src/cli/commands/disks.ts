@@ -1,9 +1,10 @@
 import type { Command as Program } from "commander";
 import { driversOf, unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
+import { stateWord } from "../../client/where.ts";
 import { describeContent } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
 import type { FenceTestOutcome } from "../../model/procedures/disks.ts";
-import { writeSize } from "../../model/sizes.ts";
+import { roundedSize, writeSize } from "../../model/sizes.ts";
 import { asking, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -28,18 +29,32 @@ export function diskCommands(program: Program): void {
 
 async function listDisks(options: CommonOptions): Promise<void> {
   const disks = await (await connect(options)).ask("disk list");
-  const rowOf = ({ name, state, role, ownerNode, driver, mountPoint, reachedBy, copies, id }: DiskView): string[] => [
-    name,
-    state,
-    role,
-    ownerNode ?? "-",
-    driver,
-    mountPoint || "-",
-    list(reachedBy),
-    list(copies.map((copy) => `${copy.node}:${copy.state}`)),
-    id,
+  const rowOf = (disk: DiskView): string[] => [
+    disk.name,
+    stateWord(disk),
+    disk.role,
+    disk.ownerNode ?? "-",
+    disk.driver,
+    disk.mountPoint || "-",
+    // A node of release 0.4 sends neither.
+    ...[disk.sizeBytes, disk.freeBytes].map((bytes) => (typeof bytes === "number" ? roundedSize(bytes) : "-")),
+    list(disk.reachedBy),
+    list(disk.copies.map((copy) => `${copy.node}:${copy.state}`)),
+    disk.id,
   ];
-  const heading = ["DISK", "STATE", "ROLE", "OWNER", "DRIVER", "MOUNT POINT", "REACHED BY", "COPIES", "ID"];
+  const heading = [
+    "DISK",
+    "STATE",
+    "ROLE",
+    "OWNER",
+    "DRIVER",
+    "MOUNT POINT",
+    "SIZE",
+    "FREE",
+    "REACHED BY",
+    "COPIES",
+    "ID",
+  ];
   const none = "There are no cluster disks. To see what could become one: muster disk list --available";
   print(
     options,

@@ -71,6 +71,7 @@ export const diskForms: ProcedureForms = {
   "disk add": { inputs: addInputs },
   "disk create": { inputs: createInputs },
   "disk grow": { isFrequent: true },
+  "disk repair": { label: "Repair file system", isDestructive: true },
   "disk fence-test": {
     label: "Test fencing",
     show: ({ trials }) => ({

@@ -1,10 +1,11 @@
 import type { ConditionView, WithConditions } from "../../model/conditions.ts";
-import { diskOf } from "../../model/disks.ts";
+import { diskOf, repairCommand } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { ReasonView } from "../../model/views.ts";
+import { damageOf } from "../state/disks.ts";
 import { isStalled, lacksStorage } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
@@ -14,6 +15,22 @@ import { nowOf } from "./query-context.ts";
 
 /** None on a node without a majority, whose knowledge is old. */
 export function conditionsOf(state: ClusterState, id: ResourceId): ConditionView[] {
+  const running = whileRunning(state, id);
+  return state.sight === null && state.tables.memos.has(id) ? [...running, ...damageCondition(state, id)] : running;
+}
+
+/** It lasts until the repair, whether or not the disk is online. */
+function damageCondition(state: ClusterState, id: ResourceId): ConditionView[] {
+  const resource = state.tables.resources.get(id)!;
+  const damage = damageOf(state, resource);
+  if (damage === null) return [];
+  const { name } = resource;
+  const sinceMs = state.tables.resourceRuntime.get(id)?.reason.sinceMs ?? nowOf(state);
+  const text = `Disk '${name}' may fail at its next start: ${damage}.`;
+  return [{ kind: "fileSystemDamaged", resource: name, text, command: repairCommand(name), sinceMs }];
+}
+
+function whileRunning(state: ClusterState, id: ResourceId): ConditionView[] {
   const row = state.tables.resourceRuntime.get(id);
   const stalled = isStalled(state, id);
   if (state.sight !== null || row === undefined || (row.conditions === undefined && !stalled)) return [];

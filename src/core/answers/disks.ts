@@ -6,14 +6,17 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { quote } from "../context/text.ts";
 import { replicationPath } from "../networks/traffic.ts";
 import { copyViews, describeCopies, isDegraded } from "../state/copy-states.ts";
+import { allProviders } from "../state/dependency.ts";
 import { replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { diskConsentOf } from "../state/disks.ts";
-import { hasChecked, whyStartFails } from "../state/readiness.ts";
+import { hasChecked, readinessProblem } from "../state/readiness.ts";
+import { findResource, groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { resourceWantedOnline } from "../state/wanted.ts";
 import { byName, describeResource, nodeName } from "./describe.ts";
 import { describeFallbacks } from "./fallbacks.ts";
 
-/** All cluster disks. Reads only. */
+/** All cluster disks, without their space, which only the owners know. Reads only. */
 export function describeDisks(state: ClusterState): DiskView[] {
   const { resources } = state.tables;
   return resources
@@ -22,7 +25,15 @@ export function describeDisks(state: ClusterState): DiskView[] {
       const record = resources.get(key)!;
       const disk = diskOf(record);
       if (disk === null) return [];
-      const { name, group, state: now, ownerNode, privateProperties, reason } = describeResource(state, key);
+      const {
+        name,
+        group,
+        state: now,
+        conditions,
+        ownerNode,
+        privateProperties,
+        reason,
+      } = describeResource(state, key);
       const replicated = replicatedDisk(state, record);
       const { copies = [], ledger } = replicated ?? {};
       const fallbacks = replicated
@@ -32,7 +43,7 @@ export function describeDisks(state: ClusterState): DiskView[] {
         .nodeIds()
         .filter((node) => ledger === undefined || copyOn(copies, nodeName(state, node)) !== undefined)
         .filter((node) => record.possibleOwners?.includes(node) !== false)
-        .filter((node) => hasChecked(state, record, node) && whyStartFails(state, record, node) === null);
+        .filter((node) => hasChecked(state, record, node) && readinessProblem(state, record, node) === null);
       return [
         {
           name,
@@ -40,9 +51,12 @@ export function describeDisks(state: ClusterState): DiskView[] {
           driver: disk.driver,
           role: group,
           state: now,
+          ...(conditions && { conditions }),
           ownerNode,
           fileSystem: String(privateProperties["FileSystem"]),
           mountPoint: String(privateProperties["MountPoint"]),
+          sizeBytes: null,
+          freeBytes: null,
           reachedBy: reachedBy.map((node) => nodeName(state, node)),
           copies: replicated ? copyViews(state, replicated) : [],
           reason: [reason.text, ...fallbacks].join(" "),
@@ -52,6 +66,14 @@ export function describeDisks(state: ClusterState): DiskView[] {
     .sort(byName);
 }
 
+/** The names of a resource and of what it depends on, as far as they are set to offline. A start sets all to online. */
+export function offlineProviders(state: ClusterState, name: string): string[] {
+  const resource = findResource(state, name);
+  const group = groupOf(state, resource);
+  const all = [resource, ...allProviders(state, resource)];
+  return all.filter((one) => !resourceWantedOnline(group, one)).map((one) => one.name);
+}
+
 /** One line for each replicated disk that lacks its redundancy. @param group only those of this role */
 export function degradedDisks(state: ClusterState, group?: GroupRecord): HealthLine[] {
   return replicatedDisks(state, group)
@@ -59,15 +81,16 @@ export function degradedDisks(state: ClusterState, group?: GroupRecord): HealthL
     .map((disk) => ({ text: describeCopies(state, disk), command: `muster disk show ${quote(disk.resource.name)}` }));
 }
 
-/** One line for each disk whose next start may erase it, or take it from a stranger. */
+/** One line for each disk whose next start may erase it, repair it, or take it from a stranger. */
 export function armedDisks(state: ClusterState): HealthLine[] {
   const { disks, resources } = state.tables;
   if (disks.keys().every((id) => Object.keys(disks.get(id)!.consent).length === 0)) return [];
   return resources.keys().flatMap((key) => {
     const { name } = resources.get(key)!;
-    const { format, takeOver } = diskConsentOf(state, resources.get(key)!) ?? {};
-    if (format !== "force" && takeOver !== true) return [];
-    const what = format === "force" ? "erased, unless it has its file system" : "taken from whatever holds it";
+    const { format, takeOver, repair } = diskConsentOf(state, resources.get(key)!) ?? {};
+    if (format !== "force" && takeOver !== true && repair === undefined) return [];
+    const other = takeOver === true ? "taken from whatever holds it" : "repaired";
+    const what = format === "force" ? "erased, unless it has its file system" : other;
     return [{ text: `At its next start, disk '${name}' is ${what}.`, command: `muster disk cancel ${quote(name)}` }];
   });
 }

@@ -138,21 +138,19 @@ function brokenRoles(groups: readonly GroupView[]): HealthLine[] {
     }));
 }
 
-/** The resource runs, but its work has failed: a backup, for example. */
+/** The resource runs, but its work has failed: a backup, for example. The rest of its role may be down. */
 function failedInside(state: ClusterState, groups: readonly GroupView[]): HealthLine[] {
-  return groups
-    .filter(({ state: now }) => now === "Online")
-    .flatMap(({ id, name }) =>
-      instancesOf(state, id)
-        .flatMap((one) => state.resourceIdsOf(one))
-        .flatMap((resource) => {
-          const row = state.tables.resourceRuntime.get(resource);
-          const unhealthy = ResourceStatus.EmbeddedFailure | ResourceStatus.CheckFailed;
-          if (row === undefined || (row.status & unhealthy) === 0) return [];
-          const what = state.tables.resources.get(resource)!.name;
-          return [{ text: `'${what}' of role ${name}: ${row.reason.text}`, command: `muster role log ${quote(name)}` }];
-        }),
-    );
+  return groups.flatMap(({ id, name }) =>
+    instancesOf(state, id)
+      .flatMap((one) => state.resourceIdsOf(one))
+      .flatMap((resource) => {
+        const row = state.tables.resourceRuntime.get(resource);
+        const unhealthy = ResourceStatus.EmbeddedFailure | ResourceStatus.CheckFailed;
+        if (row === undefined || (row.status & unhealthy) === 0) return [];
+        const what = state.tables.resources.get(resource)!.name;
+        return [{ text: `'${what}' of role ${name}: ${row.reason.text}`, command: `muster role log ${quote(name)}` }];
+      }),
+  );
 }
 
 /** Failed roles are reported separately. */

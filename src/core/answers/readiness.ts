@@ -11,6 +11,7 @@ import { peersOf } from "../placement/affinity.ts";
 import { whyNeverOn } from "../placement/obstacles.ts";
 import { startsAfter } from "../roles/start-order.ts";
 import { allProviders } from "../state/dependency.ts";
+import { whyDamageStops } from "../state/disks.ts";
 import { roleOf } from "../state/instances.ts";
 import { sortedText } from "../state/order.ts";
 import { isReadinessChecked } from "../state/readiness-digest.ts";
@@ -32,11 +33,12 @@ interface Problem extends KnownProblem {
 
 /** The current problems of a node. Of a role with several instances, each problem is listed once. */
 function problemsOn(state: ClusterState, node: NodeId): Problem[] {
-  const { groups, readiness, resources } = state.tables;
+  const { groups, memos, readiness, resources } = state.tables;
   const found = new Map<string, Problem>();
-  for (const id of sortedText(Object.keys(readiness.get(String(node))?.problems ?? {}))) {
+  for (const id of sortedText([...Object.keys(readiness.get(String(node))?.problems ?? {}), ...memos.keys()])) {
     const resource = resources.get(id);
-    const problem = resource === undefined ? null : readinessProblem(state, resource, node);
+    const problem =
+      resource === undefined ? null : (readinessProblem(state, resource, node) ?? damageProblem(state, resource));
     if (resource === undefined || problem === null) continue;
     if (isMigrationProblem(problem.text) && asRunning(state, resource) === resource) continue;
     const group = groups.get(resource.group)!;
@@ -45,6 +47,12 @@ function problemsOn(state: ClusterState, node: NodeId): Problem[] {
     if (!found.has(key)) found.set(key, { ...problem, node, resource, role: groups.get(roleOf(group))! });
   }
   return [...found.values()];
+}
+
+function damageProblem(state: ClusterState, resource: ResourceRecord): KnownProblem | null {
+  const text = whyDamageStops(state, resource);
+  const sinceMs = state.tables.resourceRuntime.get(resource.id)?.reason.sinceMs ?? nowOf(state);
+  return text === null ? null : { text, digest: "", sinceMs };
 }
 
 /** Every node, without the age of its results, which only the node itself knows. */

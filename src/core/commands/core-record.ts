@@ -8,6 +8,7 @@ import { requireBag, findNode, requireText, withProperty } from "../state/resolv
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { noteOwner } from "../state/unrecorded.ts";
+import { followDamage } from "./disks.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { accountFor } from "./on-hold.ts";
 
@@ -38,6 +39,7 @@ function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): 
   }
   accountFor(state, accounted);
   recordMemos(state, command.memos ?? []);
+  const logDamage = followDamage(state);
   for (const [id, node] of owners) {
     const group = state.tables.groups.get(requireText(id, "defaultOwners"));
     if (
@@ -52,6 +54,7 @@ function coreRecord({ state }: Configuring, command: CommandOf<"core.record">): 
     });
   }
   return (context) => {
+    logDamage(context);
     const { unrecorded, recording } = state.tables;
     for (const [id, node] of owners) {
       const { owner } = context.group(id);

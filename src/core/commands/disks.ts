@@ -1,10 +1,16 @@
-import { AVAILABLE_STORAGE, diskOf, isReplicated, PHYSICAL_DISK } from "../../model/disks.ts";
+import { deviceOfCopy } from "../../model/disk-ledger.ts";
+import { AVAILABLE_STORAGE, copiesOf, diskOf, isReplicated, PHYSICAL_DISK, repairCommand } from "../../model/disks.ts";
 import type { DiskConsent, DiskHolder } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { hashText, printHash } from "../../model/hash.ts";
 import type { Stamp } from "../../model/inputs.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { quoteWord } from "../../model/quote.ts";
 import { GroupType } from "../../model/states.ts";
-import { diskRecord } from "../state/disks.ts";
+import type { StepContext } from "../context/context.ts";
+import { retryDrains } from "../nodes/drain.ts";
+import { replicatedDisks } from "../state/disk-copies.ts";
+import { damageOf, diskRecord } from "../state/disks.ts";
 import { findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import { claimedRole, requiresFencing } from "../state/role-claims.ts";
 import { ONLY } from "../state/state.ts";
@@ -53,6 +59,9 @@ export function addDisk(
   const { state, stamp } = configuring;
   const id = requireText(command.id, "id");
   if (claimedRole(id) !== null) throw invalid("id", `'${id}' is not the id of a disk. See: muster disk list --help`);
+  // A copy that is detached, or whose node is down, is not in use.
+  const replicated = replicatedDisks(state).find((one) => one.copies.some((copy) => deviceOfCopy(copy) === id));
+  if (replicated !== undefined) throw invalid("id", `${id} holds a copy of '${replicated.resource.name}'`);
   if (command.uuid !== undefined && command.force === true)
     throw invalid("force", "it formats the disk, and uuid keeps its file system: give one of them");
   const group = { name: AVAILABLE_STORAGE, properties: { GroupType: GroupType.AvailableStorage } };
@@ -83,7 +92,8 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
   const resource = findResource(state, command.resource);
   const disk = diskOf(resource);
   if (disk === null) throw invalid("resource", `'${resource.name}' is a ${resource.type}, not a disk`);
-  const { format, force, takeOver, withdraw } = command;
+  const { format, force, takeOver, withdraw, repair } = command;
+  if (repair !== undefined) return allowRepair(state, resource, command);
   if ((format === true || takeOver === true) === (withdraw === true))
     throw invalid("format", "give format or takeOver, or else withdraw");
   if (takeOver === true && isReplicated(disk))
@@ -100,7 +110,57 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
     const allowed = withdraw === true ? "may no longer be formatted or taken over" : `may be ${what}`;
     const text = `Disk '${resource.name}' ${allowed} at its next start.`;
     logChanged(context, groupOf(state, resource).name, text, resource.name);
+    if (consent.format !== "force" || format !== true) return null;
+    const devices = isReplicated(disk) ? copiesOf(resource).join(" and ") : disk.id;
+    return (
+      `At the next start of disk '${resource.name}', everything on ${devices} is erased, unless it has the file system ` +
+      `${resource.privateProperties["FileSystemUuid"]}. To withdraw that: muster disk cancel ${quoteWord(resource.name)}`
+    );
+  };
+}
+
+function allowRepair(state: ClusterState, resource: ResourceRecord, command: CommandOf<"disk.consent">): Reaction {
+  const { repair, format, takeOver, withdraw } = command;
+  if (repair !== "safe" && repair !== "force" && repair !== "none") throw invalid("repair", "give safe, force or none");
+  if ((format ?? takeOver ?? withdraw) !== undefined)
+    throw invalid("repair", "it cannot be combined with other fields");
+  const { id } = diskOf(resource)!;
+  const record = diskRecord(state, id);
+  const { repair: _, ...rest } = record.consent;
+  if (repair !== "none" && rest.format !== undefined) {
+    const cancel = `muster disk cancel ${quoteWord(resource.name)}`;
+    throw invalid("resource", `'${resource.name}' may be formatted at its next start. Withdraw that first: ${cancel}`);
+  }
+  state.tables.disks.put(id, { ...record, consent: repair === "none" ? rest : { ...rest, repair } });
+  return (context) => {
+    const text = `Disk '${resource.name}' is ${repair === "none" ? "no longer " : ""}repaired at its next start.`;
+    logChanged(context, groupOf(state, resource).name, text, resource.name);
     return null;
+  };
+}
+
+/** After memos were recorded: logs each file system that has got errors, or has lost them. */
+export function followDamage(state: ClusterState): (context: StepContext) => void {
+  const { memos, resources } = state.tables;
+  const changed = [...memos.former].flatMap(([id, before]) => {
+    const resource = resources.get(id);
+    const hadDamage = (before?.text ?? "") !== "";
+    return resource?.type === PHYSICAL_DISK && hadDamage !== (damageOf(state, resource) !== null) ? [resource] : [];
+  });
+  return (context) => {
+    for (const resource of changed) {
+      const { name, group } = resource;
+      const about = { node: context.group(group).owner, group: groupOf(state, resource).name, resource: name };
+      const damage = damageOf(state, resource);
+      if (damage !== null) {
+        const text = `Disk '${name}' may fail at its next start, on any node: ${damage}.`;
+        context.event("FileSystemDamaged", { ...about, text, next: repairCommand(name) });
+        continue;
+      }
+      context.event("FileSystemClean", { ...about, text: `The file system of disk '${name}' has no known errors.` });
+      context.touched.add(group);
+      retryDrains(context, context.entry);
+    }
   };
 }
 

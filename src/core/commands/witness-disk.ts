@@ -1,10 +1,11 @@
-import { diskOf } from "../../model/disks.ts";
+import { deviceOfCopy } from "../../model/disk-ledger.ts";
+import { copiesOf, diskOf, isReplicated } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** After every command: a disk is either the witness or a cluster disk. @throws MusterError */
+/** After every command: a disk is either the witness or part of a cluster disk. @throws MusterError */
 export function refuseSharedWitnessDisk({ tables: { cluster, resources } }: ClusterState): void {
   const witness = cluster.get(ONLY)?.witness;
   if (witness?.kind !== "disk") return;
@@ -12,10 +13,16 @@ export function refuseSharedWitnessDisk({ tables: { cluster, resources } }: Clus
   const isNew = cluster.former.has(ONLY) && cluster.former.get(ONLY)?.witness?.id !== witness.id;
   for (const key of isNew ? resources.keys() : resources.former.keys()) {
     const resource = resources.get(key);
-    if (resource === undefined || diskOf(resource)?.id.toLowerCase() !== id.toLowerCase()) continue;
+    const disk = resource === undefined ? null : diskOf(resource);
+    if (resource === undefined || disk === null) continue;
+    const devices = [disk.id, ...copiesOf(resource).map(deviceOfCopy)];
+    if (!devices.some((device) => device.toLowerCase() === id.toLowerCase())) continue;
     const remove = `muster disk remove ${quoteWord(resource.name)}`;
     throw isNew
       ? invalid("Device", `${id} is the cluster disk '${resource.name}'. A witness needs its own disk. See: ${remove}`)
-      : invalid("DiskId", `${id} is the disk of the witness. To free it: muster witness remove`);
+      : invalid(
+          isReplicated(disk) ? "DiskCopies" : "DiskId",
+          `${id} is the disk of the witness. To free it: muster witness remove`,
+        );
   }
 }

@@ -7,6 +7,7 @@ import type { StepContext } from "../context/context.ts";
 import { duration, HOUR_MS, quote, quoted, quoteWhole, times } from "../context/text.ts";
 import { whyCompanionStays, whyPinned } from "../placement/locks.ts";
 import { choose, companionsAlong, nextNode, whyNowhere } from "../placement/placement.ts";
+import { fullDiskOf } from "../state/disks.ts";
 import { hasRunning, standInsFor } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { FAILOVERS_KEPT, FAILURES_KEPT } from "../state/limits.ts";
@@ -186,7 +187,11 @@ function answerFailure(context: StepContext, failure: Failure): void {
       why: `${used} and its RestartAction does not allow a failover`,
       retries: true,
     });
-  failOver(context, failure, used);
+  const full = fullDiskOf(context.state, resource);
+  if (full === undefined) return failOver(context, failure, used);
+  // Every node would find the same disk. `storageWorksAgain` ends the pause.
+  const text = `${used}, and disk '${full.name}' is full, so no other node is tried. It starts again when there is space.`;
+  logStaysFailed(context, failure, { text: text + planPause(context, resource), rule: "failed" });
 }
 
 /**
@@ -310,18 +315,20 @@ function strand(
   failure: Failure,
   { why, obstacle }: { readonly why: string; readonly obstacle: string },
 ): void {
-  const { resource } = failure;
+  const next = planPause(context, failure.resource);
+  logStaysFailed(context, failure, { text: `${why}, and ${obstacle}.${next}`, rule: STRANDED });
+}
+
+/** Like {@link planRetry}, with a pause that doubles up to the retry period. */
+function planPause(context: StepContext, resource: ResourceRecord): string {
   const property = (name: (typeof resourceProperties)[number]["name"]): number =>
     numberPropertyOf(resourceProperties, resource.properties, name);
   const longest = property("RetryPeriodOnFailure");
-  let next = "";
-  if (longest !== UNSET) {
-    const before = context.resource(resource.id).pauseMs;
-    const pauseMs = Math.min(longest, Math.max(PAUSE_MIN_MS, property("RestartDelay"), 2 * (before ?? 0)));
-    context.setResource(resource.id, { restartAtMs: context.now + pauseMs, waitsFor: "retry", pauseMs });
-    next = ` The next attempt is in ${duration(pauseMs)}.`;
-  }
-  logStaysFailed(context, failure, { text: `${why}, and ${obstacle}.${next}`, rule: STRANDED });
+  if (longest === UNSET) return "";
+  const before = context.resource(resource.id).pauseMs;
+  const pauseMs = Math.min(longest, Math.max(PAUSE_MIN_MS, property("RestartDelay"), 2 * (before ?? 0)));
+  context.setResource(resource.id, { restartAtMs: context.now + pauseMs, waitsFor: "retry", pauseMs });
+  return ` The next attempt is in ${duration(pauseMs)}.`;
 }
 
 /** Called whenever another node may have become able to take it. @returns whether it leaves */

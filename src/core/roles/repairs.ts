@@ -33,8 +33,8 @@ export function startAgain(context: StepContext, resource: ResourceRecord, why: 
 }
 
 /**
- * The storage of a group no longer has a problem. A program that finds it full uses up its restarts and failovers
- * within seconds, before any check has noticed that. This includes the users of a volume that the group serves.
+ * The storage of a group no longer has a problem, so what has failed meanwhile is started again. This includes the
+ * users of a volume that the group serves.
  *
  * @param why a clause
  */

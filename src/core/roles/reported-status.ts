@@ -7,6 +7,7 @@ import { EmbeddedFailureAction, ResourceStatus } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { withReported } from "../context/status-bits.ts";
 import { quote } from "../context/text.ts";
+import { isFull } from "../state/disks.ts";
 import { embeddedFailureAction } from "../state/embedded-failure.ts";
 import { isRunning } from "../state/group-state.ts";
 import { isOnHold } from "../state/on-hold.ts";
@@ -54,7 +55,10 @@ export function noteStatus(
   if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
     noteWarning(context, resource, warning, source.node);
   const conditions = status.conditions?.map((one) => ({ ...one, text: trimEnd(one.text) }));
+  const wasFull = isFull(context.state, resource);
   if (conditions !== undefined) context.setConditions(row.id, conditions);
+  if (wasFull && !isFull(context.state, resource))
+    storageWorksAgain(context, resource.group, `disk '${resource.name}' has space again`);
   const { score, freezeProblem, saveProblem } = status;
   if (saveProblem !== undefined && saveProblem !== (row.saveProblem ?? "") && row.state === "Online")
     context.setResource(row.id, { saveProblem });

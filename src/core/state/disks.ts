@@ -1,14 +1,18 @@
-import { diskDrivers, diskOf } from "../../model/disks.ts";
+import { diskDrivers, diskOf, PHYSICAL_DISK, repairCommand } from "../../model/disks.ts";
 import type { DiskConsent, DiskHolder, DiskRecord } from "../../model/disks.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
-import { passesCoordinator, VOLUME_SERVER, volumeSpecOf } from "../../model/volumes.ts";
+import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumeSpecOf } from "../../model/volumes.ts";
+import { allProviders } from "./dependency.ts";
 import type { ClusterState } from "./state.ts";
+import { volumeNamed } from "./volumes.ts";
 
 /** Queries about cluster disks. */
 
 const UNUSED: DiskRecord = { claims: 0, holder: null, consent: {} };
+/** The value of DiskRunChkDsk. */
+const NEVER_CHECKED = 2;
 
 export function diskRecord(state: ClusterState, id: string): DiskRecord {
   return state.tables.disks.get(id) ?? UNUSED;
@@ -18,6 +22,38 @@ export function diskRecord(state: ClusterState, id: string): DiskRecord {
 export function diskConsentOf(state: ClusterState, resource: ResourceRecord): DiskConsent | undefined {
   const disk = diskOf(resource);
   return disk === null ? undefined : diskRecord(state, disk.id).consent;
+}
+
+/** The errors of its file system that the last owner of a disk has found, as a clause; null = none, or it is no disk. */
+export function damageOf(state: ClusterState, { id, type }: ResourceRecord): string | null {
+  return (type === PHYSICAL_DISK && state.tables.memos.get(id)?.text) || null;
+}
+
+/**
+ * Why the next start of a damaged disk is expected to fail on every node, as a clause; null = it is not. Whether e2fsck
+ * can correct the errors by itself is known only when the disk is unmounted, and then it is too late to keep the role.
+ */
+export function whyDamageStops(state: ClusterState, resource: ResourceRecord): string | null {
+  const damage = damageOf(state, resource);
+  if (damage === null || diskConsentOf(state, resource)?.repair !== undefined) return null;
+  const { DiskRunChkDsk: check, FileSystem: fileSystem } = resource.privateProperties;
+  return check === NEVER_CHECKED && fileSystem !== "xfs" ? null : `${damage}. Run: ${repairCommand(resource.name)}`;
+}
+
+/** Whether the owner of the resource reports that it is a full disk. */
+export function isFull(state: ClusterState, { id }: ResourceRecord): boolean {
+  return state.tables.resourceRuntime.get(id)?.conditions?.some(({ kind }) => kind === "diskFull") === true;
+}
+
+/** A full disk that the resource depends on, also through a shared volume; undefined = there is none. */
+export function fullDiskOf(state: ClusterState, resource: ResourceRecord): ResourceRecord | undefined {
+  const behindVolume = (provider: ResourceRecord): readonly ResourceRecord[] => {
+    const volume = provider.type === VOLUME_ACCESS ? volumeNamed(state, volumeNameOf(provider)) : undefined;
+    return volume === undefined ? [provider] : allProviders(state, volume.server);
+  };
+  return allProviders(state, resource)
+    .flatMap(behindVolume)
+    .find((one) => isFull(state, one));
 }
 
 /** The claim on a disk without a fence, unless it is known to be over. */

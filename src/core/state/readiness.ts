@@ -1,6 +1,7 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { isMigrationProblem, READINESS_PROBLEMS_MAX } from "../../model/readiness.ts";
+import { whyDamageStops } from "./disks.ts";
 import { readinessDigestOf } from "./readiness-digest.ts";
 import type { ReadinessRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
@@ -19,7 +20,8 @@ export function readinessProblem(state: ClusterState, resource: ResourceRecord, 
 /** The problem that would make a start of the resource fail on the node, as a clause; null = none is known. */
 export function whyStartFails(state: ClusterState, resource: ResourceRecord, node: NodeId): string | null {
   const problem = readinessProblem(state, resource, node);
-  return problem === null || problem.isUnknown === true || isMigrationProblem(problem.text) ? null : problem.text;
+  const isHarmless = problem === null || problem.isUnknown === true || isMigrationProblem(problem.text);
+  return isHarmless ? whyDamageStops(state, resource) : problem.text;
 }
 
 /** Whether the node reports that its kernel may panic. */
@@ -29,13 +31,14 @@ export function needsReboot(state: ClusterState, node: NodeId): boolean {
 
 /** Why the node is not ready for the role, as the end of a sentence "node X …"; null = no problem is known. */
 export function whyNotReady(state: ClusterState, group: GroupRecord, node: NodeId): string | null {
-  const { findings, readiness, resources } = state.tables;
+  const { findings, memos, readiness, resources } = state.tables;
   // Locks and the output of every role are written there.
   if (findings.get(String(node))?.findings.some(({ code }) => code === "disk") === true)
     return "has a full or failing disk";
   if (needsReboot(state, node)) return "needs a reboot";
   const problems = readiness.get(String(node))?.problems;
-  if (problems === undefined || !state.someResourceOf(group.id, (id) => problems[id] !== undefined)) return null;
+  if (problems === undefined && memos.size === 0) return null;
+  if (!state.someResourceOf(group.id, (id) => problems?.[id] !== undefined || memos.has(id))) return null;
   const isOffline = !wantsAnything(state, group.id);
   for (const id of state.resourceIdsOf(group.id)) {
     const resource = resources.get(id)!;

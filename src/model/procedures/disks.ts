@@ -76,6 +76,14 @@ export const diskProcedures = {
       force: optional(flag("use the new device even if it holds data, which is lost")),
     },
   }),
+  "disk repair": procedure({
+    api: "POST /disks/:resource/repair",
+    description: "Check the whole file system of a disk, and correct its errors. What uses it is stopped meanwhile",
+    fields: {
+      resource,
+      force: optional(flag("XFS only: discard a log that cannot be replayed, and with it the newest changes")),
+    },
+  }),
   "disk fence-test": procedure({
     api: "POST /disks/:resource/fence-test",
     description: "Prove on an offline disk that the storage refuses the writes of a fenced node. It changes no data",

@@ -382,7 +382,9 @@ export const clusterProperties = propertyTable([
     minimum: 1,
     maximum: 3600,
     unit: "s",
-    description: "Longest time to wait for the witness. At least 2 s and 45 % of DetectionTime are always allowed.",
+    description:
+      "Longest time to wait for the witness. At least 2 s and 45 % of DetectionTime are always allowed. " +
+      "If a vote comes too late, the next attempts get up to 8 times as long.",
   },
   {
     name: "RequestReplyTimeout",

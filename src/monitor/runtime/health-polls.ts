@@ -46,6 +46,13 @@ export class HealthPolls {
     if (!this.#polling) this.#schedule();
   }
 
+  /** Asks IsAlive now. A check that has failed keeps its pace, because failures are counted. */
+  checkNow(): void {
+    if (this.#polling || this.#failed !== null) return;
+    this.#isAliveAtMs = monotonicMs();
+    this.#schedule();
+  }
+
   stop(): void {
     this.#stopped = true;
     if (this.#timer !== null) clearTimeout(this.#timer);

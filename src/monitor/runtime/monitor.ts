@@ -235,6 +235,8 @@ export class Monitor {
         lifecycleOptions: (order) => this.#lifecycleOptions(order),
         lostProviders: (order) => this.#lostProviders(order),
         onStuck: () => this.#stopDependentsOf(resource),
+        // A program that finds its disk full uses up its restarts before the next regular check.
+        onFailing: ({ group }) => this.#runners.forEach((other) => other.checkDiskOf(group)),
       });
       this.#runners.set(resource, runner);
     }

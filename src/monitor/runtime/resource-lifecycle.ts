@@ -301,6 +301,10 @@ export class ResourceLifecycle {
     this.#providers = providers;
   }
 
+  checkNow(): void {
+    this.#polls.checkNow();
+  }
+
   /** A hold has begun or was released, perhaps that of another resource. */
   holdChanged(): void {
     if (!this.#options.isOnHold()) this.#heldFailure?.();

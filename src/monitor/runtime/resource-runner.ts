@@ -1,11 +1,14 @@
 import type { Condition, ConditionKind } from "../../model/conditions.ts";
-import type { EffectId, Generation, ResourceId } from "../../model/identifiers.ts";
+import { CONDITION_TEXT_MAX } from "../../model/conditions.ts";
+import { PHYSICAL_DISK } from "../../model/disks.ts";
+import type { EffectId, Generation, GroupId, ResourceId } from "../../model/identifiers.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { ExceededLimit, ReportedState, ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
 import type { StopMode } from "../../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { printable } from "../../model/untrusted.ts";
+import { monotonicMs } from "../../platform/clock.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../contract.ts";
 import { reasonOf } from "../limits.ts";
 import type { Failure } from "../resource-type.ts";
@@ -30,7 +33,12 @@ export interface RunnerOptions {
   readonly lostProviders?: (order: OnlineOrder) => readonly ResourceRunner[];
   /** The resource has failed, and something keeps it from stopping. May be repeated. */
   readonly onStuck?: () => void;
+  /** The resource has failed, and its stop begins. */
+  readonly onFailing?: (resource: ResourceRecord) => void;
 }
+
+/** A stop that meets an obstacle for this long is reported as stuck. The second attempt often succeeds. */
+const STUCK_AFTER_MS = 5_000;
 
 /** How a stopping lifecycle is reported once it is gone. */
 interface Outcome {
@@ -62,6 +70,8 @@ export class ResourceRunner {
   #stopProblem: string | null = null;
   #isSaved = false;
   #warnings = 0;
+  /** When the current stop first met an obstacle. */
+  #lingersSinceMs: number | null = null;
   /** The status that the type has reported in the current lifecycle, and why. */
   #status: ReportedStatus = {};
   #statusReason: string | null = null;
@@ -223,6 +233,12 @@ export class ResourceRunner {
     return clauses.some((clause) => clause.every((id) => providers.has(id)));
   }
 
+  /** Has the resource checked now, if it is a cluster disk of this role. */
+  checkDiskOf(group: GroupId): void {
+    const resource = this.isSteady ? this.#lifecycle!.resource : null;
+    if (resource?.group === group && resource.type === PHYSICAL_DISK) this.#lifecycle!.checkNow();
+  }
+
   holdChanged(): void {
     this.#lifecycle?.holdChanged();
   }
@@ -282,6 +298,7 @@ export class ResourceRunner {
     if (this.#lifecycle !== lifecycle || this.#outcome !== null) return;
     lifecycle.stopMode = "turnOff";
     this.#end(isFinal !== true, { state: "failed", reason, effect: null });
+    this.#options.onFailing?.(lifecycle.resource);
   }
 
   #end(graceful: boolean, outcome: Outcome): void {
@@ -301,6 +318,7 @@ export class ResourceRunner {
     // The core would take a failure that follows "offlinePending" for the end of a stop that it had ordered.
     if (first && graceful && outcome.state === "offline") this.#set("offlinePending", outcome.reason, outcome.effect);
     if (!first) return;
+    this.#lingersSinceMs = null;
     // A lifecycle that was stopped while it waited for its predecessor finishes before the predecessor does.
     this.#ended = Promise.all([gone, this.#ended]).then(() => {
       if (this.#lifecycle !== lifecycle) return;
@@ -318,6 +336,10 @@ export class ResourceRunner {
     if (this.#lifecycle !== lifecycle || this.#outcome === null) return;
     const { state, reason, effect } = this.#outcome;
     this.#set("offlinePending", `${reason}; ${problem}`, effect);
+    this.#lingersSinceMs ??= monotonicMs();
+    const text = printable(`its stop makes no progress: ${problem}`, CONDITION_TEXT_MAX);
+    if (monotonicMs() - this.#lingersSinceMs >= STUCK_AFTER_MS)
+      this.#noteCondition(lifecycle, "stopStuck", { kind: "stopStuck", text });
     if (state === "failed") this.#options.onStuck?.();
   }
 

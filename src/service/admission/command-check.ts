@@ -166,9 +166,12 @@ function checkChange(state: ClusterState, command: CommandOf<"resource.set">, su
 }
 
 /** The consent would wait for the next start, which may be months away and meet a disk that only needs a repair. */
-function refuseConsentWhileOnline(state: ClusterState, { resource, withdraw }: CommandOf<"disk.consent">): void {
+function refuseConsentWhileOnline(
+  state: ClusterState,
+  { resource, withdraw, repair }: CommandOf<"disk.consent">,
+): void {
   const disk = describeDisks(state).find(({ name }) => name.toLowerCase() === String(resource).toLowerCase());
-  if (withdraw !== true && disk?.state === "Online")
+  if (withdraw !== true && repair !== "none" && disk?.state === "Online")
     throw invalid("resource", `'${disk.name}' is online, so it has its file system and is held by the cluster`);
 }
 

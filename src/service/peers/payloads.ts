@@ -69,3 +69,10 @@ export interface NamedOrder<Name extends VmOrderName = VmOrderName> {
   readonly name: Name;
   readonly order: VmOrder<Name>;
 }
+
+/** The file system of a cluster disk, as its owner measures it. */
+export interface DiskSpace {
+  readonly name: string;
+  readonly sizeBytes: number;
+  readonly freeBytes: number;
+}

@@ -26,6 +26,7 @@ import type {
   Examination,
   AgentAnswer,
   Contents,
+  DiskSpace,
   UnitFixRequest,
   PastRequest,
   OutputRequest,
@@ -53,6 +54,8 @@ export interface Rpcs {
   checkReadiness(limitMs: number): true;
   /** The block devices of the node. */
   disks(): readonly SeenDisk[];
+  /** The cluster disks that the node has mounted. */
+  diskSpaces(): readonly DiskSpace[];
   /** The size is null if the node does not have the disk. */
   rescanDisk(id: string): { readonly sizeBytes: number | null };
   growDisk(order: GrowOrder): { readonly problem: string | null };
@@ -104,6 +107,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   examine: 3_000,
   checkReadiness: 35_000,
   disks: 120_000,
+  diskSpaces: 2_000,
   rescanDisk: 120_000,
   growDisk: 120_000,
   rbdImage: 120_000,

@@ -4,9 +4,9 @@ import { basename, dirname } from "node:path";
 import { VOLUMES_ROOT, volumePath } from "../../model/volumes.ts";
 import { PollLimit, sleepMs } from "../../platform/clock.ts";
 import { runScript, runTool } from "../../platform/run.ts";
-import { killUsers } from "../kill-users.ts";
 import { mountsOf, oneInEachNamespace, pathsOf } from "../mounts.ts";
 import type { Mount } from "../mounts.ts";
+import { killUsers, stopUsers } from "../users.ts";
 
 /** The directory of a shared volume, for every engine. Nothing here waits for a paused volume without a limit. */
 
@@ -16,8 +16,6 @@ import type { Mount } from "../mounts.ts";
  */
 const COVER = "muster-volume";
 const LIMIT_MS = 10_000;
-/** For the users of a volume after SIGTERM. */
-const EXIT_MS = 2_000;
 const DISCARD_MS = 20_000;
 /** After the last unmount, umount waits for a server that may be out of reach. It can be killed then. */
 const GOODBYE_MS = 3_000;
@@ -73,12 +71,7 @@ export async function flushVolume(name: string, limitMs: number): Promise<boolea
 export async function quiesceMount(name: string, log: (text: string) => void): Promise<boolean> {
   const mount = mountOfVolume(name);
   if (mount === null) return true;
-  const users = await killUsers(mount.number, null, "SIGTERM");
-  if (users.length > 0) {
-    log(`processes that still use it are stopped: ${users.join(", ")}`);
-    await sleepMs(EXIT_MS);
-    await killUsers(mount.number, null);
-  }
+  await stopUsers(mount.number, log);
   return flushVolume(name, LIMIT_MS);
 }
 

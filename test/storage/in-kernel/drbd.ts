@@ -9,7 +9,7 @@ import { verifyCopies } from "../../../src/service/storage/verification.ts";
 import { findDevice } from "../../../src/storage/devices.ts";
 import { connect } from "../../../src/storage/drivers/drbd/connect.ts";
 import { disconnect, endpointOf, initialize } from "../../../src/storage/drivers/drbd/device.ts";
-import { HUNG_MS, initialize } from "../../../src/storage/drivers/drbd/device.ts";
+import { HUNG_MS } from "../../../src/storage/drivers/drbd/device.ts";
 import { drbdDriver } from "../../../src/storage/drivers/drbd/driver.ts";
 import { hasAbandonedRequests } from "../../../src/storage/drivers/drbd/status.ts";
 import { releaseVolume, takeVolume } from "../../../src/storage/file-system.ts";

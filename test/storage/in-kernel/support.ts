@@ -3,7 +3,7 @@ import type { LedgerAnswer, LedgerChange } from "../../../src/model/disk-ledger.
 import type { DiskConsent, DiskSpec, FileSystem } from "../../../src/model/disks.ts";
 import { runTool, TOOL_PATH } from "../../../src/platform/run.ts";
 import type { Claimant } from "../../../src/storage/contract.ts";
-import type { Volume, VolumeWork } from "../../../src/storage/file-system.ts";
+import type { Volume, VolumeWork } from "../../../src/storage/contract.ts";
 import { localShell, sh } from "../../support/sh.ts";
 import { untilWith } from "../../support/until.ts";
 

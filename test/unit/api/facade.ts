@@ -185,9 +185,9 @@ export class FacadeOfCore implements ServiceFacade {
     this.changeView(this.configuration.nodes.map(() => 1));
   }
 
-  /** A new view of all nodes, on which nothing runs. @param incarnations one for each node */
+  /** A new view, on which nothing runs. @param incarnations one for each node; further nodes are down */
   changeView(incarnations: readonly number[]): void {
-    const members = this.configuration.nodes.map(({ id }, at) => ({ node: id, incarnation: incarnations[at]! }));
+    const members = incarnations.map((incarnation, at) => ({ node: this.configuration.nodes[at]!.id, incarnation }));
     this.#step({ kind: "view", members, learners: [], orderer: 1 });
     for (const from of members) this.#step({ kind: "inventory", from, resources: [] });
   }

@@ -18,3 +18,14 @@ test("a disk is the witness or a cluster disk, never both", () => {
   driver.do({ verb: "quorum.set", witness: null });
   assert.equal(refusal(add), "");
 });
+
+test("the disk of the witness cannot hold a copy of a replicated disk", () => {
+  const driver = Driver.started(2);
+  const refusal = (command: Parameters<typeof refusalOf>[1]): string => refusalOf(driver.state, command)?.message ?? "";
+  const create = { verb: "disk.create", name: "data", copies: ["node1:a", "node2:lun"], force: true } as const;
+  driver.do(witnessOn("lun"));
+  assert.match(refusal(create), /disk of the witness/);
+  driver.do({ verb: "quorum.set", witness: null });
+  driver.do(create);
+  assert.match(refusal(witnessOn("lun")), /cluster disk 'data'/);
+});

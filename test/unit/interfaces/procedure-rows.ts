@@ -151,6 +151,11 @@ const withMountedDisk = async (site: Site) => {
   await site.client.run("resource start", { resource: "data" });
 };
 
+const withFormattedDisk = async (site: Site) => {
+  await withMountedDisk(site);
+  await site.client.run("disk cancel", { resource: "data" });
+};
+
 const withOfflineDisk = async (site: Site) => {
   await withDisk(site);
   await site.client.run("resource stop", { resource: "data" });
@@ -207,6 +212,22 @@ const diskRows: Rows = {
       form: ["data", { copy: "n3:/dev/sdb" }],
       input: { resource: "data", copy: "n3:/dev/sdb" },
       error: /name the copy that is given up/,
+    },
+  ],
+  "disk repair": [
+    {
+      before: withFormattedDisk,
+      line: "data",
+      form: ["data", {}],
+      input: { resource: "data" },
+      warning: /lost\+found/,
+    },
+    {
+      before: withMountedDisk,
+      line: "data --force",
+      form: ["data", { force: "yes" }],
+      input: { resource: "data", force: true },
+      error: /only for XFS/,
     },
   ],
   "disk fence-test": [
@@ -267,7 +288,10 @@ const volumeRows: Rows = {
     volumeRow(withVolume, "data"),
     volumeRow(({ client }) => client.procedure("volume add", { cephfs: "tank" }), "tank", /grows with Ceph/),
   ],
-  "volume remove": [volumeRow(withVolume, "data"), volumeRow(withUsedVolume, "data", /'web'/)],
+  "volume remove": [
+    { ...volumeRow(withVolume, "data"), warning: /No file is deleted/ },
+    volumeRow(withUsedVolume, "data", /'web'/),
+  ],
 };
 
 const reloadRow = (settings: readonly string[], error?: RegExp) => ({

@@ -12,7 +12,7 @@ function asking() {
   const outcomes: ClaimOutcome[] = [];
   const claim = new WitnessClaim();
   const ask = (nowMs: number): void =>
-    claim.ask(witness, { voters: [], epoch: 9 } as unknown as ClaimRequest, nowMs, 3_000, (outcome) =>
+    claim.ask(witness, { voters: [], epoch: 9, lineage: 0 } as unknown as ClaimRequest, nowMs, 3_000, (outcome) =>
       outcomes.push(outcome),
     );
   return { claim, ask, reads, outcomes };
@@ -74,4 +74,23 @@ test("a head start counts once between two views, and a view cancels the claim t
   claim.tick(900, true);
   claim.tick(2_000, false);
   assert.deepEqual(begun, [100, 600]);
+});
+
+test("a witness that answers too late gets more time for the next claim, until there is a view", () => {
+  const { claim, ask, reads, outcomes } = asking();
+  const OUTDATED = { kind: "records", records: [{ position: 0, epoch: 99, lineage: 0, voters: [] }] } as never;
+  /** @returns the outcome of a claim that the witness answers after this long */
+  const attempt = (atMs: number, durationMs: number): string => {
+    ask(atMs);
+    claim.tick(atMs + durationMs, false);
+    reads.at(-1)!(OUTDATED);
+    return outcomes.at(-1)!.kind;
+  };
+  assert.deepEqual(
+    [attempt(0, 5_000), attempt(10_000, 5_000), attempt(20_000, 11_000)],
+    ["failed", "outdated", "failed"],
+  );
+  claim.tick(40_000, true);
+  assert.equal(attempt(50_000, 5_000), "failed");
+  assert.equal(outcomes.length, 4, "a late answer itself counts for nothing");
 });

@@ -1,8 +1,9 @@
 import { copiesToCreate } from "../../../client/copy-choice.ts";
 import type { Scan } from "../../../client/copy-choice.ts";
-import { commandToAdd, findDisk } from "../../../client/disk-choice.ts";
+import { commandToAdd, findDisk, findShared } from "../../../client/disk-choice.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { AVAILABLE_STORAGE, diskDrivers } from "../../../model/disks.ts";
+import type { DisksOfNode } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -13,14 +14,15 @@ import type { ImageName } from "../../../model/rbd.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import { createImage, inspectImage, scanDevices } from "../../devices.ts";
 import type { Work } from "../work.ts";
+import { requireSize, seenCopy, warnOfErasure } from "./losses.ts";
 
 /** New cluster disks: `disk add` and `disk create`. */
 
 type AddInput = InputOf<"disk add">;
 type CreateInput = InputOf<"disk create">;
 
-/** mkfs.xfs refuses less. */
-const XFS_BYTES_MIN = 300 * 1024 ** 2;
+/** What DRBD takes from a small device, rounded up. */
+const METADATA_BYTES = 1024 ** 2;
 
 /** The devices of all nodes, and the existing cluster disks. */
 export async function scan(work: Work): Promise<Scan> {
@@ -44,13 +46,22 @@ async function commandForDevice(work: Work, input: AddInput): Promise<CommandOf<
   if ((input.cephUser ?? input.cephConf) !== undefined)
     throw invalid("disk", "--ceph-user and --ceph-conf are only for rbd:POOL/IMAGE");
   const nodes = await scanDevices(work.facade);
-  const command = commandToAdd(nodes, input);
+  const command = checkedCommand(work, nodes, input);
   for (const { node, disks } of nodes) {
     if (disks === null)
       work.warn(`${node} did not answer, so it is not known whether it sees this disk. See: muster disk list`);
     else if (!disks.some(({ id }) => id === command.id))
       work.warn(`${node} does not see this disk, and cannot run a role that uses it.`);
   }
+  return command;
+}
+
+function checkedCommand(work: Work, nodes: readonly DisksOfNode[], input: AddInput): CommandOf<"disk.add"> {
+  const command = commandToAdd(nodes, input);
+  if (command.uuid !== undefined) return command;
+  const seen = findShared(nodes, command.id).sightings[0]!;
+  requireSize("--file-system", command.fileSystem, seen.sizeBytes);
+  warnOfErasure(work, command.id, seen);
   return command;
 }
 
@@ -67,7 +78,10 @@ async function commandForImage(work: Work, input: AddInput): Promise<CommandOf<"
   for (const { node, problem } of unable) work.warn(`${node} cannot run a role that uses this disk: ${problem}.`);
   for (const warning of answers.flatMap(({ warnings }) => warnings)) work.warn(`Warning: ${warning}.`);
   const nodes = answers.map(({ node, disk }) => ({ node, disks: disk === null ? [] : [disk] }));
-  return { ...commandToAdd(nodes, input), settings: Object.entries(image.settings).map((pair) => pair.join("=")) };
+  return {
+    ...checkedCommand(work, nodes, input),
+    settings: Object.entries(image.settings).map((pair) => pair.join("=")),
+  };
 }
 
 export async function createDisk(work: Work, input: CreateInput): Promise<ProcedureOutcome> {
@@ -77,7 +91,11 @@ export async function createDisk(work: Work, input: CreateInput): Promise<Proced
     throw invalid("--rbd", "the options for Ceph cannot be combined with --copy, --network or --force");
   if (rbd !== undefined) return createOnCeph(work, input, rbd);
   if (wanted === undefined) throw invalid("--copy", "give --copy NODE:DEVICE twice, or --rbd POOL with --size");
-  const copies = copiesToCreate(await scan(work), wanted, force === true);
+  const seen = await scan(work);
+  const copies = copiesToCreate(seen, wanted, force === true);
+  // The smaller copy sets the size.
+  requireSize("--file-system", fileSystem, seenCopy(seen.nodes, copies[0]!).sizeBytes - METADATA_BYTES);
+  for (const copy of copies) warnOfErasure(work, copy, seenCopy(seen.nodes, copy));
   const rest = { ...(network && { network }), ...(fileSystem && { fileSystem }), ...(force && { force }) };
   const outcome = await addAndFormat(work, { verb: "disk.create", name, copies, ...rest });
   const show = `muster disk show ${quoteWord(name)}`;
@@ -88,8 +106,7 @@ export async function createDisk(work: Work, input: CreateInput): Promise<Proced
 async function createOnCeph(work: Work, input: CreateInput, rbd: string): Promise<ProcedureOutcome> {
   const { name, sizeBytes, fileSystem, cephUser, cephConf } = input;
   if (sizeBytes === undefined) throw invalid("--size", "give the size of the image, such as 10G");
-  if (fileSystem === "xfs" && sizeBytes < XFS_BYTES_MIN)
-    throw invalid("--size", `XFS needs at least ${writeSize(XFS_BYTES_MIN)}`);
+  requireSize("--size", fileSystem, sizeBytes);
   // The cluster cannot plan `disk.add` yet: no node could run a disk whose image does not exist.
   if ((await work.reader.ask("resource list")).some((one) => same(one.name, name)))
     throw invalid("name", `there is already a resource '${name}'`);

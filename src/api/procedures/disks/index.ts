@@ -9,12 +9,15 @@ import type { Handlers } from "../handlers.ts";
 import type { Work } from "../work.ts";
 import { addDisk, createDisk, scan } from "./add.ts";
 import { growDisk } from "./grow.ts";
+import { seenCopy, warnOfErasure } from "./losses.ts";
+import { repairDisk } from "./repair.ts";
 
 export const diskHandlers: Handlers<keyof typeof diskProcedures> = {
   "disk add": addDisk,
   "disk create": createDisk,
   "disk grow": growDisk,
   "disk replace": replaceCopy,
+  "disk repair": repairDisk,
   "disk fence-test": async (work, { resource }) => {
     const test = await testFence(work.facade, resource, work.dryRun);
     return { ...work.outcome(test.name, { message: test.summary }), ...test };
@@ -26,7 +29,14 @@ async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<
   const { from, force } = input;
   const disk = await findDisk(work.reader, input.resource);
   const { name } = disk;
-  const { node, copy } = copyToReplace(await scan(work), disk, input.copy, from, force === true);
+  const seen = await scan(work);
+  const { node, copy } = copyToReplace(seen, disk, input.copy, from, force === true);
+  const [old, device] = [disk.copies.find((one) => one.node === node)!, seenCopy(seen.nodes, copy)];
+  const isInPlace = copy === `${node}:${old.device}`;
+  if (isInPlace) work.warn(`The copy on ${node} is erased. It ${old.text}.`);
+  // Unless DRBD has it attached, the path of the old copy may name another device by now.
+  if (!isInPlace || (force === true && device.problem === null)) warnOfErasure(work, copy, device);
+  if (old.isComplete) work.warn(`Disk '${name}' cannot fail over until the new copy is complete.`);
   const { plan } = await work.command({ verb: "disk.replace", resource: name, node, copy, ...(force && { force }) });
   if (work.dryRun) {
     const message = `The copy on ${node} would be given up, and ${copy} overwritten with the other copy.`;
@@ -42,8 +52,11 @@ async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<
 async function removeDisk(work: Work, { resource }: InputOf<"disk remove">): Promise<ProcedureOutcome> {
   const disk = await findDisk(work.reader, resource);
   const { name, driver } = disk;
+  const complete = disk.copies.filter(({ isComplete }) => isComplete).map(({ node }) => node);
+  if (complete.length === 1)
+    work.warn(`Only the copy on ${complete[0]} is known to be complete. The cluster forgets that, so note it down.`);
   const { plan } = await work.command({ verb: "resource.delete", resource: name });
-  if (work.dryRun) return work.outcome(name, { plan });
+  if (work.dryRun) return work.outcome(name, { message: "Its data would stay on it.", plan });
   const reserved = driver === "scsi" ? " So is its reservation: docs/how-to/disks.md shows how to clear that." : "";
   return work.outcome(name, { message: `Removed disk '${name}'. Its data is still on it.${reserved}`, object: disk });
 }

@@ -1,4 +1,5 @@
 import { HardDrive } from "lucide-preact";
+import { shownState } from "../../../model/conditions.ts";
 import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
 import type { CopyState, CopyView, DisksOfNode, DiskView } from "../../../model/disks.ts";
 import { roundedSize } from "../../../model/sizes.ts";
@@ -62,6 +63,11 @@ function copiesOf({ copies }: DiskView) {
   return <>{notable.map((copy) => copyBadge(copy, `${copy.node}: `))}</>;
 }
 
+function spaceColumn(name: string, field: "sizeBytes" | "freeBytes"): Column<DiskView> {
+  const cell = ({ [field]: bytes }: DiskView) => (bytes === null ? <span class="quiet">–</span> : roundedSize(bytes));
+  return { name, value: (disk) => disk[field] ?? -1, cell, isMinor: true };
+}
+
 export function List() {
   const answer = useAnswer("disk list", "", FOLLOWING);
   if (answer.value === null) return <Waiting of={answer} />;
@@ -75,11 +81,13 @@ export function List() {
         objects={{ kind: "disk", subjectOf }}
         columns={[
           nameColumn("disk"),
-          stateColumn(({ state }) => state),
+          stateColumn(shownState),
           linkColumn("Role", "role", ({ role }) => role),
           linkColumn("Node", "node", ({ ownerNode }) => ownerNode),
           { name: "Type", value: ({ driver }) => DRIVERS[driver] ?? driver, isMinor: true },
           { name: "Mount point", value: ({ mountPoint }) => mountPoint, isMinor: true },
+          spaceColumn("Size", "sizeBytes"),
+          spaceColumn("Free", "freeBytes"),
           { name: "Copies", value: ({ copies }) => copies.length, cell: copiesOf, isMinor: true },
           linkColumn("Reached by", "node", ({ reachedBy }) => reachedBy),
         ]}
@@ -99,7 +107,7 @@ export function One({ params: { name = "", tab } }: PageProps) {
   const resource = useAnswer("resource show", name, { on: ["resource", "role"] }).value;
   const disk = answer.value?.find((one) => one.name === name);
   if (disk === undefined) return <Missing kind="disk" name={name} of={answer} />;
-  const { state, role, ownerNode, reason, driver, id, fileSystem, mountPoint } = disk;
+  const { role, ownerNode, reason, driver, id, fileSystem, mountPoint } = disk;
   return (
     <ObjectPage
       kind="disk"
@@ -116,7 +124,7 @@ export function One({ params: { name = "", tab } }: PageProps) {
       logs={<RoleLog role={role} resources={[name]} />}
       events={{ resource: name }}
     >
-      <Summary state={state} text={reason} command={resource?.reason.command} />
+      <Summary state={shownState(disk)} text={reason} command={resource?.reason.command} />
       <div class="columns">
         <Card title="Configuration">
           <Facts
@@ -126,6 +134,10 @@ export function One({ params: { name = "", tab } }: PageProps) {
               ["ID", <code key="id">{id}</code>],
               ["File system", fileSystem],
               ["Mount point", mountPoint && <code key="mount">{mountPoint}</code>],
+              [
+                "Space",
+                disk.sizeBytes !== null && `${roundedSize(disk.freeBytes!)} of ${roundedSize(disk.sizeBytes)} free`,
+              ],
               ["Copies", disk.copies.length > 0 && copiesOf(disk)],
               ["Resource", <Link key="resource" kind="resource" name={name} />],
             ]}

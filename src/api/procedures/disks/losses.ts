@@ -1,0 +1,27 @@
+import { deviceOfCopy, nodeOfCopy } from "../../../model/disk-ledger.ts";
+import { describeContent } from "../../../model/disks.ts";
+import type { DisksOfNode, FileSystem, SeenDisk } from "../../../model/disks.ts";
+import { invalid } from "../../../model/errors.ts";
+import { writeSize } from "../../../model/sizes.ts";
+import type { Work } from "../work.ts";
+
+/** What a procedure checks and says before it has a device overwritten. */
+
+/** mkfs.xfs refuses less. */
+const XFS_BYTES_MIN = 300 * 1024 ** 2;
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT if the file system could not be created after the device is erased */
+export function requireSize(field: string, fileSystem: FileSystem | undefined, sizeBytes: number): void {
+  if (fileSystem === "xfs" && sizeBytes < XFS_BYTES_MIN)
+    throw invalid(field, `XFS needs at least ${writeSize(XFS_BYTES_MIN)}`);
+}
+
+/** @param copy as NODE:DEVICE-ID, which was chosen from this scan */
+export function seenCopy(nodes: readonly DisksOfNode[], copy: string): SeenDisk {
+  return nodes.find(({ node }) => node === nodeOfCopy(copy))!.disks!.find(({ id }) => id === deviceOfCopy(copy))!;
+}
+
+/** Names what the device holds, unless it is empty. */
+export function warnOfErasure(work: Work, name: string, { content }: SeenDisk): void {
+  if (content.kind !== "empty") work.warn(`Everything on ${name} is erased. It holds ${describeContent(content)}.`);
+}
