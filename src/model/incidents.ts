@@ -27,7 +27,14 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
   role: { opens: ["ResourceFailed", "ResourceRestart", "GroupFailover", "GroupWaiting", "GroupPreempted"], ...OF_ROLE },
   // The cluster has given up, which is news for an administrator who was notified that it is recovering.
   roleFailed: {
-    opens: ["GroupNotOnline", "FailoverThresholdExceeded", "GroupBlocked", "GroupHasNoNode", "GroupStartsByHand"],
+    opens: [
+      "GroupNotOnline",
+      "FailoverThresholdExceeded",
+      "GroupBlocked",
+      "GroupHasNoNode",
+      "GroupStartsByHand",
+      "StopStuck",
+    ],
     ...OF_ROLE,
   },
   healthCheck: {

@@ -8,6 +8,7 @@ import { examineHere } from "./admission/examination.ts";
 import { openExamination } from "./admission/secret-values.ts";
 import type { AlertSender } from "./alerts/sender.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
+import { diskSpacesHere } from "./disk-spaces.ts";
 import type { ServiceHistory } from "./events/history.ts";
 import { readOutput } from "./events/role-log.ts";
 import { fenceStepHere } from "./fence-test.ts";
@@ -17,7 +18,6 @@ import { Jobs } from "./operations/jobs.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 import { askNode } from "./peers/rpc.ts";
 import type { NodeAnswered, Rpc, RpcArguments, RpcMethod, RpcResult } from "./peers/rpc.ts";
-import { diskSpacesHere } from "./storage/disk-spaces.ts";
 import type { Sampler } from "./usage/sampler.ts";
 import type { UserTypes } from "./user-types.ts";
 

@@ -12,7 +12,7 @@ const TOOL_LIMIT_MS = 30_000;
 const E2FSCK = { corrected: 1 | 2, uncorrected: 4 };
 const XFS_LOG_IS_DIRTY = 2;
 const FINDING_MAX = 240;
-/** The first backup of the superblock is at the beginning of the second group, which has 8 blocks for each byte of one. */
+/** The first backup of the superblock begins the second group. A group has one block for each bit of a block. */
 const BLOCK_SIZES = [4_096, 1_024, 2_048];
 
 /** The file system cannot be mounted until it is repaired. */

@@ -42,11 +42,11 @@ export async function unmountEverywhere(
   if (remaining !== null) return remaining;
   const holder = oneInEachNamespace().find((processId) => pathsOf(number, processId).length > 0);
   if (holder !== undefined)
-    return `${device} is still mounted in the mount namespace of ${await describeProcesses([holder])}. Stop that process`;
+    return `${device} is still mounted in the namespace of ${await describeProcesses([holder])}. Stop that process`;
   const openers = await usersOf(number, device);
   return openers.length > 0
     ? `${device} is still open in ${await describeProcesses(openers)}. Stop that process`
-    : `${device} is still open: a device on top of it, or a file system that was unmounted lazily. See: lsblk ${device}`;
+    : `${device} is still open: a device on top of it, or a lazily unmounted file system. See: lsblk ${device}`;
 }
 
 async function remainingUsers(number: string, name: string): Promise<string | null> {

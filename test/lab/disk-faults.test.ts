@@ -10,7 +10,7 @@ import { Site } from "./support/site.ts";
 
 const PLACE = "/var/lib/ledger";
 /** It exits when it cannot write, as a database does. */
-const WRITER = `while head -c 65536 /dev/zero > ${PLACE}/next && mv ${PLACE}/next ${PLACE}/rows; do sleep 0.2; done; exit 1`;
+const WRITER = `cd ${PLACE}; while head -c 65536 /dev/zero > next && mv next rows; do sleep 0.2; done; exit 1`;
 
 async function health({ cluster }: Site): Promise<ClusterView["health"]> {
   return (await cluster.api("n3").get<ClusterView>("/v1/cluster")).health;
@@ -101,7 +101,7 @@ async function stick(site: Site): Promise<void> {
     await cluster.muster("n1", "role", "move", "ledger", "--to", "n2", "--no-wait");
     await untilReported(site, /stop makes no progress: process \d+ \(touch\) keeps/);
     assert.match(await cluster.muster("n2", "why", "ledger"), /process \d+ \(touch\)/);
-    assert.match((await site.events("n2", "ConditionBegan")).at(-1)!.text, /stop makes no progress/);
+    assert.match((await site.events("n2", "StopStuck")).map(({ text }) => text).join(), /process \d+ \(touch\)/);
   } finally {
     await sh(owner, `fsfreeze --unfreeze ${frozen}`);
   }

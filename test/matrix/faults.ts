@@ -80,6 +80,27 @@ export const FAULTS: readonly Fault[] = [
         ),
     },
   },
+  { name: "disconnect", words: "loses its connections on every network", on: { replica: dropReplication } },
+  {
+    name: "rebuild",
+    words: "is rebuilt",
+    on: {
+      replica: async ({ site, host }, { disk, device }) => {
+        await site.muster(`disk replace ${disk} --copy ${host}:${device.replace("HOST", host)}`);
+        return NOTHING;
+      },
+    },
+  },
+  {
+    name: "corrupt",
+    words: "records an error",
+    erases: true,
+    on: {
+      ext4: (target, { path }) =>
+        script(target, `echo matrix > /sys/fs/ext4/$(basename $(findmnt -no SOURCE ${path}))/trigger_fs_error`),
+    },
+  },
+  { name: "busy", words: "cannot be unmounted at a restart", on: { heldMount: keepBusy } },
   { name: "kill", words: "is killed", on: { daemon: kill } },
   {
     name: "hang",
@@ -273,6 +294,24 @@ async function fill(target: Target, { path }: Parts["fileSystem"]): Promise<Repa
   );
   // The disk may have moved.
   return () => Promise.all(site.runningNodes.map((node) => site.lab.host(node).run(["rm", "-f", `${path}/filler`])));
+}
+
+function dropReplication(target: Target, { tcpPort }: Parts["replica"]): Promise<Repair> {
+  const rules = `tcp dport ${tcpPort} drop; tcp sport ${tcpPort} drop;`;
+  const table = `table ip fault { chain input { type filter hook input priority 0; ${rules} }; }`;
+  return script(target, `nft '${table}'`, "nft delete table ip fault || :");
+}
+
+/** A process in the directory reads a suspended device, so no signal stops it. */
+async function keepBusy(target: Target, { path, role }: Parts["heldMount"]): Promise<Repair> {
+  const repair = await script(
+    target,
+    `${DEVICE_MAPPER}; dmsetup create busy --table '0 2048 error'; dmsetup suspend busy; cd ${path}
+    setsid --fork dd if=/dev/mapper/busy of=/dev/null count=1 iflag=direct < /dev/null > /dev/null 2>&1`,
+    `${DEVICE_MAPPER}; dmsetup resume busy && dmsetup remove --deferred busy || :`,
+  );
+  await target.site.ask(`/groups/${role}/restart`, {});
+  return repair;
 }
 
 async function script({ site, host }: Target, breaks: string, repairs?: string): Promise<Repair> {

@@ -51,6 +51,8 @@ export interface Observation extends Span {
   readonly pauses: readonly Run[];
   /** The commands that `status` offered and that did not help, each with its outcome. */
   readonly badAdvice: readonly string[];
+  /** The lasting states that `status` did not show, each with what it showed instead. */
+  readonly hiddenStates?: readonly string[];
   /** What was still wrong at the end; null = nothing. */
   readonly unhealthy: string | null;
 }
@@ -123,6 +125,7 @@ export function judge(seen: Observation): Verdict {
     ...seen.roles.flatMap((role) => safetyProblems(seen, role)),
     ...seen.roles.flatMap((role, at) => outageProblems(role, roles[at]!)),
     ...statusProblems(seen).slice(0, 1),
+    ...(seen.hiddenStates ?? []).map((text) => ({ rule: "status", text: `status did not show ${text}` }) as const),
     ...seen.badAdvice.map((text) => ({ rule: "advice", text }) as const),
   ];
   if (seen.unhealthy !== null) problems.push({ rule: "recovery", text: `after the repair: ${seen.unhealthy}` });

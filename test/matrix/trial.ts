@@ -28,6 +28,8 @@ const AFTER_PAUSE_MS = LEASE.freezeMs;
 const RECOVERY_LIMIT_MS = 120_000;
 /** The time for a recovery without help, and for a command to help. */
 const ADVICE_MS = 45_000;
+/** A lasting state must be shown within this time. */
+const STATE_LIMIT_MS = 60_000;
 const SAMPLE_EVERY_MS = 8_000;
 const POLL_MS = 250;
 /** Such advice explains the problem, and must only succeed. */
@@ -40,6 +42,9 @@ const NEED_WORKING_HOST: ReadonlySet<Part["kind"]> = new Set([
   "directory",
   "device",
   "mount",
+  "ext4",
+  "heldMount",
+  "replica",
   "address",
   "sessions",
   "cephClient",
@@ -65,6 +70,7 @@ export class Trial {
   readonly #samples: StatusSample[] = [];
   readonly #followed = new Set<string>();
   readonly #badAdvice: string[] = [];
+  readonly #hiddenStates: string[] = [];
   readonly #fromMs = Date.now();
   #hasErased = false;
 
@@ -106,7 +112,17 @@ export class Trial {
     const faultMs = Date.now();
     const injection = fault.on[victim.part.kind] as Injection<Part>;
     this.#repairs.unshift(await injection({ site, host, hosts }, victim.part));
-    await this.#watch(cell, faultMs);
+    await Promise.all([this.#watch(cell, faultMs), this.#expectState(cell)]);
+  }
+
+  /** After a first fault, a second one may have another effect. */
+  async #expectState({ victim, fault }: Cell): Promise<void> {
+    const pattern = victim.states?.[fault.name];
+    if (pattern === undefined || this.#repairs.length > 1) return;
+    let text = "";
+    const isShown = async (): Promise<boolean> =>
+      pattern.test((text = (await this.#site.ask<ClusterView>("/cluster"))?.problems.join(" ") ?? ""));
+    if (!(await holdsWithin(STATE_LIMIT_MS, isShown))) this.#hiddenStates.push(`${pattern}, but: ${text || "nothing"}`);
   }
 
   /** Repairs all faults, waits for the recovery, and reads all data back. */
@@ -124,6 +140,7 @@ export class Trial {
       samples: this.#samples,
       pauses: site.pauses.map((pause) => ({ ...pause, toMs: pause.toMs + AFTER_PAUSE_MS })),
       badAdvice: this.#badAdvice,
+      hiddenStates: this.#hiddenStates,
       unhealthy,
     };
   }

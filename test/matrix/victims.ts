@@ -25,6 +25,12 @@ export interface Parts {
   readonly device: { readonly mapping: string; readonly table: string };
   readonly fileSystem: { readonly path: string };
   readonly mount: { readonly path: string };
+  /** The mounted ext4 of a cluster disk. */
+  readonly ext4: { readonly path: string };
+  /** A mount that its role must remove before it can start again. */
+  readonly heldMount: { readonly path: string; readonly role: string };
+  /** The host's copy of a replicated disk. HOST in `device` stands for its name. */
+  readonly replica: { readonly disk: string; readonly device: string; readonly tcpPort: number };
   /** The IPv4 address of a role, with its prefix length. */
   readonly address: { readonly address: string };
   readonly firewall: { readonly tcpPort: number };
@@ -61,6 +67,8 @@ export interface Victim {
   readonly waiting?: readonly string[];
   /** What `status` must mention; default: the host. */
   readonly cause?: RegExp;
+  /** By the name of a fault: the lasting state that `status` must show, also if no client notices anything. */
+  readonly states?: Readonly<Record<string, RegExp>>;
   /** How long Muster may take to notice, if that is not a matter of heartbeats. */
   readonly detectionMs?: number;
   /** Faults of its kind that the lab cannot apply to it. */

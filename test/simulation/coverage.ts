@@ -182,6 +182,7 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "NodeEvicted",
   "ResourceWarning",
   "StopFailed",
+  "StopStuck",
 ];
 
 /**

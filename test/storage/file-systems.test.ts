@@ -123,7 +123,7 @@ test("a disk is not erased for a file system that cannot be created on it", asyn
 });
 
 for (const propagation of ["slave", "private"])
-  test(`a user in a ${propagation} mount namespace is stopped, and a process that only sees the mount is not`, async (context) => {
+  test(`a user in a ${propagation} mount namespace is stopped, and a bystander is not`, async (context) => {
     const { path, take, release, start } = await loopDisk(context);
     await take({ format: "ifEmpty" });
     const inNamespace = (script: string) =>

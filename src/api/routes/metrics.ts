@@ -24,8 +24,8 @@ import { MusterError } from "../../model/errors.ts";
 import type { HealthLevel } from "../../model/health.ts";
 import { version } from "../../model/version.ts";
 import { probeSpace } from "../../platform/file-probe.ts";
+import { diskSpacesHere } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { diskSpacesHere } from "../../service/storage/disk-spaces.ts";
 import { clusterMetricsText } from "../metrics.ts";
 import type { ClusterFigures } from "../metrics.ts";
 

@@ -1,7 +1,8 @@
 import { nodeOfCopy, recordOfCopy } from "../../model/disk-ledger.ts";
 import { invalid } from "../../model/errors.ts";
 import { quoteWord } from "../../model/quote.ts";
-import { contentOfCopy, hasFault, isPartlyCopied, timeText } from "../state/copy-states.ts";
+import { utcText } from "../../model/utc-text.ts";
+import { contentOfCopy, hasFault, isPartlyCopied } from "../state/copy-states.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 
 /** What is lost when an administrator gives up a copy of a replicated disk, and when that is refused. */
@@ -25,7 +26,7 @@ export function checkChoice(disk: ReplicatedDisk, copy: string, force: boolean):
   const { state } = contentOfCopy(ledger, copy);
   const overwritten = `the copy on ${other} is overwritten when it connects`;
   const writes =
-    completeUntilWallMs === undefined ? "Its newer writes" : `Writes after ${timeText(completeUntilWallMs)}`;
+    completeUntilWallMs === undefined ? "Its newer writes" : `Writes after ${utcText(completeUntilWallMs)}`;
   if (state === "Complete" || state === "Unknown") return `Writes that ${node} lacks are lost: ${overwritten}.`;
   const loss =
     state === "Outdated"

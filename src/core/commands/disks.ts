@@ -113,8 +113,9 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
     if (consent.format !== "force" || format !== true) return null;
     const devices = isReplicated(disk) ? copiesOf(resource).join(" and ") : disk.id;
     return (
-      `At the next start of disk '${resource.name}', everything on ${devices} is erased, unless it has the file system ` +
-      `${resource.privateProperties["FileSystemUuid"]}. To withdraw that: muster disk cancel ${quoteWord(resource.name)}`
+      `At the next start of disk '${resource.name}', everything on ${devices} is erased, unless it has the file ` +
+      `system ${resource.privateProperties["FileSystemUuid"]}. ` +
+      `To withdraw that: muster disk cancel ${quoteWord(resource.name)}`
     );
   };
 }

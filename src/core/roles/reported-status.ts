@@ -1,3 +1,4 @@
+import type { Condition } from "../../model/conditions.ts";
 import { diskOf } from "../../model/disks.ts";
 import type { Generation, NodeId } from "../../model/identifiers.ts";
 import type { ReportedStatus, ResourceWarning } from "../../model/inputs.ts";
@@ -55,10 +56,7 @@ export function noteStatus(
   if (warning !== undefined && (warning.source !== "check" || checkFailed === true))
     noteWarning(context, resource, warning, source.node);
   const conditions = status.conditions?.map((one) => ({ ...one, text: trimEnd(one.text) }));
-  const wasFull = isFull(context.state, resource);
-  if (conditions !== undefined) context.setConditions(row.id, conditions);
-  if (wasFull && !isFull(context.state, resource))
-    storageWorksAgain(context, resource.group, `disk '${resource.name}' has space again`);
+  if (conditions !== undefined) noteConditions(context, resource, conditions, source.node);
   const { score, freezeProblem, saveProblem } = status;
   if (saveProblem !== undefined && saveProblem !== (row.saveProblem ?? "") && row.state === "Online")
     context.setResource(row.id, { saveProblem });
@@ -88,6 +86,19 @@ export function noteStatus(
   if (group !== undefined) for (const { id } of companionsOf(context, group)) context.touched.add(id);
   const isHeld = group !== undefined && isOnHold(context.state, group);
   if (failed) embeddedFailure(context, resource, source, action === EmbeddedFailureAction.Recover && !isHeld);
+}
+
+function noteConditions(context: StepContext, resource: ResourceRecord, all: readonly Condition[], node: NodeId): void {
+  const wasFull = isFull(context.state, resource);
+  const wasStuck = context.resource(resource.id).conditions?.some(({ kind }) => kind === "stopStuck") === true;
+  context.setConditions(resource.id, all);
+  if (wasFull && !isFull(context.state, resource))
+    storageWorksAgain(context, resource.group, `disk '${resource.name}' has space again`);
+  const stuck = all.find(({ kind }) => kind === "stopStuck");
+  if (stuck === undefined || wasStuck) return;
+  const group = context.state.tables.groups.get(resource.group)?.name ?? "";
+  const text = `Role '${group}' waits for '${resource.name}' on ${context.nodeName(node)}, but ${stuck.text}.`;
+  context.event("StopStuck", { node, group, resource: resource.name, text, next: `muster why ${quote(group)}` });
 }
 
 function noteWarning(context: StepContext, resource: ResourceRecord, warning: ResourceWarning, node: NodeId): void {

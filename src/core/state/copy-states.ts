@@ -1,6 +1,7 @@
 import { deviceOfCopy, nodeOfCopy, recordOfCopy } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyFault } from "../../model/disk-ledger.ts";
 import type { CopyState, CopyView } from "../../model/disks.ts";
+import { utcText } from "../../model/utc-text.ts";
 import { isNodeUp } from "./disk-copies.ts";
 import type { ReplicatedDisk } from "./disk-copies.ts";
 import type { ClusterState } from "./state.ts";
@@ -8,11 +9,6 @@ import type { ClusterState } from "./state.ts";
 /** The state of each copy of a replicated disk. Every view, event and refusal takes it from here. */
 
 type Described = Pick<CopyView, "state" | "text">;
-
-/** "2026-01-31 12:00:00 UTC" */
-export function timeText(wallMs: number): string {
-  return `${new Date(wallMs).toISOString().slice(0, 19).replace("T", " ")} UTC`;
-}
 
 /** Whether the copy is known to lack blocks, so that its file system cannot be trusted. */
 export function isPartlyCopied(ledger: CopiesLedger, copy: string): boolean {
@@ -31,7 +27,7 @@ export function contentOfCopy(ledger: CopiesLedger, copy: string): Described {
   }
   if (ledger.complete.includes(copy)) return { state: "Complete", text: "is complete" };
   if (ledger.complete.length === 0) return { state: "Unknown", text: "is not known to be complete" };
-  const since = completeUntilWallMs === undefined ? "" : ` (complete until ${timeText(completeUntilWallMs)})`;
+  const since = completeUntilWallMs === undefined ? "" : ` (complete until ${utcText(completeUntilWallMs)})`;
   return { state: "Outdated", text: `is outdated${since}` };
 }
 

@@ -24,7 +24,7 @@ export function diskConsentOf(state: ClusterState, resource: ResourceRecord): Di
   return disk === null ? undefined : diskRecord(state, disk.id).consent;
 }
 
-/** The errors of its file system that the last owner of a disk has found, as a clause; null = none, or it is no disk. */
+/** The file system errors that the last owner of a disk has found, as a clause; null = none, or it is no disk. */
 export function damageOf(state: ClusterState, { id, type }: ResourceRecord): string | null {
   return (type === PHYSICAL_DISK && state.tables.memos.get(id)?.text) || null;
 }

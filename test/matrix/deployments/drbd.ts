@@ -26,7 +26,8 @@ const START_WITNESS = `setsid --fork sh /run/witness < /dev/null >> /var/lib/mus
 const OF_WITNESS = { hypothesis: () => ({ what: "witness", state: "lost" }) as const, touches: [], cause: /witness/ };
 
 function disk(at: Position): Victim {
-  return { ...localStorage("data"), name: `${at}-disk`, title: `The ${at}'s disk`, at, part: COPY };
+  const states = { errors: /The copy on \S+ is .*its device has failed/ };
+  return { ...localStorage("data"), name: `${at}-disk`, title: `The ${at}'s disk`, at, part: COPY, states };
 }
 
 export const drbd: Deployment = {
@@ -38,7 +39,7 @@ export const drbd: Deployment = {
   workloads: [{ role: "db", protocol: "postgresql", address: ADDRESS, startAllowanceMs: 15_000 }],
   victims: [
     ...(["owner", "standby"] as const).flatMap((at) => [
-      node(at),
+      { ...node(at), states: { "power-off": /The copy on \S+ is outdated \(complete until .*is down/ } },
       cable(at, 0),
       cable(at, 1),
       ...clusterDaemons(at),
@@ -63,6 +64,28 @@ export const drbd: Deployment = {
       title: "The database's file system",
       part: { kind: "fileSystem", path: "/srv/data" },
       hypothesis: () => ({ what: "storageLost", storage: "data" }),
+      states: { full: /98 % full/ },
+    },
+    {
+      ...disk("owner"),
+      name: "ext4",
+      title: "The database's ext4",
+      part: { kind: "ext4", path: "/srv/data" },
+      states: { corrupt: /has recorded errors/ },
+    },
+    {
+      ...mount("data", "/srv/data"),
+      name: "held-mount",
+      part: { kind: "heldMount", path: "/srv/data", role: "db" },
+      waiting: ["db"],
+      states: { busy: /stop makes no progress: process \d+ \(dd\)/ },
+    },
+    {
+      ...linkToOwner("standby", 0),
+      name: "standby-copy",
+      title: "The standby's copy",
+      part: { kind: "replica", disk: "data", device: "LVM-HOST", tcpPort: 7800 },
+      states: { disconnect: /outdated .*its link is down/, rebuild: /is partly copied \(\d+ %\)/ },
     },
     mount("data", "/srv/data"),
     switchPort("owner"),

@@ -109,7 +109,9 @@ async function promote(
     if (status === null || !isAttached(status.disk)) {
       problem = "its copy on this node is not attached. See: muster status";
     } else if (!hasData(status) && status.disk === "Inconsistent" && isForced && mustBeIntact) {
-      problem = `the copy on this node is only partly copied. Start the other node. See: muster disk show ${claimant.diskName}`;
+      problem =
+        "the copy on this node is only partly copied. Start the other node. " +
+        `See: muster disk show ${claimant.diskName}`;
     } else if (!hasData(status) && !isForced) {
       problem =
         `DRBD cannot prove that the copy on this node is the newest (it is ${status.disk}) until the other copy ` +

@@ -1,10 +1,10 @@
-import { describeDisks } from "../../core/index.ts";
-import type { ClusterState } from "../../core/index.ts";
-import type { DiskView } from "../../model/disks.ts";
-import { withinMs } from "../../platform/clock.ts";
-import { probeSpace } from "../../platform/file-probe.ts";
-import type { DiskSpace } from "../peers/payloads.ts";
-import type { Rpc } from "../peers/rpc.ts";
+import { describeDisks } from "../core/index.ts";
+import type { ClusterState } from "../core/index.ts";
+import type { DiskView } from "../model/disks.ts";
+import { withinMs } from "../platform/clock.ts";
+import { probeSpace } from "../platform/file-probe.ts";
+import type { DiskSpace } from "./peers/payloads.ts";
+import type { Rpc } from "./peers/rpc.ts";
 
 /** The size and the free space of cluster disks, for lists and metrics alike. */
 
