@@ -42,7 +42,7 @@ async function fill(site: Site): Promise<void> {
   const space = async (): Promise<DiskView> => (await cluster.json<DiskView[]>("n2", "disk", "list"))[0]!;
   assert.ok((await space()).freeBytes! > (await space()).sizeBytes! / 2);
   // Only the check that follows a failure is then fast enough.
-  await cluster.muster("n1", "resource", "set", "data", "DiskArbInterval=60");
+  await cluster.muster("n1", "resource", "set", "data", "DiskArbInterval=60s");
   await cluster.muster("n1", "role", "restart", "ledger");
   await sh(
     cluster.host("n1"),
@@ -55,7 +55,7 @@ async function fill(site: Site): Promise<void> {
   assert.deepEqual(await site.events("n1", "GroupFailover"), []);
   await sh(cluster.host("n1"), `rm ${PLACE}/filler`);
   await untilHealthy(site);
-  await cluster.muster("n1", "resource", "set", "data", "DiskArbInterval=1");
+  await cluster.muster("n1", "resource", "set", "data", "DiskArbInterval=1s");
 }
 
 async function damage(site: Site): Promise<void> {

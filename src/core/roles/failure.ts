@@ -189,7 +189,7 @@ function answerFailure(context: StepContext, failure: Failure): void {
     });
   const full = fullDiskOf(context.state, resource);
   if (full === undefined) return failOver(context, failure, used);
-  // Every node would find the same disk. `storageWorksAgain` ends the pause.
+  // Every node would find the same disk. `storageWorksAgain` cuts the pause short.
   const text = `${used}, and disk '${full.name}' is full, so no other node is tried until there is space.`;
   logStaysFailed(context, failure, { text: text + planPause(context, resource), rule: "failed" });
 }

@@ -16,7 +16,10 @@ test("a replicated disk is created, and its synchronization shows its progress a
   assert.match(await muster("operation list"), /There are no operations/);
   assert.match(await muster(create), /Added disk 'data', formatted with ext4/);
   await facade.command({ verb: "operation.begin", kind: "disk.sync", resource: "data", node: "n2" });
-  assert.match(await muster("disk show data"), /n1 +serial:n1 +yes\nn2 +serial:n2 +no\nOperation 2 .*: 41 %, .* left/);
+  assert.match(
+    await muster("disk show data"),
+    /n1 +serial:n1 +Complete .*\nn2 +serial:n2 +PartlyCopied .*\nOperation 2 .*: 41 %, .* left/,
+  );
   assert.match(await muster("status"), /one complete copy, on n1/);
   assert.match(await muster("operation wait 2 --timeout 1s"), /on n2: 41 %/);
   assert.match(await muster("operation cancel 2"), /cannot be cancelled/);

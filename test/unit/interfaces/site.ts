@@ -59,12 +59,14 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
 const FOLLOWED = /^(group\.(online|offline|move)|resource\.offline|volume\.add)$/;
 
 /** The nodes react within each command. Ids are made from the log position, so nothing may depend on a timer. */
-function reactAtOnce(facade: FacadeOfCore): void {
+function reactAtOnce(facade: FacadeOfCore, calls: string[]): void {
   const send = facade.command.bind(facade);
   facade.command = async (command, ...rest) => {
     if (command.verb === "audit.record") return { error: null, note: null, at: { epoch: 1, index: 0 } };
     const outcome = await send(command, ...rest);
     if (/^(share|iscsi)\.|^resource.set$/.test(command.verb)) await confirmChanges(facade);
+    // A repair changes the disk, and leaves the configuration as it was.
+    if (command.verb === "disk.consent" && command.repair === "safe") calls.push(`repair of ${command.resource}`);
     if (FOLLOWED.test(command.verb)) facade.followVolumes();
     return outcome;
   };
@@ -90,7 +92,7 @@ export function openSite() {
   const facade = (current = new FacadeOfCore());
   const calls: string[] = [];
   simulateNodes(facade, calls);
-  reactAtOnce(facade);
+  reactAtOnce(facade, calls);
   return {
     facade,
     url,

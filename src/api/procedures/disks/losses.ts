@@ -5,7 +5,7 @@ import { invalid } from "../../../model/errors.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import type { Work } from "../work.ts";
 
-/** What a procedure checks and says before it has a device overwritten. */
+/** What a procedure checks and reports before it has a device overwritten. */
 
 /** mkfs.xfs refuses less. */
 const XFS_BYTES_MIN = 300 * 1024 ** 2;

@@ -66,7 +66,7 @@ export async function repairDisk(work: Work, input: InputOf<"disk repair">): Pro
   });
 }
 
-/** Says what the repair interrupts and may lose. @throws MusterError if the disk would not start after its stop */
+/** Reports what the repair interrupts and may lose. @throws MusterError if the disk would not start after its stop */
 function preview(work: Work, { name, role, fileSystem }: DiskView, { events }: Plan, isForced: boolean): void {
   if (!events.some(({ code, resource }) => code === ResourceOnline.code && resource === name))
     throw invalid("resource", `no node could take '${name}' now. See: muster why ${quoteWord(role)}`);
