@@ -63,7 +63,7 @@ export interface Victim {
   readonly touches: "local" | readonly string[];
   /** It is the storage of all nodes, which the deployment has once. */
   readonly isSingle?: true;
-  /** The roles that wait for the repair by design, and keep their process. */
+  /** The roles that wait for the repair by design. */
   readonly waiting?: readonly string[];
   /** What `status` must mention; default: the host. */
   readonly cause?: RegExp;
