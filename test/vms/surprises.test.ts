@@ -69,19 +69,21 @@ async function withoutSpace(site: VmSite): Promise<void> {
 /** Without a Trial, whose checker occupies the socket through which `vm wake` reaches QEMU. */
 async function sleeping(site: VmSite): Promise<void> {
   const vm = await site.createVm("sleeper", { disk: "directory", properties: QUICK_CHECKS });
-  await site.start(vm);
-  const bootId = await vm.guest.bootId();
-  const sleep = async (): Promise<void> => {
-    await vm.guest.untilReady();
+  /** This guest returns at once from a second suspend, so it boots each time. @returns its boot id */
+  const sleep = async (): Promise<string> => {
+    await site.muster("vm", "stop", vm.name, "--turn-off");
+    await site.start(vm);
+    const bootId = await vm.guest.bootId();
     await vm.guest.run(SUSPEND);
     await untilPrinted(site, /Asleep/, "vm", "list");
+    return bootId;
   };
   await sleep();
   const { code, text } = await printed(site, "status", "--check");
   assert.equal(code, 1);
   await site.muster(.../suspended itself.*\n +Next: muster (.*)/.exec(text)![1]!.split(" "));
   assert.doesNotMatch(await site.muster("role", "list"), /Asleep/);
-  await sleep();
+  const bootId = await sleep();
   await site.muster("role", "move", vm.name);
   await vm.guest.untilReady();
   assert.equal(await vm.guest.bootId(), bootId);

@@ -8,6 +8,7 @@ import type { OperationRecord } from "../../model/operations.ts";
 import { isVm } from "../../model/vms.ts";
 import type { MigrationRow } from "./records.ts";
 import type { ClusterState } from "./state.ts";
+import { unfencedPathOf } from "./vms.ts";
 import { resourceWantedOnline } from "./wanted.ts";
 
 /** Queries about migrations (docs/safety.md, "Live migration"). */
@@ -49,7 +50,9 @@ function isWanted(state: ClusterState, resource: ResourceRecord): boolean {
 /** The name of another node whose saved state a start of the VM must find; null = it may boot. */
 export function savedElsewhere(state: ClusterState, { resource, node }: Pick<Effect, "resource" | "node">) {
   const savedOn = state.tables.groupRuntime.get(resource.group)?.savedOn ?? node;
-  return savedOn === node || !isVm(resource) ? null : (state.tables.nodes.get(String(savedOn))?.name ?? null);
+  // Disks and volumes of the cluster are the same everywhere. There, a state is missing only if a start has used it.
+  if (savedOn === node || unfencedPathOf(state, resource) === null) return null;
+  return state.tables.nodes.get(String(savedOn))?.name ?? null;
 }
 
 type Order = Omit<Effect, "id" | "groupName" | "group">;
