@@ -103,16 +103,24 @@ test("a lost superblock is repaired from its backup, but only from one of this f
   assert.equal(await run(`cksum ${device}`), stranger);
 });
 
-test("an XFS that cannot be mounted names the repair, which fixes it", async (context) => {
-  const { device, path, take, release } = await loopDisk(context, "xfs");
+test("a repair of XFS replays its log, and discards one that cannot be replayed only by force", async (context) => {
+  const { device, path, warnings, take, release } = await loopDisk(context, "xfs");
+  const crashAfter = async (file: string): Promise<void> => {
+    await run(`echo rows > ${path}/${file}; xfs_io -x -c fsync -c 'shutdown -f' ${path}/${file}`);
+    await release();
+  };
   await take({ format: "ifEmpty" });
-  writeFileSync(`${path}/table`, "rows");
-  await release();
-  await run(`xfs_db -x -c 'agi 0' -c 'write -d magicnum 0' ${device}`);
-  await assert.rejects(take(), /needs a repair \(mount: .*muster disk repair data$/);
-  await release();
+  await crashAfter("table");
   await take({ repair: "force" });
-  assert.equal(readFileSync(`${path}/table`, "utf8"), "rows");
+  assert.deepEqual([readFileSync(`${path}/table`, "utf8"), warnings], ["rows\n", []]);
+  await crashAfter("newest");
+  // The headers of the last allocation group, which the log does not restore.
+  await run(`dd if=/dev/zero of=${device} bs=512 seek=$((240 * 2048 + 1)) count=2 conv=fsync`);
+  await assert.rejects(take(), /needs a repair \(mount: .*muster disk repair data$/);
+  await assert.rejects(take({ repair: "safe" }), /log cannot be replayed.*muster disk repair data --force$/);
+  await take({ repair: "force" });
+  assert.equal(readFileSync(`${path}/table`, "utf8"), "rows\n");
+  assert.match(warnings.join(), /discarded/);
 });
 
 test("a disk is not erased for a file system that cannot be created on it", async (context) => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SeenDisk } from "../../../src/model/disks.ts";
-import { GIB, openSite } from "./site.ts";
+import { GIB, openSite, TOKEN } from "./site.ts";
 import type { Site } from "./site.ts";
 
 /** Disk commands name what they destroy, the same in a dry run, and refuse before their first change. */
@@ -82,6 +82,18 @@ test("disk repair leaves the disk set to what it was set to, and no consent", as
     assert.equal((await site.client.ask("resource show", "data")).state, state);
     assert.deepEqual(site.facade.state().tables.disks.get("shared")!.consent, {});
   }
+});
+
+test("lists and metrics show the state of each copy", async () => {
+  const site = await prepare(usedSite(), [CREATE]);
+  assert.match(await site.muster(["disk", "list"]), /n1:Complete, n2:PartlyCopied/);
+  const metrics = await fetch(`${site.url}/metrics`, { headers: { authorization: `Bearer ${TOKEN}` } });
+  assert.deepEqual(
+    [...(await metrics.text()).matchAll(/^muster_disk_copy_state.*member="(\w+)",state="(\w+)"} 1$/gm)].map(
+      ([, node, state]) => `${node}:${state}`,
+    ),
+    ["n1:Complete", "n2:PartlyCopied"],
+  );
 });
 
 test("disk list shows the size and the free space that the owner reports", async () => {
