@@ -426,9 +426,9 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "updating",
-    covers: "the update plug-ins with real apt, dnf and systemd, on an overlay of the root",
+    covers: "the update plug-ins with real apt, dnf, systemd and Ceph, on an overlay of the root",
     command: nodeTest(2, "test/updating/*.test.ts"),
-    needs: [...UPDATING, "chattr", "dnf", "rpmbuild", "createrepo_c"],
+    needs: [...UPDATING, "chattr", "dnf", "rpmbuild", "createrepo_c", "ceph", "ceph-mon", "ceph-osd", "ceph-mgr"],
   },
   {
     name: "end to end",

@@ -11,6 +11,7 @@ const DOING: Readonly<Partial<Record<UpdatePhase, string>>> = {
   Staging: "downloading",
   Checking: "checking that it may go down",
   Preparing: "before the drain",
+  CheckingCeph: "checking that Ceph can do without it",
   Verifying: "checking that it is up to date",
   Finishing: "before its roles return",
 };
@@ -65,6 +66,7 @@ function nodeText({ isPreview }: UpdateRunView, node: NodeUpdateView): string {
     ...(restarts.units.length === 0 ? [] : [`${needs}: the units ${restarts.units.join(", ")}`]),
     ...(restarts.roles.length === 0 ? [] : [`${needs}: the roles ${restarts.roles.join(", ")}, by moving them`]),
     ...(meanwhile.length === 0 ? [] : [`Meanwhile: ${meanwhile.join(", ")}`]),
+    ...(node.cephDaemons === undefined ? [] : [`Ceph must be able to do without: ${node.cephDaemons.join(", ")}`]),
     ...(times.length === 0 ? [] : [`Time: ${times.join(", ")}`]),
     ...node.warnings.map((warning) => `Warning: ${warning}`),
   ];

@@ -43,13 +43,20 @@ export type UpdateWork =
       readonly plugins: readonly PluginChoice[];
       /** The run will start these later, so the scan fails if one may not run. */
       readonly scripts?: readonly string[];
+      /** The run will wait for Ceph, so the scan finds Ceph's daemons, and warns if they could not stop now. */
+      readonly checksCeph?: boolean;
     }
   /** Fetches packages while the node still has its roles. */
   | { readonly kind: "download"; readonly plugins: readonly PluginChoice[] }
   /** Installs, and restarts outdated units. Result: what was installed, and what still needs a restart. */
   | { readonly kind: "install"; readonly plugins: readonly PluginChoice[] }
   /** PreUpdateScript or PostUpdateScript. */
-  | { readonly kind: "script"; readonly path: string };
+  | { readonly kind: "script"; readonly path: string }
+  /** Waits until Ceph can do without these daemons, or until they are up. Result: the OSDs without noout. */
+  | { readonly kind: "ceph"; readonly until: "mayStop" | "up"; readonly daemons: readonly string[] };
+
+/** @param daemon as Ceph names it: "osd.3", "mon.a" */
+export const isOsd = (daemon: string): boolean => daemon.startsWith("osd.");
 
 /** A task with the same id is carried out once, even if the service restarts meanwhile. */
 export type UpdateTask = UpdateWork & {
@@ -70,4 +77,8 @@ export interface UpdateTaskResult {
   readonly restarts: Restarts;
   /** Whole sentences. */
   readonly warnings: readonly string[];
+  /** The OSDs and monitors of Ceph that run on the node, after a scan; absent = none. */
+  readonly cephDaemons?: readonly string[];
+  /** The OSDs that do not have Ceph's flag noout, after a task of the kind "ceph". */
+  readonly withoutNoout?: readonly string[];
 }

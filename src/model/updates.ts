@@ -16,6 +16,8 @@ export const UPDATE_TURN_PHASES = [
   "Installing",
   /** The node was lost while it was installing. */
   "Interrupted",
+  /** Before the reboot of a node that has daemons of Ceph. */
+  "CheckingCeph",
   "Restarting",
   "Recovering",
   "Verifying",
@@ -103,6 +105,10 @@ export interface NodeUpdate {
   /** The most that the run has restarted. */
   readonly restarted: RestartKind | null;
   readonly places: readonly PlannedPlace[];
+  /** The OSDs and monitors of Ceph on the node, such as "osd.3"; absent = none, or WaitForCeph is off. */
+  readonly cephDaemons?: readonly string[];
+  /** The OSDs on which the run may have set Ceph's flag noout, and has not cleared it yet; absent = none. */
+  readonly noout?: readonly string[];
   readonly warnings: readonly string[];
   /** Why it has failed or was skipped, or what a preview has against it. Whole sentences. */
   readonly note: string;

@@ -1,4 +1,4 @@
-import { nextNodeStep, nextUpdateCommand, nodesOfRun } from "../core/index.ts";
+import { flagToClear, nextNodeStep, nextUpdateCommand, nodesOfRun, notRestarted } from "../core/index.ts";
 import { runningUpdate, updateSettings } from "../core/index.ts";
 import type { ClusterState, NodeStep } from "../core/index.ts";
 import type { Command } from "../model/inputs.ts";
@@ -21,9 +21,14 @@ export interface UpdateEnvironment {
   cancel(): void;
   startMark(kind: RestartKind): string;
   restart(kind: RestartKind, onRefused: (why: string) => void): void;
+  /** @see src/updating/ceph.ts, also for the next one @param done gets the problem as a clause, or null */
+  prepareReboot(daemons: readonly string[], noout: readonly string[], done: (why: string | null) => void): void;
+  clearNoout(noout: readonly string[], done: (why: string | null) => void): void;
   /** The first time in the schedule after `dueUntilWallMs`; null = there is none. */
   nextDueWallMs(settings: UpdateSettings): number | null;
 }
+
+const CLEAR_AGAIN_MS = 10_000;
 
 interface Work {
   /** The run and the step of this node that it belongs to. */
@@ -39,6 +44,12 @@ export class UpdateDriver {
   readonly #environment: UpdateEnvironment;
   #work: Work | null = null;
   #isSending = false;
+  /** A flag is being set or cleared. One call at a time, so that a late one cannot undo the next. */
+  #isCallingCeph = false;
+  /** Ceph's answer before the reboot in the step `key`. It is valid for one check. */
+  #prepared: { readonly key: string; readonly why: string | null } | null = null;
+  #cleared: Command | null = null;
+  #clearFailedWallMs = Number.NEGATIVE_INFINITY;
 
   constructor(environment: UpdateEnvironment) {
     this.#environment = environment;
@@ -48,11 +59,28 @@ export class UpdateDriver {
   check(nowWallMs: number): void {
     const state = this.#environment.state();
     if (state === null || this.#isSending) return;
-    const report = this.#ownStep(state);
+    const report = this.#ownStep(state) ?? this.#clearFlag(state, nowWallMs);
     const command = report ?? (this.#environment.isOrderer() ? this.#duty(state, nowWallMs) : null);
     if (command === null) return;
     this.#isSending = true;
     this.#environment.send(command, () => (this.#isSending = false));
+  }
+
+  /** @returns the report, when the flag is cleared */
+  #clearFlag(state: ClusterState, nowWallMs: number): Command | null {
+    const [environment, report] = [this.#environment, this.#cleared];
+    this.#cleared = null;
+    if (report !== null || this.#isCallingCeph) return report;
+    const left = flagToClear(state, environment.self);
+    const isDue = Math.abs(nowWallMs - this.#clearFailedWallMs) >= CLEAR_AGAIN_MS;
+    if (left === undefined || !isDue || !environment.hasLease()) return null;
+    this.#isCallingCeph = true;
+    environment.clearNoout(left.node.noout!, (why) => {
+      this.#isCallingCeph = false;
+      if (why === null) this.#cleared = { verb: "update.cleared", run: left.run.id, node: left.node.id };
+      else this.#clearFailedWallMs = nowWallMs;
+    });
+    return null;
   }
 
   #duty(state: ClusterState, nowWallMs: number): Command | null {
@@ -88,14 +116,29 @@ export class UpdateDriver {
   #begin(key: string, step: NodeStep): Work | null {
     const environment = this.#environment;
     const work: Work = { key, result: null };
+    const prepared = this.#prepared?.key === key ? this.#prepared : null;
+    this.#prepared = null;
     if (step.kind === "task") environment.run(step.task, (result) => (work.result = result));
     else if (step.kind !== "restart") return null;
     else if (environment.startMark(step.how) !== step.mark) work.result = resultOf(null);
+    else if (step.obstacle === null && step.ceph !== undefined && prepared === null)
+      return this.#prepare(key, step.ceph);
+    else if (prepared?.why != null) work.result = resultOf(notRestarted(prepared.why));
     else if (step.obstacle === null) environment.restart(step.how, (why) => (work.result = resultOf(why)));
     // Only this node knows that it has not begun to restart, so only it can give the restart up.
     else if (step.refusal !== null) work.result = resultOf(step.refusal);
     else return null;
     return work;
+  }
+
+  /** The reboot begins at a later check, because the cluster may change while Ceph answers. */
+  #prepare(key: string, { daemons, noout }: Record<"daemons" | "noout", readonly string[]>): null {
+    if (this.#isCallingCeph) return null;
+    this.#isCallingCeph = true;
+    this.#environment.prepareReboot(daemons, noout, (why) => {
+      [this.#isCallingCeph, this.#prepared] = [false, { key, why }];
+    });
+    return null;
   }
 }
 

@@ -3,6 +3,7 @@ import { runningUpdate } from "../core/index.ts";
 import type { UpdateSettings } from "../model/updates.ts";
 import { UpdateDriver } from "../node/update-driver.ts";
 import { monotonicMs } from "../platform/clock.ts";
+import { clearNoout, prepareReboot } from "../updating/ceph.ts";
 import type { UpdatedHost } from "../updating/contract.ts";
 import { createUpdatedHost } from "../updating/host.ts";
 import { nextScheduledWallMs } from "../updating/schedule.ts";
@@ -26,6 +27,7 @@ export class UpdateKeeper {
   #driver: UpdateDriver | null = null;
   readonly #host: UpdatedHost;
   #checkAtMs = 0;
+  #clearProblem: string | null = null;
   #due: { readonly settings: UpdateSettings; readonly atWallMs: number | null } | null = null;
 
   constructor(options: UpdateKeeperOptions) {
@@ -80,6 +82,13 @@ export class UpdateKeeper {
         log(kind === "reboot" ? "reboots the machine for an update run" : "restarts for an update run");
         this.#host.restart(kind).catch((error: Error) => onRefused(error.message));
       },
+      prepareReboot: (daemons, noout, done) => void prepareReboot(daemons, noout).then(done),
+      clearNoout: (noout, done) =>
+        void clearNoout(noout).then((why) => {
+          if (why !== null && why !== this.#clearProblem) log(`cannot clear Ceph's flag noout: ${why}`);
+          this.#clearProblem = why;
+          done(why);
+        }),
       nextDueWallMs: (settings) => this.#nextDue(settings),
     });
   }

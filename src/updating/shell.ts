@@ -55,7 +55,7 @@ export class Shell {
 
   /** Runs a program, whatever its exit code. @throws Error after {@link stop} */
   async attempt(args: readonly string[], { environment, isQuiet = false }: RunOptions = {}): Promise<Outcome> {
-    this.#checkStopped();
+    this.checkStopped();
     if (!isQuiet) this.log(`$ ${args.join(" ")}\n`);
     const env = { ...this.#environment, ...environment };
     const child = spawn(args[0]!, args.slice(1), {
@@ -84,7 +84,7 @@ export class Shell {
     });
     this.#running = undefined;
     await withinMs(closed, DRAIN_MS, null);
-    this.#checkStopped();
+    this.checkStopped();
     return { code, output, errors };
   }
 
@@ -111,7 +111,8 @@ export class Shell {
     if (this.#running !== undefined) killTree(this.#running);
   }
 
-  #checkStopped(): void {
+  /** @throws Error after {@link stop} */
+  checkStopped(): void {
     if (this.#stopReason !== null) throw new Error(this.#stopReason);
   }
 }

@@ -76,7 +76,8 @@ export function failure(error: string): UpdateTaskResult {
 }
 
 /** Cuts a result to what the replicated log accepts. */
-export function bounded({ error, updates, count, restarts, warnings }: UpdateTaskResult): UpdateTaskResult {
+export function bounded(result: UpdateTaskResult): UpdateTaskResult {
+  const { error, updates, count, restarts, warnings, cephDaemons, withoutNoout } = result;
   const list = (texts: readonly string[]): string[] => [...new Set(texts)].slice(0, UPDATE_LIST_MAX).map(cut);
   const optional = (text: string | null): string | null => (text === null ? null : cut(text));
   return {
@@ -92,6 +93,8 @@ export function bounded({ error, updates, count, restarts, warnings }: UpdateTas
       resources: list(restarts.resources),
     },
     warnings: list(warnings),
+    ...(cephDaemons && { cephDaemons: list(cephDaemons) }),
+    ...(withoutNoout && { withoutNoout: list(withoutNoout) }),
   };
 }
 

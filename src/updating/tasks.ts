@@ -1,10 +1,12 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { uptime } from "node:os";
 import { dirname, join } from "node:path";
-import type { PackageUpdate, PluginChoice, Restarts, UpdateTaskResult } from "../model/update-tasks.ts";
+import type { PackageUpdate, PluginChoice, Restarts, UpdateTaskResult, UpdateWork } from "../model/update-tasks.ts";
 import { NO_RESTARTS } from "../model/update-tasks.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { TICK_MS } from "../platform/process-table.ts";
 import { Apt } from "./apt.ts";
+import { runningDaemons, whyNeeded, whyNotUp, withoutNoout } from "./ceph.ts";
 import { Dnf } from "./dnf.ts";
 import type { PackageManager } from "./packages.ts";
 import { folderPlugin, repositoryPlugin } from "./packages.ts";
@@ -21,21 +23,27 @@ import { bounded } from "./task-files.ts";
 interface Progress {
   updates: readonly PackageUpdate[];
   restarts: Restarts;
+  ceph: Pick<UpdateTaskResult, "cephDaemons" | "withoutNoout">;
 }
+
+const ASK_CEPH_AGAIN_MS = 5_000;
+const WITHOUT_CEPH = "To update without asking Ceph, add WaitForCeph=0.";
 
 /** Carries out a task in this process. Never rejects. */
 export async function carryOut(order: Order, shell: Shell): Promise<UpdateTaskResult> {
   const { task, nodeName, clusterId } = order;
   const warnings = new Set<string>();
   const context: Context = { shell, nodeName, clusterId, warn: (text) => void warnings.add(text) };
-  const progress: Progress = { updates: [], restarts: NO_RESTARTS };
+  const progress: Progress = { updates: [], restarts: NO_RESTARTS, ceph: {} };
   const reportStrayFiles = watchMountPoints(context, task.mountPoints);
   let error: string | null = null;
   try {
     if (task.kind === "script") {
       const outcome = await shell.attempt([trustedProgram(task.path)]);
       if (outcome.code !== 0) throw shell.failed(`${task.path} failed`, outcome);
-    } else {
+    } else if (task.kind === "ceph") progress.ceph = await waitForCeph(shell, order, task);
+    else {
+      if (task.kind === "scan" && task.checksCeph === true) progress.ceph = await findCeph(context);
       if (task.kind === "scan") for (const path of task.scripts ?? []) trustedProgram(path);
       const plugins = task.plugins.map((choice) => pluginFor(context, choice));
       if (task.kind === "download") for (const plugin of plugins) await plugin.download();
@@ -50,7 +58,33 @@ export async function carryOut(order: Order, shell: Shell): Promise<UpdateTaskRe
   const service = hasOwnPackage ? `the package ${OWN_PACKAGE} is updated` : restarts.service;
   // A warning about a mount point is added last, and must not be cut off.
   const newestFirst = [...warnings].reverse();
-  return bounded({ error, updates, count: updates.length, restarts: { ...restarts, service }, warnings: newestFirst });
+  const found = { updates, count: updates.length, restarts: { ...restarts, service }, ...progress.ceph };
+  return bounded({ error, ...found, warnings: newestFirst });
+}
+
+async function findCeph({ warn }: Context): Promise<Progress["ceph"]> {
+  const cephDaemons = runningDaemons();
+  if (cephDaemons.length === 0) return {};
+  const why = await whyNeeded(cephDaemons);
+  if (why !== null) warn(`At the scan, its Ceph daemons could not stop: ${why}. A run waits for that. ${WITHOUT_CEPH}`);
+  return { cephDaemons };
+}
+
+/** The reason for the wait is the last line of the log, which `update status` shows. */
+async function waitForCeph(
+  shell: Shell,
+  { deadlineMs }: Order,
+  { until, daemons }: Extract<UpdateWork, { kind: "ceph" }>,
+): Promise<Progress["ceph"]> {
+  for (;;) {
+    const why = await (until === "up" ? whyNotUp : whyNeeded)(daemons);
+    if (why === null) return until === "up" ? {} : { withoutNoout: await withoutNoout(daemons) };
+    if (monotonicMs() + ASK_CEPH_AGAIN_MS > deadlineMs)
+      throw new Error(`Ceph was not ready in time (WaitForStorageRepairTimeoutMinutes): ${why}. ${WITHOUT_CEPH}`);
+    shell.log(`waits for Ceph: ${why}\n`);
+    await sleepMs(ASK_CEPH_AGAIN_MS);
+    shell.checkStopped();
+  }
 }
 
 async function scan(context: Context, order: Order, plugins: readonly Plugin[], progress: Progress): Promise<void> {

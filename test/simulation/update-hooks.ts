@@ -155,6 +155,7 @@ function mustUpdateAll(world: World, cluster: SimulatedCluster, hosts: UpdatedHo
   if (run?.status !== "succeeded") throw new BrokenInvariant(`a run without faults has failed: ${summary(run)}`);
   if (hosts.hosts.some(({ installed, needs }) => installed !== hosts.available || needs !== null))
     throw new BrokenInvariant("a run has succeeded, and a machine is not up to date");
+  if (hosts.hosts.some(({ hasNoout }) => hasNoout)) throw new BrokenInvariant("noout is still set after the last run");
   world.coverage.count("update: all nodes are up to date in the end");
 }
 
@@ -165,6 +166,7 @@ export function updateHooks(clusterOf: (world: World) => SimulatedCluster): RunH
       const cluster = clusterOf(world);
       hosts = new UpdatedHosts(world, cluster);
       hosts.errorChance = world.random.pick([0, 0, 0.03, 0.2]);
+      hosts.hasCeph = world.random.chance(0.4);
       const hasDisk = world.random.chance(0.4);
       if (hasDisk) cluster.host.disks.replicate();
       const ask = (): void => {

@@ -31,6 +31,8 @@ class SimulatedHost {
   /** The run for which it has begun to restart; null = none, or it is a member again. */
   restartingFor: number | null = null;
   isStopping = false;
+  /** Its OSD has Ceph's flag. */
+  hasNoout = false;
 }
 
 export class UpdatedHosts {
@@ -38,6 +40,8 @@ export class UpdatedHosts {
   available = 1;
   /** Of each task. */
   errorChance = 0;
+  /** Each host has an OSD with the number of its node. */
+  hasCeph = false;
   /** No driver looks, so that the cluster is calm for the checks of the log. */
   isIdle = false;
   readonly hosts: readonly SimulatedHost[];
@@ -97,8 +101,23 @@ export class UpdatedHosts {
       cancel: () => this.#world.coverage.count("update: a task is cancelled"),
       startMark: (kind) => String(host.starts[kind]),
       restart: (kind) => this.#restart(slot, host, kind),
+      prepareReboot: (_daemons, noout, done) => this.#setNoout(host, noout, true, done),
+      clearNoout: (noout, done) => this.#setNoout(host, noout, false, done),
       nextDueWallMs: () => null,
     });
+  }
+
+  /** A call that fails may still have had its effect. */
+  #setNoout(host: SimulatedHost, osds: readonly string[], isSet: boolean, done: (why: string | null) => void): void {
+    const { random, scheduler, coverage } = this.#world;
+    const fails = random.chance(this.errorChance);
+    if (!fails || random.chance(0.5)) for (const osd of osds) this.hosts[Number(osd.slice(4)) - 1]!.hasNoout = isSet;
+    if (!isSet && !osds.includes(this.#osdOf(host))) coverage.count("update: another node clears noout");
+    scheduler.after(random.integer(10, 300), () => done(fails ? "Ceph does not answer" : null));
+  }
+
+  #osdOf(host: SimulatedHost): string {
+    return `osd.${this.hosts.indexOf(host) + 1}`;
   }
 
   #run(host: SimulatedHost, { id, kind }: UpdateTask, done: (result: UpdateTaskResult) => void): void {
@@ -121,6 +140,8 @@ export class UpdatedHosts {
         if (host.needs !== "reboot") host.needs = random.pick([host.needs, "service", "reboot", "reboot"]);
       }
       task.result = this.#resultOf(host, error, kind === "scan" ? this.available - host.installed : 0);
+      const osds = [this.#osdOf(host)];
+      if (this.hasCeph) task.result = { ...task.result, cephDaemons: osds, withoutNoout: host.hasNoout ? [] : osds };
       task.waiter?.(task.result);
     });
   }
@@ -135,6 +156,7 @@ export class UpdatedHosts {
     const world = this.#world;
     const name = `n${slot.node}`;
     this.#check(slot, host, host.node!.stateMachine.state);
+    if (this.hasCeph && kind === "reboot" && !host.hasNoout) throw new BrokenInvariant(`${name} reboots without noout`);
     world.coverage.count(`update: ${kind}`);
     world.trace.add(world.scheduler.nowMs, slot.node, "update", kind);
     host.isStopping = true;

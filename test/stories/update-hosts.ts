@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
@@ -65,6 +66,8 @@ export class UpdateHosts {
         cancel: () => cluster.log(self, "cancel"),
         startMark: () => String(this.#boots.get(self) ?? 0),
         restart: () => void this.#later.push(() => this.#reboot(self)),
+        prepareReboot: () => assert.fail("no host of a story has Ceph"),
+        clearNoout: () => assert.fail("no host of a story has Ceph"),
         nextDueWallMs: () => null,
       });
     this.#drivers.set(self, driver);

@@ -14,6 +14,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodesOfRun, nodeUpdateKey, numberOption, restartOf, runningUpdate } from "../state/updates.ts";
 import { updateRuns, updateSettings } from "../state/updates.ts";
+import { leftFlags } from "../updating/noout.ts";
 import { NO_REACTION, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { nodesHandlers } from "./nodes.ts";
@@ -31,6 +32,7 @@ export const updatesHandlers = {
   "update.set": setOptions,
   "update.due": startScheduled,
   "update.record": record,
+  "update.cleared": forgetNoout,
   "update.advance": advance,
   "update.report": report,
 } satisfies Partial<Handlers>;
@@ -127,7 +129,8 @@ function firstRow(id: number, name: string, atWallMs: number): NodeUpdate {
 function forgetOldRuns(state: ClusterState): void {
   const all = updateRuns(state);
   const kept = all.filter(({ isPreview }) => !isPreview).slice(-UPDATE_RUNS_KEPT);
-  for (const run of all.filter((one) => !kept.includes(one))) {
+  const hasFlag = (run: UpdateRun): boolean => nodesOfRun(state, run).some(({ noout }) => noout !== undefined);
+  for (const run of all.filter((one) => !kept.includes(one) && !hasFlag(one))) {
     state.tables.updateRuns.remove(String(run.id));
     for (const node of run.nodes) state.tables.nodeUpdates.remove(nodeUpdateKey(run.id, node));
   }
@@ -172,6 +175,15 @@ function record({ state }: Configuring, command: CommandOf<"update.record">): Re
     context.event("UpdateSlow", { text, next: "muster update status" });
     return null;
   };
+}
+
+function forgetNoout({ state }: Configuring, command: CommandOf<"update.cleared">): Reaction {
+  // A late repetition must not drop the record of a flag that is needed again.
+  const left = leftFlags(state).find(({ run, node }) => run.id === command.run && node.id === command.node);
+  if (left === undefined) return NO_REACTION;
+  const { noout: _cleared, ...node } = left.node;
+  state.tables.nodeUpdates.put(nodeUpdateKey(left.run.id, node.id), node);
+  return NO_REACTION;
 }
 
 /** The run and the node that a command is about; null = the command is out of date. */
@@ -272,6 +284,9 @@ function learned(run: UpdateRun, node: NodeUpdate, { result, marks }: CommandOf<
   }
   if (error !== null) return {};
   if (node.phase === "Restarting") return { restarted: node.restarted === "reboot" ? "reboot" : restartOf(run, node) };
+  const { withoutNoout: noout = [], cephDaemons = [] } = result;
+  if (node.phase === "CheckingCeph") return noout.length === 0 ? {} : { noout };
   const hasScanned = node.phase === "Scanning" || node.phase === "Verifying";
-  return hasScanned ? { pending: updates, pendingCount: count, restarts } : {};
+  if (!hasScanned) return {};
+  return { pending: updates, pendingCount: count, restarts, ...(cephDaemons.length > 0 && { cephDaemons }) };
 }

@@ -17,6 +17,7 @@ import { listOption, nodesOfRun, numberOption, restartOf, textOption, updateSett
 import { isNodeInView } from "../state/volumes.ts";
 import { mayGoDown, whyNotDrained, whyNotMember, whyStorageLags } from "./may-go-down.ts";
 import type { Verdict } from "./may-go-down.ts";
+import { leftFlags } from "./noout.ts";
 
 /**
  * The progress of one node through an update run: its next step as a function of the state and the time. Every phase
@@ -39,6 +40,8 @@ export type NodeStep =
       readonly obstacle: string | null;
       /** The error to report instead of waiting for the obstacle to clear; null = it waits. */
       readonly refusal: string | null;
+      /** Ceph must agree that these daemons stop, and these OSDs get noout first; absent = Ceph is not affected. */
+      readonly ceph?: { readonly daemons: readonly string[]; readonly noout: readonly string[] };
     }
   /** The orderer records this. */
   | { readonly kind: "advance"; readonly to: Advance };
@@ -92,7 +95,8 @@ const phases: Readonly<Partial<Record<UpdatePhase, (situation: Situation) => Nod
   Staging: (now) =>
     whyNotBegin(now) ??
     work(now, { kind: "download", plugins: pluginsOf(now) }, () => go("Checking"), retryOrFail(now, "Staging")),
-  Checking: (now) => whyNotBegin(now) ?? whenMayGoDown(now, now.node.sinceWallMs, () => go("Preparing")),
+  Checking: (now) =>
+    whyNotBegin(now) ?? afterCeph(now, "mayStop", () => whenMayGoDown(now, doneAtWallMs(now), () => go("Preparing"))),
   Preparing: (now) =>
     whyNotBegin(now) ??
     script(now, "PreUpdateScript", () =>
@@ -101,6 +105,7 @@ const phases: Readonly<Partial<Record<UpdatePhase, (situation: Situation) => Nod
   Draining: draining,
   Installing: installing,
   Interrupted: interrupted,
+  CheckingCeph: checkingCeph,
   Restarting: restarting,
   Recovering: recovering,
   Verifying: verifying,
@@ -114,7 +119,8 @@ function scanning(now: Situation): NodeStep {
   if (run.stop !== null) return STOPPED;
   if (!isNodeInView(state, node.id)) return skip("It is down.");
   const scripts = [textOption(run, "PreUpdateScript"), textOption(run, "PostUpdateScript")].filter(Boolean);
-  return work(now, { kind: "scan", plugins: pluginsOf(now), scripts }, () => {
+  const checksCeph = numberOption(run, "WaitForCeph") === 1;
+  return work(now, { kind: "scan", plugins: pluginsOf(now), scripts, checksCeph }, () => {
     if (!needsWork(now)) return go("UpToDate");
     if (!run.isPreview) return go("Waiting");
     const { why, places } = verdictOf(now);
@@ -151,11 +157,27 @@ function installing(now: Situation): NodeStep {
     if (restartOf(run, node) === null) return go("Recovering");
     // Much may have changed since the drain.
     const obstacle = whyNotRestart(now);
-    if (obstacle === null) return go("Restarting");
+    if (obstacle === null) return go(stopsCeph(now) ? "CheckingCeph" : "Restarting");
     const isLate = now.nowWallMs > doneAtWallMs(now) + limitMs(now, "SuspendClusterNodeTimeoutMinutes");
     return isLate || isOverruled(now) ? failRun(notRestarted(obstacle)) : wait(obstacle);
   };
   return work(now, { kind: "install", plugins: pluginsOf(now) }, installed, retryOrFail(now, "Installing"));
+}
+
+function stopsCeph({ run, node }: Situation): boolean {
+  return node.cephDaemons !== undefined && restartOf(run, node) === "reboot";
+}
+
+/** The installation may have taken long, and may have restarted daemons, so Ceph is asked again. */
+function checkingCeph(now: Situation): NodeStep {
+  const { state, node } = now;
+  if (!isNodeInView(state, node.id)) return go("Interrupted");
+  if (node.outcome === null && isOverruled(now))
+    return failRun(notRestarted("the run stopped while it waited for Ceph"));
+  // It would be taken for a flag of an administrator.
+  if (leftFlags(state).some((left) => left.node.id === node.id))
+    return waitAtMost(now, "WaitForStorageRepairTimeoutMinutes", "an earlier flag noout is not cleared yet");
+  return afterCeph(now, "mayStop", () => go("Restarting"));
 }
 
 /** A failure or an administrator has intervened, so an obstacle to the restart is not waited for. */
@@ -163,7 +185,8 @@ function isOverruled(now: Situation): boolean {
   return isStopped(now) || !isPaused(now);
 }
 
-function notRestarted(obstacle: string): string {
+/** The note of a node that keeps running old code. @param obstacle a clause */
+export function notRestarted(obstacle: string): string {
   return `Its updates are installed, but it was not restarted: ${obstacle}. The next run restarts it.`;
 }
 
@@ -188,13 +211,19 @@ function restarting(now: Situation): NodeStep {
   if (waiting.kind !== "wait" || !isNodeInView(state, node.id)) return waiting;
   const obstacle = whyNotRestart(now);
   const refusal = obstacle !== null && isOverruled(now) ? notRestarted(obstacle) : null;
-  return { kind: "restart", how, mark: node.marks![how], obstacle, refusal };
+  const ceph = stopsCeph(now) && { ceph: { daemons: node.cephDaemons!, noout: node.noout ?? [] } };
+  return { kind: "restart", how, mark: node.marks![how], obstacle, refusal, ...ceph };
 }
 
 function recovering(now: Situation): NodeStep {
-  const { state, run, node } = now;
-  const absent = whyNotMember(state, node.id);
+  const absent = whyNotMember(now.state, now.node.id);
   if (absent !== null) return waitAtMost(now, "RebootTimeoutMinutes", absent);
+  // Without noout, Ceph would begin to move the data of an OSD that is still starting.
+  return isStopped(now) ? whenStorageIsBack(now) : afterCeph(now, "up", () => whenStorageIsBack(now));
+}
+
+function whenStorageIsBack(now: Situation): NodeStep {
+  const { state, run, node } = now;
   const isEarly = Math.abs(now.nowWallMs - node.sinceWallMs) < COPIES_SETTLE_MS;
   if (isEarly && replicatedDisks(state).some(({ copies }) => copyOn(copies, node.name) !== undefined))
     return wait("its disk copies are reconnecting");
@@ -247,18 +276,27 @@ function work(
 ): NodeStep {
   const { state, run, node, nowWallMs } = now;
   if (node.outcome !== null) return node.outcome.error === null ? onSuccess() : onError(node.outcome.error);
-  const taskLimitMs = what.kind === "scan" ? SCAN_LIMIT_MS : limitMs(now, "InstallTimeoutMinutes");
+  const limit = what.kind === "ceph" ? "WaitForStorageRepairTimeoutMinutes" : "InstallTimeoutMinutes";
+  const taskLimitMs = what.kind === "scan" ? SCAN_LIMIT_MS : limitMs(now, limit);
   if (nowWallMs > node.sinceWallMs + taskLimitMs + REPORT_LIMIT_MS)
     return failRun(`It has reported no result of ${node.phase}. Next: muster why ${node.name}`);
   // Ids of runs repeat after a restore, so the time is part of it.
   const { beganAtWallMs } = state.tables.operations.get(String(run.id))!;
-  const id = `${run.id}-${beganAtWallMs}-${node.phase.toLowerCase()}-${node.retries}`;
+  // An earlier answer of Ceph is out of date.
+  const attempt = what.kind === "ceph" ? node.step : node.retries;
+  const id = `${run.id}-${beganAtWallMs}-${node.phase.toLowerCase()}-${attempt}`;
   return { kind: "task", task: { ...what, id, limitMs: taskLimitMs, mountPoints: mountPoints(state) } };
 }
 
 function script(now: Situation, option: UpdateOption, onSuccess: () => NodeStep): NodeStep {
   const path = textOption(now.run, option);
   return path === "" ? onSuccess() : work(now, { kind: "script", path }, onSuccess, (why) => fail(`${option}: ${why}`));
+}
+
+/** A Ceph that needs this node would need the next one too, so a failure stops the run. */
+function afterCeph(now: Situation, until: "mayStop" | "up", then: () => NodeStep): NodeStep {
+  const { cephDaemons: daemons } = now.node;
+  return daemons === undefined ? then() : work(now, { kind: "ceph", until, daemons }, then, failRun);
 }
 
 function retryOrFail(now: Situation, phase: UpdatePhase): (error: string) => NodeStep {

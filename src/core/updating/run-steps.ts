@@ -17,6 +17,8 @@ import { nextNodeStep, wasDownAtStart } from "./node-steps.ts";
 
 const TOLERATED_MAX = 1_000;
 const NAMED_MAX = 8;
+/** How long a run waits for Ceph's flag noout to be cleared. After the run, `status` reports it. */
+const CLEARING_MS = 60_000;
 
 /**
  * The command that the orderer is to send now; null = the run waits. It depends only on the state and the time, so a
@@ -28,8 +30,10 @@ export function nextUpdateCommand(state: ClusterState, run: UpdateRun, nowWallMs
   const record = { verb: "update.record", run: run.id } as const;
   if (run.tolerated === null) return { ...record, tolerated: unhealthyRoles(state) };
   const nodes = nodesOfRun(state, run);
-  if (nodes.every(({ phase }) => isFinal(phase)))
-    return { verb: "operation.finish", id: run.id, ...outcomeOf(run, nodes) };
+  if (nodes.every(({ phase }) => isFinal(phase))) {
+    const isClearing = nodes.some(({ noout, sinceWallMs }) => noout && Math.abs(nowWallMs - sinceWallMs) < CLEARING_MS);
+    return isClearing ? null : { verb: "operation.finish", id: run.id, ...outcomeOf(run, nodes) };
+  }
   const tookMs = nowWallMs - state.tables.operations.get(String(run.id))!.beganAtWallMs;
   const stop = run.isPreview ? null : whyStop(state, run, nodes, tookMs);
   if (stop !== null) return { ...record, stop };

@@ -56,6 +56,12 @@ export const updateCommands = {
       warn: optional(flag("it has exceeded WarnAfter")),
     },
   }),
+  "update.cleared": command({
+    names: [],
+    api: null,
+    description: "Record that Ceph's flag noout, which an update run has set for a node, is cleared",
+    fields: { run, node: ofStep.node },
+  }),
   "update.advance": command({
     names: [],
     api: null,

@@ -114,10 +114,16 @@ export const updateProperties = propertyTable([
     description: "Time zone of the schedule, such as Europe/Berlin; empty = that of the nodes.",
   },
   {
+    name: "WaitForCeph",
+    ...flag,
+    default: 1,
+    description: "On a node with OSDs or a monitor of Ceph, wait until they may stop, and set noout for a reboot.",
+  },
+  {
     name: "WaitForStorageRepairTimeoutMinutes",
     ...minutes,
     default: 240,
-    description: "Longest wait until a node that has returned has complete disk copies and its volumes.",
+    description: "Longest wait until a node that has returned has complete disk copies and its volumes, and for Ceph.",
   },
   { name: "WarnAfter", ...period, description: "A run that takes longer raises a warning; 0 = never." },
 ]);

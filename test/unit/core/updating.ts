@@ -25,6 +25,10 @@ export class Updating {
   /** Nodes that stay off when they reboot. */
   readonly dead = new Set<number>();
   readonly withoutLease = new Set<number>();
+  /** Each node has an OSD with its number, and Ceph has this problem; undefined = there is no Ceph. */
+  cephProblem: string | null | undefined;
+  /** The OSDs that have the flag. */
+  readonly noout = new Set<string>();
   readonly #drivers = new Map<number, UpdateDriver>();
   readonly #boots = new Map<number, number>();
   #later: (() => void)[] = [];
@@ -125,10 +129,28 @@ export class Updating {
       cancel: () => void this.done.push(`node${self} cancel`),
       startMark: () => String(this.#boots.get(self) ?? 0),
       restart: (kind) => later(() => this.#reboot(self, kind)),
+      prepareReboot: (_daemons, noout, done) => later(() => done(this.#setNoout(self, noout, true))),
+      clearNoout: (noout, done) => later(() => done(this.#setNoout(self, noout, false))),
       nextDueWallMs: ({ properties, dueUntilWallMs }) => nextScheduledWallMs(properties, dueUntilWallMs),
     });
     if (!this.#drivers.has(self)) this.#drivers.set(self, created);
     return this.#drivers.get(self)!;
+  }
+
+  #setNoout(node: number, osds: readonly string[], isSet: boolean): string | null {
+    if (this.cephProblem != null) return this.cephProblem;
+    for (const osd of osds) {
+      this.done.push(`node${node} ${isSet ? "set" : "clear"} ${osd}`);
+      this.noout[isSet ? "add" : "delete"](osd);
+    }
+    return null;
+  }
+
+  #cephResult(node: number, task: UpdateTask): Partial<UpdateTaskResult> {
+    if (this.cephProblem === undefined) return {};
+    if (task.kind === "scan") return task.checksCeph === true ? { cephDaemons: [`osd.${node}`] } : {};
+    if (task.kind !== "ceph") return {};
+    return { error: this.cephProblem, withoutNoout: task.daemons.filter((osd) => !this.noout.has(osd)) };
   }
 
   #carryOut(node: number, task: UpdateTask, done: (result: UpdateTaskResult) => void): void {
@@ -138,7 +160,8 @@ export class Updating {
     const updates = this.pending.has(node) && task.kind !== "download" ? [{ name: "linux", from: "1", to: "2" }] : [];
     if (task.kind === "install" && other === undefined && this.pending.delete(node)) this.unbooted.add(node);
     const reboot = this.pending.has(node) || this.unbooted.has(node) ? "a newer kernel is installed" : null;
-    done({ error: null, updates, count: updates.length, restarts: { ...NO_RESTARTS, reboot }, warnings: [], ...other });
+    const found = { updates, count: updates.length, restarts: { ...NO_RESTARTS, reboot } };
+    done({ error: null, ...found, warnings: [], ...this.#cephResult(node, task), ...other });
   }
 
   #reboot(node: number, kind: string): void {
