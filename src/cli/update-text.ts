@@ -1,6 +1,6 @@
 import { duration } from "../model/durations.ts";
 import type { PackageUpdate } from "../model/update-tasks.ts";
-import { hasTurn } from "../model/updates.ts";
+import { guestLines, hasTurn } from "../model/updates.ts";
 import type { NodeUpdateView, UpdatePhase, UpdateRunView } from "../model/updates.ts";
 import { moment, table } from "./output.ts";
 
@@ -66,6 +66,7 @@ function nodeText({ isPreview }: UpdateRunView, node: NodeUpdateView): string {
     ...(restarts.units.length === 0 ? [] : [`${needs}: the units ${restarts.units.join(", ")}`]),
     ...(restarts.roles.length === 0 ? [] : [`${needs}: the roles ${restarts.roles.join(", ")}, by moving them`]),
     ...(meanwhile.length === 0 ? [] : [`Meanwhile: ${meanwhile.join(", ")}`]),
+    ...guestLines(places),
     ...(node.cephDaemons === undefined ? [] : [`Ceph must be able to do without: ${node.cephDaemons.join(", ")}`]),
     ...(times.length === 0 ? [] : [`Time: ${times.join(", ")}`]),
     ...node.warnings.map((warning) => `Warning: ${warning}`),

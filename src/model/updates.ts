@@ -1,5 +1,6 @@
 import { closest } from "./commands/closest.ts";
 import { invalid } from "./errors.ts";
+import type { MigrationKind } from "./migrations.ts";
 import type { OperationRecord } from "./operations.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { UPDATE_PLUGINS } from "./update-tasks.ts";
@@ -75,6 +76,22 @@ export interface PlannedPlace {
   readonly role: string;
   /** Where it is while the node is updated; null = it stops. */
   readonly node: string | null;
+  /** How its guest gets there; absent = it has no running guest, or it stops. */
+  readonly guest?: {
+    readonly migration: MigrationKind;
+    /** Whole sentences, with what its clients notice. */
+    readonly text: string;
+  };
+}
+
+/** Whether a guest is shut down for its move. Only AllowDowntime permits that. */
+export function restartsGuest(places: readonly PlannedPlace[]): boolean {
+  return places.some(({ guest }) => guest?.migration === "restart");
+}
+
+/** One line for each guest that moves. */
+export function guestLines(places: readonly PlannedPlace[]): string[] {
+  return places.flatMap(({ role, guest }) => (guest === undefined ? [] : `Guest ${role}: ${guest.text}`));
 }
 
 /** One node in one run. */

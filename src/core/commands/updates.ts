@@ -5,7 +5,7 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { NO_RESTARTS, UPDATE_LIST_MAX } from "../../model/update-tasks.ts";
 import type { PackageUpdate } from "../../model/update-tasks.ts";
 import { hasTurn, isFinal, readPlugins, UPDATE_HISTORY_KEPT, UPDATE_PHASES } from "../../model/updates.ts";
-import { UPDATE_RUNS_KEPT } from "../../model/updates.ts";
+import { restartsGuest, UPDATE_RUNS_KEPT } from "../../model/updates.ts";
 import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates.ts";
 import { findFaultDomain } from "../placement/fault-domains.ts";
 import { clusterHold } from "../state/on-hold.ts";
@@ -203,7 +203,8 @@ function advance(configuring: Configuring, command: CommandOf<"update.advance">)
   const { run, node } = subject;
   // Two orderers in a row may each have chosen a next node.
   if (hasTurn(phase) && nodesOfRun(state, run).some((one) => one !== node && hasTurn(one.phase))) return NO_REACTION;
-  const { isPausedByRun, react } = pauseOrResume(configuring, run, node, phase);
+  const { places = node.places } = command;
+  const { isPausedByRun, react } = pauseOrResume(configuring, run, { ...node, places }, phase);
   const next: NodeUpdate = {
     ...node,
     phase,
@@ -212,7 +213,7 @@ function advance(configuring: Configuring, command: CommandOf<"update.advance">)
     retries: node.retries + (command.isRetry === true ? 1 : 0),
     outcome: null,
     isPausedByRun,
-    places: command.places ?? node.places,
+    places,
     note: command.note ?? "",
     history: [...node.history, { phase, atWallMs: stamp.wallTimeMs }].slice(-UPDATE_HISTORY_KEPT),
   };
@@ -242,7 +243,8 @@ function pauseOrResume(configuring: Configuring, run: UpdateRun, node: NodeUpdat
   const configured = nodes.get(String(node.id));
   if (configured?.name !== node.name) return { isPausedByRun: false, react: NO_REACTION };
   if (phase === "Draining") {
-    const react = nodesHandlers["node.pause"](configuring, { verb: "node.pause", node: node.name, drain: true });
+    const force = numberOption(run, "AllowDowntime") === 1 && restartsGuest(node.places);
+    const react = nodesHandlers["node.pause"](configuring, { verb: "node.pause", node: node.name, drain: true, force });
     return { isPausedByRun: node.isPausedByRun || !configured.paused, react };
   }
   if (!node.isPausedByRun || (phase !== "Resuming" && !isFinal(phase)))

@@ -3,12 +3,15 @@ import { EventCatalogue } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Hypothesis } from "../../model/explanations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupRecord } from "../../model/objects.ts";
 import { finish } from "../../model/sliced.ts";
-import { UPDATE_LIST_MAX } from "../../model/update-tasks.ts";
+import { UPDATE_LIST_MAX, UPDATE_TEXT_MAX } from "../../model/update-tasks.ts";
+import { restartsGuest } from "../../model/updates.ts";
 import type { PlannedPlace } from "../../model/updates.ts";
 import { groupRow, groupStateOf, nodeName, nodeRow } from "../answers/describe.ts";
 import { Rehearsal } from "../answers/rehearsal.ts";
 import { quote } from "../context/text.ts";
+import { howItMoves } from "../roles/move-method.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { isClusterStopped, runningOn } from "../state/shutdown.ts";
@@ -72,6 +75,20 @@ export function mayGoDown(
 ): Verdict {
   const passing = whyNotNow(state, members) ?? (allowsDowntime ? null : whyStorageLags(state, node));
   if (passing !== null) return { why: passing, isLasting: false, places: [] };
+  const gentle = rehearseStop(state, node, false);
+  const { plan, notDrained, running, places } = gentle;
+  if (allowsDowntime) {
+    const forced = restartsGuest(places) ? rehearseStop(state, node, true) : gentle;
+    return { why: null, isLasting: false, places: forced.places };
+  }
+  const refusal = plan.events.find((event) => running.some((group) => isStuck(event, group.name)));
+  const stays = notDrained && (refusal?.text.replace(/^Role/, "role").replace(/\.$/, "") ?? notDrained);
+  const why = plan.stopped ? `the cluster would lose its quorum without ${nodeName(state, node)}` : stays;
+  return { why, isLasting: why !== null, places };
+}
+
+/** @param force the drain shuts down guests that cannot migrate */
+function rehearseStop(state: ClusterState, node: NodeId, force: boolean) {
   const name = nodeName(state, node);
   const rehearsal = new Rehearsal(state);
   const assume = (hypothesis: Hypothesis): void => {
@@ -79,22 +96,28 @@ export function mayGoDown(
     finish(rehearsal.settle());
   };
   const { after } = rehearsal;
-  assume({ what: "command", command: { verb: "node.pause", node: name, drain: true } });
+  assume({ what: "command", command: { verb: "node.pause", node: name, drain: true, force } });
   const notDrained = whyNotDrained(after, node);
   assume({ what: "command", command: { verb: "node.shutdown", node: name, final: true } });
   assume({ what: "nodeDown", node: name });
   const plan = rehearsal.plan();
   const running = runningOn(state, node).map((id) => state.tables.groups.get(id)!);
-  const places = running.slice(0, UPDATE_LIST_MAX).map((group) => {
+  const all = running.map((group): PlannedPlace => {
     const { owner } = groupRow(after, group.id);
     const isServed = !plan.stopped && owner !== null && owner !== node && groupStateOf(after, group) !== "Offline";
-    return { role: group.name, node: isServed ? nodeName(after, owner) : null };
+    if (!isServed) return { role: group.name, node: null };
+    return { role: group.name, node: nodeName(after, owner), ...guestMove(state, group, owner) };
   });
-  if (allowsDowntime) return { why: null, isLasting: false, places };
-  const refusal = plan.events.find((event) => running.some((group) => isStuck(event, group.name)));
-  const stays = notDrained && (refusal?.text.replace(/^Role/, "role").replace(/\.$/, "") ?? notDrained);
-  const why = plan.stopped ? `the cluster would lose its quorum without ${name}` : stays;
-  return { why, isLasting: why !== null, places };
+  // The list is cut, and the restart of a guest must not be what is left out.
+  const places = all.toSorted((a, b) => Number(restartsGuest([b])) - Number(restartsGuest([a])));
+  return { plan, notDrained, running, places: places.slice(0, UPDATE_LIST_MAX) };
+}
+
+function guestMove(state: ClusterState, group: GroupRecord, to: NodeId): Pick<PlannedPlace, "guest"> {
+  const method = howItMoves(state, group, to);
+  if (method === null || (method.kind === "restart" && !method.stopsGuest)) return {};
+  const back = method.stopsGuest ? " It does not move back." : "";
+  return { guest: { migration: method.kind, text: `${method.text.slice(0, UPDATE_TEXT_MAX)}${back}` } };
 }
 
 function whyNotNow(state: ClusterState, members: readonly NodeId[]): string | null {

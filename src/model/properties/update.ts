@@ -11,7 +11,8 @@ export const updateProperties = propertyTable([
   {
     name: "AllowDowntime",
     ...flag,
-    description: "Also restart a node whose roles cannot leave, or without which the cluster has no quorum.",
+    description:
+      "Also restart guests that cannot migrate, and a node whose roles cannot leave or that the quorum needs.",
   },
   {
     name: "CauPluginName",

@@ -34,8 +34,8 @@ export class Updating {
   #later: (() => void)[] = [];
 
   /** Each node has one role, with its number: role1. */
-  constructor(nodes = 3) {
-    this.driver = Driver.started(nodes);
+  constructor(nodes = 3, driver = Driver.started(nodes)) {
+    this.driver = driver;
     this.pending = new Set(this.driver.up);
     for (const node of this.driver.up) this.driver.role(`role${node}`, { preferred: [`node${node}`] });
     this.driver.followVotes();

@@ -1,5 +1,5 @@
 import { RefreshCw } from "lucide-preact";
-import { hasTurn, UPDATE_TURN_PHASES } from "../../../model/updates.ts";
+import { guestLines, hasTurn, UPDATE_TURN_PHASES } from "../../../model/updates.ts";
 import type { NodeUpdateView, UpdateRunSummary, UpdateRunView } from "../../../model/updates.ts";
 import type { PageProps } from "../../app/page.ts";
 import { setQuery } from "../../app/router.ts";
@@ -111,7 +111,7 @@ function Node({ node }: { readonly node: NodeUpdateView }) {
           ["Steps", node.history.map((one) => `${clockText(one.atWallMs)} ${one.phase}`).join(" → ")],
         ]}
       />
-      <Sentences of={node.warnings} />
+      <Sentences of={[...guestLines(places), ...node.warnings]} />
       <Table
         name={`Packages of ${name}`}
         rows={packages}
