@@ -1,23 +1,39 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { test } from "node:test";
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { after, test } from "node:test";
 import { uefiVariablesPath } from "../../src/model/vms.ts";
 import { UEFI_CODE } from "../../src/qemu/arguments.ts";
-import { copyVariables, whyVariablesUnusable } from "../../src/qemu/uefi-variables.ts";
+import { Launcher } from "../endtoend/support/launcher.ts";
+import { Sandbox } from "../endtoend/support/sandbox.ts";
 
-/** With the files of Debian's OVMF. */
+const ADDRESS = "127.0.58.2";
+/** One of Debian's, and different from the one that a first start would copy. */
 const WITH_KEYS = "/usr/share/OVMF/OVMF_VARS_4M.snakeoil.fd";
+const sandbox = new Sandbox(ADDRESS);
+after(() => sandbox.dispose());
 
-test("UEFI variables are copied if the firmware can use them, and never over others", async (context) => {
-  const directory = mkdtempSync(join(tmpdir(), "muster-uefi-"));
-  context.after(() => rmSync(directory, { recursive: true }));
-  assert.equal(await whyVariablesUnusable(WITH_KEYS), null);
-  assert.match((await whyVariablesUnusable(UEFI_CODE))!, /has \d+ bytes, and the firmware needs 540672/);
-  assert.match((await whyVariablesUnusable(join(directory, "none.fd")))!, /none\.fd/);
-  await copyVariables(WITH_KEYS, directory);
-  assert.ok(readFileSync(uefiVariablesPath(directory)).equals(readFileSync(WITH_KEYS)));
-  assert.equal(statSync(uefiVariablesPath(directory)).mode & 0o777, 0o600);
-  await assert.rejects(copyVariables(WITH_KEYS, directory), /exists/);
+test("an import copies UEFI variables that fit, and is refused without them until that is accepted", async () => {
+  const launcher = await Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", "18582"] });
+  const [file, parent] = [sandbox.path("domain.xml"), sandbox.path("vms")];
+  mkdirSync(parent);
+  const importing = (name: string, nvram: string, ...more: readonly string[]) => {
+    const os = `<os firmware='efi'><type machine='q35'>hvm</type><nvram>${nvram}</nvram></os>`;
+    writeFileSync(file, `<domain type='kvm'><name>${name}</name><title/><memory>262144</memory>${os}</domain>`);
+    return launcher.muster("vm", "import", file, "--path", parent, "--force", ...more);
+  };
+  const copied = await importing("fits", WITH_KEYS);
+  assert.equal(copied.exitCode, 0, copied.stderr);
+  assert.match(copied.stderr, /with little effect: <title>\./);
+  const variables = uefiVariablesPath(`${parent}/fits.state`);
+  assert.ok(readFileSync(variables).equals(readFileSync(WITH_KEYS)));
+  assert.equal(statSync(variables).mode & 0o777, 0o600);
+
+  assert.match((await importing("other", sandbox.path("none.fd"), "--dry-run")).stderr, /Loss of boot: .*none\.fd/);
+  const refused = await importing("other", UEFI_CODE);
+  assert.notEqual(refused.exitCode, 0);
+  assert.match(refused.stderr, /Loss of boot: .* the firmware needs 540672/);
+  assert.ok(!existsSync(`${parent}/other.state`));
+  const accepted = await importing("other", UEFI_CODE, ...refused.stderr.trim().split(" ").slice(-2));
+  assert.equal(accepted.exitCode, 0, accepted.stderr);
+  assert.match(accepted.stderr, /Loss of boot/);
 });
