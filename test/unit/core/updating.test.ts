@@ -63,14 +63,16 @@ for (const phase of UPDATE_TURN_PHASES.filter((one) => one !== "Interrupted"))
     [2, "the node that has its turn"],
   ] as const)
     test(`${who} is lost in the phase ${phase}: the run finishes cleanly, and the next one completes it`, () => {
-      const cluster = new Updating().start({ NodeOrder: ["node2"] }).untilPhase(2, phase);
+      const cluster = Object.assign(new Updating(), { cephProblem: null });
+      cluster.start({ NodeOrder: ["node2"] }).untilPhase(2, phase);
       cluster.powerOff(lost);
       assert.equal(cluster.finish().status, "failed");
       assert.deepEqual(cluster.paused, []);
       assert.ok(
-        cluster.done.every((line) => line.startsWith("node2")),
+        cluster.done.every((line) => line.startsWith("node2") || line.endsWith("clear osd.2")),
         "another node was taken",
       );
+      assert.deepEqual([...cluster.noout], []);
       cluster.powerOn(lost);
       assert.equal(cluster.start().finish().status, "succeeded");
       assert.deepEqual([cluster.pending.size, cluster.unbooted.size, cluster.paused], [0, 0, []]);
