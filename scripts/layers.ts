@@ -88,7 +88,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "core/updating": {
-    uses: [...CORE_ROLES, "core/votes", "core/answers"],
+    uses: [...CORE_ROLES, "core/roles", "core/votes", "core/answers"],
     about: "Cluster-Aware Updating: whether a node may go down, and the next step of a run",
     isPure: true,
   },

@@ -140,7 +140,7 @@ export { nodesOfRun, runningUpdate, updateSettings } from "./state/updates.ts";
 export { describeLatestUpdate, describeUpdateRun, describeUpdateRuns } from "./updating/describe.ts";
 export { nextNodeStep, notRestarted } from "./updating/node-steps.ts";
 export type { NodeStep } from "./updating/node-steps.ts";
-export { flagToClear } from "./updating/noout.ts";
+export { flagToClear } from "./state/noout.ts";
 export { nextUpdateCommand } from "./updating/run-steps.ts";
 export { ledgerOf, replicatedDisks } from "./state/disk-copies.ts";
 export type { ReplicatedDisk } from "./state/disk-copies.ts";

@@ -6,8 +6,8 @@ import { qemuCapabilities } from "../qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../qemu/disk-changes.ts";
 import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
-import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
 import { capacityOf, handleToken } from "../qemu/storage-checks.ts";
+import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
 type Monitor = Pick<MonitorHost, "examine">;

@@ -402,6 +402,7 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
     [
       { verb: "update.stop" },
       { verb: "update.record", run: 1, tolerated: [], warn: true },
+      { verb: "update.cleared", run: 1, node: 1 },
       { verb: "update.advance", run: 1, node: 1, step: 0, phase: "Draining" },
       { verb: "update.report", run: 1, node: 1, step: 0, result: { error: "No.", warnings: [] }, marks: {} },
     ].map((last) => [last.verb, fc.constant([{ verb: "update.run" }, last])]),

@@ -12,7 +12,7 @@ import { hasInstances, instancesOf, primaryOf } from "../state/instances.ts";
 import { roleOnHold } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodesOfRun, runningUpdate } from "../state/updates.ts";
-import { unclearedFlags } from "../updating/noout.ts";
+import { unclearedFlags } from "../state/noout.ts";
 import { witnessState } from "../votes/votes.ts";
 import { guestsWithoutNetwork } from "./bridges.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";

@@ -14,7 +14,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodesOfRun, nodeUpdateKey, numberOption, restartOf, runningUpdate } from "../state/updates.ts";
 import { updateRuns, updateSettings } from "../state/updates.ts";
-import { leftFlags } from "../updating/noout.ts";
+import { leftFlags } from "../state/noout.ts";
 import { NO_REACTION, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { nodesHandlers } from "./nodes.ts";

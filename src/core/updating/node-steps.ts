@@ -17,7 +17,7 @@ import { listOption, nodesOfRun, numberOption, restartOf, textOption, updateSett
 import { isNodeInView } from "../state/volumes.ts";
 import { mayGoDown, whyNotDrained, whyNotMember, whyStorageLags } from "./may-go-down.ts";
 import type { Verdict } from "./may-go-down.ts";
-import { leftFlags } from "./noout.ts";
+import { leftFlags } from "../state/noout.ts";
 
 /**
  * The progress of one node through an update run: its next step as a function of the state and the time. Every phase

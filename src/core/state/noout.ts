@@ -1,9 +1,9 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates.ts";
-import type { ClusterState } from "../state/state.ts";
-import { nodesOfRun, runningUpdate, updateRuns } from "../state/updates.ts";
-import { isNodeInView } from "../state/volumes.ts";
+import type { ClusterState } from "./state.ts";
+import { nodesOfRun, runningUpdate, updateRuns } from "./updates.ts";
+import { isNodeInView } from "./volumes.ts";
 
 /**
  * Ceph's flag noout, which a run sets on the OSDs of a node that reboots. The OSDs are recorded before the flag is set,
