@@ -152,6 +152,13 @@ groups:
         annotations:
           summary: 'The copy of disk {{ $labels.disk }} on node {{ $labels.member }} of cluster {{ $labels.cluster }} is not complete.'
           command: 'muster disk show ''{{ $labels.disk }}'''
+      - alert: MusterDiskCopyBroken
+        expr: 'max by (cluster, disk, member, state) (muster_disk_copy_state{state=~"DeviceFailed|Refused|LinkDown"}) == 1'
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The copy of disk {{ $labels.disk }} on node {{ $labels.member }} of cluster {{ $labels.cluster }} gets no writes: {{ $labels.state }}.'
+          command: 'muster disk show ''{{ $labels.disk }}'''
       - alert: MusterVolumeFull
         expr: 'max by (cluster, volume) (muster_volume_free_ratio) < 0.1'
         for: 10m
@@ -201,3 +208,17 @@ groups:
         annotations:
           summary: 'An update run of cluster {{ $labels.cluster }} has been running for 12 hours.'
           command: 'muster update status'
+      - alert: MusterResourceOutOfOrder
+        expr: 'max by (cluster, role, resource, kind) (muster_resource_condition{kind=~"guestPaused|storageStalled|diskFull|fileSystemDamaged|stopStuck"})'
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Resource {{ $labels.resource }} of role {{ $labels.role }} in cluster {{ $labels.cluster }} does not do its work: {{ $labels.kind }}.'
+          command: 'muster why ''{{ $labels.role }}'''
+      - alert: MusterResourceCondition
+        expr: 'max by (cluster, role, resource, kind) (muster_resource_condition{kind!~"guestPaused|storageStalled|diskFull|fileSystemDamaged|stopStuck"})'
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Resource {{ $labels.resource }} of role {{ $labels.role }} in cluster {{ $labels.cluster }} has the condition {{ $labels.kind }}.'
+          command: 'muster why ''{{ $labels.role }}'''

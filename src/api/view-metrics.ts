@@ -63,8 +63,8 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
 }
 
 function conditionFamily({ groups }: ViewFigures, { cluster = "" }: Labels): string {
-  const samples = groups.flatMap(({ name: group, conditions = [] }) =>
-    conditions.map(({ resource, kind }): Sample => [{ cluster, group, resource, kind }, 1]),
+  const samples = groups.flatMap(({ name: role, conditions = [] }) =>
+    conditions.map(({ resource, kind }): Sample => [{ cluster, role, resource, kind }, 1]),
   );
   return family("muster_resource_condition", "gauge", "1 for each lasting condition, such as a paused guest.", samples);
 }

@@ -128,12 +128,18 @@ async function untilMounted(client: Asker, name: string, untilMs: number, signal
   }
 }
 
-const { ResourceFailed, ResourceWarning, ResourceKilled, StopFailed, ConditionBegan } = EventCatalogue;
+const { ResourceFailed, ResourceWarning, ResourceKilled, StopFailed, ConditionBegan, ConditionStopsWork } =
+  EventCatalogue;
 const { MigrationNotLive, DrainMoveFailed, WorkInterrupted } = EventCatalogue;
 /** What a start, stop or move can cause, and its outcome does not show. */
-const CAUSED: readonly number[] = [ResourceWarning, ResourceKilled, StopFailed, ConditionBegan, WorkInterrupted].map(
-  ({ code }) => code,
-);
+const CAUSED: readonly number[] = [
+  ResourceWarning,
+  ResourceKilled,
+  StopFailed,
+  ConditionBegan,
+  ConditionStopsWork,
+  WorkInterrupted,
+].map(({ code }) => code);
 /** A role that does not leave as usual. These are printed with their advice. */
 const OF_MOVES: readonly number[] = [MigrationNotLive.code, DrainMoveFailed.code];
 

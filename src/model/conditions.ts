@@ -14,6 +14,9 @@ export const CONDITION_LABELS = {
 
 export type ConditionKind = keyof typeof CONDITION_LABELS;
 
+/** They stop the work until a person frees space. Damaged file systems and stuck stops have events of their own. */
+export const CALLING_CONDITIONS: readonly ConditionKind[] = ["guestPaused", "diskFull"];
+
 /** The limit of a condition's text, and of its command. */
 export const CONDITION_TEXT_MAX = 400;
 

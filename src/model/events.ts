@@ -124,8 +124,9 @@ export const EventCatalogue = {
   ConditionBegan: {
     code: 20200,
     level: "warning",
-    title: "a resource has a lasting condition, such as a paused guest",
+    title: "a resource has a lasting condition, such as a sleeping guest",
   },
+  ConditionStopsWork: { code: 20242, ...NEEDS_PERSON, title: "a guest is paused, or a disk is full" },
   ConditionEnded: { code: 20201, level: "information", title: "a lasting condition of a resource is over" },
   StopFailed: { code: 20029, level: "warning", title: "the orderly stop of a resource failed" },
   MonitorSeparated: {

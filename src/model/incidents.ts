@@ -42,7 +42,11 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
     closes: ["HealthCheckPassed", "GroupOnline", "GroupOffline"],
     per: ["group", "subject"],
   },
-  condition: { opens: ["ConditionBegan"], closes: ["ConditionEnded"], per: ["resource", "subject"] },
+  condition: {
+    opens: ["ConditionBegan", "ConditionStopsWork"],
+    closes: ["ConditionEnded"],
+    per: ["resource", "subject"],
+  },
   fileSystem: { opens: ["FileSystemDamaged"], closes: ["FileSystemClean"], per: ["resource"] },
   copies: { opens: ["DiskCopyIncomplete"], closes: ["DiskCopiesComplete"], per: ["resource"] },
   readiness: { opens: ["RoleNotReady"], closes: ["RoleReady"], per: ["node", "group"] },

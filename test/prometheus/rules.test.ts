@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { createProgram } from "../../src/cli/program.ts";
 import { parseCommandLine } from "../../src/model/command-line.ts";
+import { isConditionKind } from "../../src/model/conditions.ts";
 
 /** The alert rules of the package, judged by Prometheus' own tool. */
 
@@ -28,6 +29,7 @@ type Series = Readonly<Record<string, string>>;
 const own = '{cluster="shop",node="n1"';
 const [UP_1, UP_2] = ['up{job="muster",instance="n1"}', 'up{job="muster",instance="n2"}'];
 const [HOST_1, HOST_2] = ['{cluster="www",instance="h1"', '{cluster="www",instance="h2"'];
+const CONDITION = 'muster_resource_condition{cluster="shop",role="guest",resource="machine"';
 const AT_REST: Series = {
   [UP_1]: "1",
   [UP_2]: "1",
@@ -98,12 +100,18 @@ const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>
     { cluster: "shop", disk: "data" },
   ],
   MusterDiskCopyIncomplete: withValue('muster_disk_copy_complete{cluster="shop",disk="data",member="n2"}', "0"),
+  MusterDiskCopyBroken: withValue(
+    'muster_disk_copy_state{cluster="shop",disk="data",member="n2",state="Refused"}',
+    "1",
+  ),
   MusterVolumeFull: withValue('muster_volume_free_ratio{cluster="shop",volume="vms"}', "0.05"),
   MusterVolumeNotActive: [
     { 'muster_volume_state{cluster="shop",volume="vms",member="n2",state="Active"}': "0" },
     { cluster: "shop", volume: "vms", member: "n2" },
   ],
   MusterIscsiDiskFailed: withValue('muster_iscsi_disk_failed{cluster="shop",role="san",target="t",disk="d"}', "1"),
+  MusterResourceOutOfOrder: withValue(`${CONDITION},kind="guestPaused"}`, "1"),
+  MusterResourceCondition: withValue(`${CONDITION},kind="guestAsleep"}`, "1"),
   MusterVmMovingLong: withValue('muster_vm_moving{cluster="shop",role="guest"}', "1"),
   MusterVmRestartPending: withValue('muster_vm_restart_pending{cluster="shop",role="guest"}', "1"),
   MusterUpdateFailed: withValue('muster_update_failed{cluster="shop"}', "1"),
@@ -211,6 +219,11 @@ test("every metric in the rules and the dashboard is one that is served", () => 
     used.filter((name) => !served.includes(name)),
     [],
   );
+});
+
+test("the rules name only conditions that exist", () => {
+  const kinds = /kind=~"(.*?)"/.exec(readFileSync(RULES[0]!, "utf8"))![1]!.split("|");
+  assert.deepEqual(kinds.filter(isConditionKind), kinds);
 });
 
 test("the command in each rule is one that this release has", () => {

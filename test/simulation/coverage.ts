@@ -170,6 +170,7 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "ClusterStarting",
   "ClusterStopping",
   "ConditionBegan",
+  "ConditionStopsWork",
   "ConditionEnded",
   "DuplicateAddress",
   "FileSystemClean",

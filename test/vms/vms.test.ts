@@ -150,14 +150,14 @@ async function fullDisk(site: VmSite): Promise<void> {
     const { guest } = trial.vm;
     const [owner, bootId] = [await trial.owner(), await guest.bootId()];
     const writing = guest.run("yes | head -c 8388608 | dd of=/dev/vda bs=1M conv=fsync 2>/dev/null; echo $?");
-    await trial.untilEvent("ConditionBegan", /paused because the storage of \/run\/small\/disk is full/);
+    await trial.untilEvent("ConditionStopsWork", /paused because the storage of \/run\/small\/disk is full/);
     const { length } = trial.copies.runs;
     await until("the write was tried twice more", () => trial.copies.runs.length >= length + 2);
     await sh(site.lab.host(owner), "rm /run/small/other");
     assert.equal(await writing, "0");
     assert.deepEqual([await trial.owner(), await guest.bootId()], [owner, bootId]);
     assert.deepEqual(await trial.events("ResourceFailed"), []);
-    const warnings = await trial.events("ConditionBegan");
+    const warnings = await trial.events("ConditionStopsWork");
     assert.equal(warnings.length, 1, warnings.join("\n"));
   });
 }

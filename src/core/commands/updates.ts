@@ -8,13 +8,13 @@ import { hasTurn, isFinal, readPlugins, UPDATE_HISTORY_KEPT, UPDATE_PHASES } fro
 import { restartsGuest, UPDATE_RUNS_KEPT } from "../../model/updates.ts";
 import type { NodeUpdate, UpdatePhase, UpdateRun } from "../../model/updates.ts";
 import { findFaultDomain } from "../placement/fault-domains.ts";
+import { leftFlags } from "../state/noout.ts";
 import { clusterHold } from "../state/on-hold.ts";
 import { findNode, mergeProperties } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodesOfRun, nodeUpdateKey, numberOption, restartOf, runningUpdate } from "../state/updates.ts";
 import { updateRuns, updateSettings } from "../state/updates.ts";
-import { leftFlags } from "../state/noout.ts";
 import { NO_REACTION, logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 import { nodesHandlers } from "./nodes.ts";

@@ -1,4 +1,5 @@
 import { quoteWord } from "../../model/command-line.ts";
+import { CALLING_CONDITIONS } from "../../model/conditions.ts";
 import type { Condition } from "../../model/conditions.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import type { CallName, ClusterEvent, ClusterEventName } from "../../model/events.ts";
@@ -172,8 +173,8 @@ export class StepContext {
     const conditions = reported.map((one) => {
       const old = before.find(({ kind }) => kind === one.kind);
       const next = one.command ?? `muster role log ${quoteWord(group)}`;
-      if (old === undefined)
-        this.event("ConditionBegan", { ...about, subject: one.kind, text: `${title}: ${one.text}.`, next });
+      const name = CALLING_CONDITIONS.includes(one.kind) ? "ConditionStopsWork" : "ConditionBegan";
+      if (old === undefined) this.event(name, { ...about, subject: one.kind, text: `${title}: ${one.text}.`, next });
       return { ...one, command: next, sinceMs: old?.sinceMs ?? this.now };
     });
     this.state.tables.resourceRuntime.put(id, conditions.length === 0 ? row : { ...row, conditions });

@@ -11,13 +11,13 @@ import { groupStateOf, nodeRow } from "../answers/describe.ts";
 import { changedProperties } from "../answers/document-values.ts";
 import { quote } from "../context/text.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
+import { leftFlags } from "../state/noout.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import type { ClusterState } from "../state/state.ts";
 import { listOption, nodesOfRun, numberOption, restartOf, textOption, updateSettings } from "../state/updates.ts";
 import { isNodeInView } from "../state/volumes.ts";
 import { mayGoDown, whyNotDrained, whyNotMember, whyStorageLags } from "./may-go-down.ts";
 import type { Verdict } from "./may-go-down.ts";
-import { leftFlags } from "../state/noout.ts";
 
 /**
  * The progress of one node through an update run: its next step as a function of the state and the time. Every phase

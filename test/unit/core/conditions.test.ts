@@ -4,7 +4,7 @@ import { stateWord } from "../../../src/client/where.ts";
 import { describeOverview } from "../../../src/core/answers/overview.ts";
 import * as core from "../../../src/core/index.ts";
 import type { StepResult } from "../../../src/core/index.ts";
-import { EventCatalogue } from "../../../src/model/events.ts";
+import { callsPerson, EventCatalogue } from "../../../src/model/events.ts";
 import type { ReportedStatus, ReportInput } from "../../../src/model/inputs.ts";
 import { Driver } from "./driver.ts";
 
@@ -47,6 +47,16 @@ test("a condition is in every view for as long as it lasts, with one event at ea
   assert.equal(problems(driver), "'db-program' of role db: The tape is worn.");
   assert.deepEqual(codesOf(report(driver, { conditions: [] })), [ConditionEnded.code]);
   assert.deepEqual([shown(driver), problems(driver)], [["Online"], ""]);
+});
+
+test("a paused guest and a full disk call a person", () => {
+  for (const kind of ["guestPaused", "diskFull"] as const) {
+    const { events } = report(cluster(), { conditions: [{ kind, text: "it has no space", command: "df -h" }] });
+    assert.deepEqual(
+      events.map(({ code, level, next }) => [callsPerson(code), level, next]),
+      [[true, "error", "df -h"]],
+    );
+  }
 });
 
 test("storage that does not answer is a condition too", () => {
