@@ -29,6 +29,8 @@ export interface UpdateEnvironment {
 }
 
 const CLEAR_AGAIN_MS = 10_000;
+/** Ceph's answer is out of date if the node could not act for this long, for example without a lease. */
+const ANSWER_VALID_MS = 5_000;
 
 interface Work {
   /** The run and the step of this node that it belongs to. */
@@ -48,6 +50,7 @@ export class UpdateDriver {
   #isCallingCeph = false;
   /** Ceph's answer before the reboot in the step `key`. It is valid for one check. */
   #prepared: { readonly key: string; readonly why: string | null } | null = null;
+  #ableWallMs = 0;
   #cleared: Command | null = null;
   #clearFailedWallMs = Number.NEGATIVE_INFINITY;
 
@@ -59,7 +62,7 @@ export class UpdateDriver {
   check(nowWallMs: number): void {
     const state = this.#environment.state();
     if (state === null || this.#isSending) return;
-    const report = this.#ownStep(state) ?? this.#clearFlag(state, nowWallMs);
+    const report = this.#ownStep(state, nowWallMs) ?? this.#clearFlag(state, nowWallMs);
     const command = report ?? (this.#environment.isOrderer() ? this.#duty(state, nowWallMs) : null);
     if (command === null) return;
     this.#isSending = true;
@@ -92,7 +95,7 @@ export class UpdateDriver {
   }
 
   /** @returns the report, when there is one to send */
-  #ownStep(state: ClusterState): Command | null {
+  #ownStep(state: ClusterState, checkedWallMs: number): Command | null {
     const environment = this.#environment;
     const run = runningUpdate(state);
     const node = run && nodesOfRun(state, run).find(({ id }) => id === environment.self);
@@ -102,6 +105,8 @@ export class UpdateDriver {
     }
     // Without a lease the node could serve no role, so it does not count as back, and its state may be out of date.
     if (!run || !node || node.outcome !== null || !environment.hasLease()) return null;
+    if (Math.abs(checkedWallMs - this.#ableWallMs) > ANSWER_VALID_MS) this.#prepared = null;
+    this.#ableWallMs = checkedWallMs;
     const key = `${run.id} ${node.sinceWallMs} ${node.step}`;
     // Time limits are for the orderer to enforce. A node whose clock is ahead must not give up by itself.
     const nowWallMs = node.sinceWallMs;

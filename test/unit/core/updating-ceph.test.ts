@@ -45,6 +45,18 @@ test("a node does not reboot if Ceph needs it at the last moment", () => {
   assert.ok(!cluster.done.includes("node1 reboot"));
 });
 
+test("an answer of Ceph is not used after the node has been without its lease", () => {
+  const cluster = withCeph();
+  cluster.start().until(() => cluster.noout.size > 0);
+  cluster.withoutLease.add(1);
+  const untilMs = cluster.driver.now + 60_000;
+  cluster.until(() => cluster.driver.now > untilMs);
+  cluster.cephProblem = "osd.2 is down";
+  cluster.withoutLease.clear();
+  cluster.until(() => cluster.node(1).phase !== "Restarting");
+  assert.ok(!cluster.done.includes("node1 reboot"));
+});
+
 test("another node clears the flag of one that does not return, and status reports it until then", () => {
   const cluster = withCeph();
   cluster.dead.add(1);
