@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import type { ProcedureOutcome } from "../../src/model/procedures/declaration.ts";
 import type { VmView } from "../../src/model/vm-requests.ts";
+import { qemuCapabilities } from "../../src/qemu/capabilities.ts";
 import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";
 import { GuestClient } from "./support/guest-client.ts";
@@ -68,22 +69,22 @@ async function withoutSpace(site: VmSite): Promise<void> {
 
 /** Without a Trial, whose checker occupies the socket through which `vm wake` reaches QEMU. */
 async function sleeping(site: VmSite): Promise<void> {
-  const vm = await site.createVm("sleeper", { disk: "directory", properties: QUICK_CHECKS });
-  /** This guest returns at once from a second suspend, so it boots each time. @returns its boot id */
-  const sleep = async (): Promise<string> => {
-    await site.muster("vm", "stop", vm.name, "--turn-off");
-    await site.start(vm);
-    const bootId = await vm.guest.bootId();
+  // On q35, the power button no longer works after a suspend (findings/qemu-q35-acpi-after-suspend.sh).
+  const MachineType = (await qemuCapabilities()).machineTypes.find((type) => type.startsWith("pc-i440fx-"))!;
+  const vm = await site.createVm("sleeper", { disk: "directory", values: { MachineType }, properties: QUICK_CHECKS });
+  await site.start(vm);
+  const bootId = await vm.guest.bootId();
+  const sleep = async (): Promise<void> => {
+    await vm.guest.untilReady();
     await vm.guest.run(SUSPEND);
     await untilPrinted(site, /Asleep/, "vm", "list");
-    return bootId;
   };
   await sleep();
   const { code, text } = await printed(site, "status", "--check");
   assert.equal(code, 1);
   await site.muster(.../suspended itself.*\n +Next: muster (.*)/.exec(text)![1]!.split(" "));
   assert.doesNotMatch(await site.muster("role", "list"), /Asleep/);
-  const bootId = await sleep();
+  await sleep();
   await site.muster("role", "move", vm.name);
   await vm.guest.untilReady();
   assert.equal(await vm.guest.bootId(), bootId);
