@@ -17,9 +17,17 @@ export function readInput(file: string, option?: string): string {
   throw fileError(option ?? file, `${option === undefined ? "it" : file} is empty`);
 }
 
-/** The file that an export replaces; null = there is none. @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function readFormer(file: string | undefined): string | null {
-  return file !== undefined && existsSync(file) ? readText(file) : null;
+/**
+ * The file that an export or a backup replaces; null = there is none.
+ *
+ * @param mark what every file of that kind contains
+ * @throws MusterError MUSTER_INVALID_ARGUMENT if the file has other content than that and comments
+ */
+export function readFormer(file: string | undefined, kind: string, mark: RegExp): string | null {
+  if (file === undefined || !existsSync(file)) return null;
+  const text = readText(file);
+  if (mark.test(text) || !/^[ \t]*[^#\s]/m.test(text)) return text;
+  throw fileError(file, `it exists, and is not ${kind}. Choose another name, or delete it first`);
 }
 
 function readText(file: string, option?: string): string {

@@ -20,7 +20,8 @@ export type Reload = { readonly signal: string } | { readonly unit: string };
 /** The request to the owner of a resource. */
 export interface ProgramOrder {
   readonly resource: string;
-  readonly action: "test" | "reload";
+  /** "unapplied" asks which settings need a restart. */
+  readonly action: "test" | "reload" | "unapplied";
 }
 
 const GENERIC_APPLICATION = "Generic Application";
@@ -50,14 +51,38 @@ export function configurationTestsOf(type: string, values: PropertyBag): Configu
     return [{ command, finding: /\[ERROR\]/ }];
   }
   if (server !== "postgresql" || !program.endsWith("postgres")) return [];
-  const connection = ["-h", String(values[DATA_DIRECTORY]), "-p", String(values[PORT] ?? 5432)];
   return [
     // As the first option, -C prints one setting and exits. That reads postgresql.conf, but not pg_hba.conf.
-    { command: [program, "-C", "data_directory", ...args] },
     {
-      command: [program.replace(/postgres$/, "psql"), "-XAtw", ...connection, "-c", HBA_ERRORS, "postgres"],
+      command: [program, "-C", "data_directory", ...args],
+      finding: /contains errors|invalid |unrecognized|syntax error/,
+    },
+    {
+      command: psql(values, HBA_ERRORS),
       finding: /^pg_hba/,
     },
+  ];
+}
+
+/** A command that prints the changed settings which a reload does not apply; null = that is not known. */
+export function unappliedSettingsOf(values: PropertyBag): string[] | null {
+  const query = "select distinct name from pg_file_settings where error is not null";
+  return values["DatabaseServer"] === "postgresql" ? psql(values, query) : null;
+}
+
+function psql(values: PropertyBag, query: string): string[] {
+  const [program = ""] = parseCommandLine(String(values["CommandLine"]));
+  const client = program.endsWith("postgres") ? program.replace(/postgres$/, "psql") : "psql";
+  return [
+    client,
+    "-XAtw",
+    "-h",
+    String(values[DATA_DIRECTORY]),
+    "-p",
+    String(values[PORT] ?? 5432),
+    "-c",
+    query,
+    "postgres",
   ];
 }
 

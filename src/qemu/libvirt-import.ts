@@ -245,7 +245,16 @@ function readDevices(reader: Reader, devices: XmlElement | undefined, bare: VmSp
     .all(devices, "disk")
     .filter((disk) => childOf(disk, "source") && !isEmptyDrive(disk) && disk.attributes.get("device") !== "floppy");
   const addresses = new Map<string, XmlElement | undefined>();
-  for (const disk of disks.map((one) => ({ one, order: orderOf(one) })).sort((a, b) => a.order - b.order)) {
+  const sorted = disks.map((one) => ({ one, order: orderOf(one) })).sort((a, b) => a.order - b.order);
+  const namesOf = (all: readonly XmlElement[]): string =>
+    all
+      .filter((one) => one.attributes.get("device") !== "cdrom")
+      .map((one) => printable(childOf(one, "target")?.attributes.get("dev") ?? "?"))
+      .join(", ");
+  const booted = namesOf(sorted.map(({ one }) => one));
+  if (booted !== namesOf(disks))
+    reader.changes.push(`the guest sees its disks in boot order (${booted}), so their device names can change`);
+  for (const disk of sorted) {
     spec = withDisk(spec, readDisk(reader, disk.one));
     addresses.set(spec.disks.at(-1)!.name, reader.child(disk.one, "address"));
   }

@@ -1,6 +1,6 @@
 import { asRunning, runningAddressOf } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import { configurationTestsOf, reloadOf } from "../model/program-control.ts";
+import { configurationTestsOf, reloadOf, unappliedSettingsOf } from "../model/program-control.ts";
 import type { ConfigurationTest, ProgramOrder, Reload } from "../model/program-control.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { resolveReferences } from "../model/references.ts";
@@ -26,7 +26,7 @@ export async function controlProgram(
 ): Promise<string | null> {
   const record = state.tables.resources.get(id);
   const running = monitor.inventory().find((one) => one.resource === id && one.state === "online");
-  if (record === undefined || running === undefined) return action === "test" ? null : "it is no longer online";
+  if (record === undefined || running === undefined) return action === "reload" ? "it is no longer online" : null;
   try {
     // A restart uses the newest values, and a reload reaches the program that runs.
     const { type, privateProperties } = openResource(
@@ -36,6 +36,11 @@ export async function controlProgram(
     );
     const values = resolveReferences(type, privateProperties, runningAddressOf(state, record));
     if (action === "reload") return await reload(reloadOf(type, values), running.processId);
+    if (action === "unapplied") {
+      const command = unappliedSettingsOf(values);
+      const names = command && (await runTest({ command, finding: /^[\w.]+$/ }, values));
+      return names && `${names.replaceAll("\n", ", ").slice(0, PROBLEM_MAX)} can change only with a restart`;
+    }
     for (const test of configurationTestsOf(type, values)) {
       const problem = await runTest(test, values);
       if (problem !== null) return problem.replace(/\s*\n\s*/g, " ").slice(0, PROBLEM_MAX);

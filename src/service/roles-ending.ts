@@ -11,6 +11,8 @@ export function rolesEnding({
 }): string[] {
   if (node.heldUntilMs !== null) return [];
   const { groups, resources } = node.stateMachine.state.tables;
-  const ids = monitor.inventory().map(({ resource }) => resources.get(resource)?.group ?? "");
+  // A resource that has failed stays in the inventory, also after its role has left.
+  const running = monitor.inventory().filter(({ state }) => state !== "failed");
+  const ids = running.map(({ resource }) => resources.get(resource)?.group ?? "");
   return [...new Set(ids)].flatMap((id) => groups.get(id)?.name ?? []).sort();
 }

@@ -87,7 +87,7 @@ export class RpcHandlers implements Rpc {
       disks: async () => (await import("../storage/discovery.ts")).discoverDisks(),
       diskSpaces: ({ node }) => diskSpacesHere(node.stateMachine.state, nodeName),
       rescanDisk: async (_incarnation, id) => ({ sizeBytes: await rescanDisk(id) }),
-      growDisk: async (_incarnation, order) => ({ problem: await growFileSystem(order) }),
+      growDisk: (_incarnation, order) => growFileSystem(order),
       rbdImage: async (_incarnation, order) =>
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order),
       machineQuery: vmOrder,

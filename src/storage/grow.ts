@@ -36,16 +36,25 @@ export interface GrowOrder {
   readonly mountPoint: string;
 }
 
-/** Grows the mounted file system to the size of its disk. @returns what went wrong, as a clause; null = nothing */
-export async function growFileSystem({ disk, fileSystem, mountPoint }: GrowOrder): Promise<string | null> {
+export interface Grown {
+  /** What went wrong, as a clause; null = nothing. */
+  readonly problem: string | null;
+  /** It filled its disk already. Release 0.4.0 does not report that. */
+  readonly isUnchanged?: boolean;
+}
+
+/** Grows the mounted file system to the size of its disk. */
+export async function growFileSystem({ disk, fileSystem, mountPoint }: GrowOrder): Promise<Grown> {
   const replicated = disk.driver === "drbd" ? namesOf(disk) : null;
   const problem = replicated && (await drbdsetup("resize", replicated.minor).catch((error: Error) => error));
-  if (problem instanceof Error) return problem.message;
+  if (problem instanceof Error) return { problem: problem.message };
   const { path, number } = findDevice(replicated?.device ?? disk.id);
   const command = fileSystem === "ext4" ? ["resize2fs", path] : ["xfs_growfs", "."];
   // If the role had just moved, resize2fs would write to the device itself. The working directory holds the mount.
   const script = `cd "$1" && [ "$(mountpoint -d .)" = "$2" ] || { echo "it is not mounted" >&2; exit 1; }
     shift 2; exec "$@"`;
-  const { code, errors } = await runTool("sh", ["-c", script, "sh", mountPoint, number, ...command], GROW_LIMIT_MS);
-  return code === 0 ? null : errors;
+  const args = ["-c", script, "sh", mountPoint, number, ...command];
+  const { code, output, errors } = await runTool("sh", args, GROW_LIMIT_MS);
+  const isUnchanged = fileSystem === "ext4" ? errors.includes("Nothing to do") : !output.includes("blocks changed");
+  return code === 0 ? { problem: null, isUnchanged } : { problem: errors };
 }

@@ -76,6 +76,7 @@ async function fillAndGrow(site: Site): Promise<void> {
   await cluster.until("status reports the full disk", isReported);
   truncateSync(disk.file, 2 * statSync(disk.file).size);
   assert.match(await cluster.muster("n3", "disk", "grow", "files"), /fills 640M/);
+  assert.match((await cluster.try("n3", "disk", "grow", "files")).stderr, /has not grown/);
   await cluster.until("status no longer reports it", async () => !(await isReported()));
   await cluster.muster("n1", "role", "move", "share", "--to", "n1");
   assert.deepEqual(await site.events("n1", "ResourceFailed"), []);

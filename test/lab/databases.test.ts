@@ -32,6 +32,7 @@ const CLIENTS: Readonly<Record<DatabaseServer, Client>> = {
     setUp: "create user shop password 'secret'; create table orders (n int); grant all on orders to shop",
     mistakes: [
       ["postgresql.conf", "no_such_setting = 1", /parameter "no_such_setting" in file .* line \d+/],
+      ["postgresql.conf", "shared_buffers = lots", /invalid value for parameter "shared_buffers"/],
       ["pg_hba.conf", "no_such_type all all", /pg_hba.conf, line \d+/],
     ],
   },
@@ -60,13 +61,21 @@ async function testConfiguration({ cluster }: Site, server: DatabaseServer): Pro
   for (const [name, wrong, finding] of CLIENTS[server].mistakes) {
     const file = `${PLACE}/${server}/${name}`;
     await sh(host, `echo '${wrong}' >> ${file}`);
-    for (const line of ["role restart db", "role restart db --dry-run", "resource restart data"])
+    for (const line of [
+      "role restart db",
+      "role restart db --dry-run",
+      "resource restart data",
+      "role move db",
+      "node drain n1",
+    ])
       assert.match((await cluster.refused("n3", ...line.split(" "))).message, finding, line);
     await sh(host, `sed -i '$d' ${file}`);
   }
   if (server === "postgresql") {
     await sh(host, `echo 'work_mem = 7MB' >> ${PLACE}/postgresql/postgresql.conf`);
-    await cluster.muster("n3", "role", "reload", "db");
+    await sh(host, `echo 'shared_buffers = 32MB' >> ${PLACE}/postgresql/postgresql.conf`);
+    const { stderr } = await cluster.try("n3", "role", "reload", "db");
+    assert.match(stderr, /shared_buffers can change only with a restart/);
     const isRead = async () => (await sh(host, `${CLIENTS.postgresql.local} "show work_mem"`)) === "7MB";
     await cluster.until("the server has the new value", isRead);
   }

@@ -28,6 +28,8 @@ export async function reloadRole(work: Work, { group }: InputOf<"role reload">):
       const problem = answer === null ? "the node does not answer" : answer.problem;
       if (problem !== null) throw refuse(`'${resource}' on ${node} was not reloaded: ${problem}.`, "log");
       work.step(`Reload '${resource}' on ${node}`);
+      const unapplied = (await work.facade.rpc.ask(node, "controlProgram", { ...order, action: "unapplied" }))?.problem;
+      if (unapplied != null) work.warn(`In '${resource}', ${unapplied}: muster role restart ${quoteWord(name)}`);
     }
   for (const line of pendingLines(restartPending)) work.warn(line);
   return work.outcome(

@@ -7,7 +7,7 @@ import { asking, changing, planText, timeoutMs } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { REHEARSED_MAX } from "../declared.ts";
-import { readInput, writeOutput } from "../files.ts";
+import { readFormer, readInput, writeOutput } from "../files.ts";
 import { data, json, printNote } from "../output.ts";
 import { matchText, printObstacles, runRestore } from "../restore.ts";
 import { printOthers, printWarnings } from "./cluster-document.ts";
@@ -35,6 +35,7 @@ async function backup(file: string, options: CommonOptions): Promise<void> {
   const made = await client.get<ClusterBackup>("/v1/backup");
   const text = `${JSON.stringify(made, null, 2)}\n`;
   if (file === "-") return data(text.trimEnd());
+  readFormer(file, "a backup", /"madeAt":/);
   writeOutput(file, text);
   const count = Object.keys(made.document.roles ?? {}).length;
   if (options.json === true) return json({ file, clusterId: made.clusterId, madeAt: made.madeAt, roles: count });

@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
+import { invalid } from "../../model/errors.ts";
 import { changeText, pendingLines } from "../../model/restart-pending.ts";
 import { readYaml, withLine, writeYaml } from "../cluster-yaml.ts";
 import { asking, changing, printPlan, timeoutMs } from "../common.ts";
@@ -37,7 +38,7 @@ export function documentCommands(cluster: Program): void {
 async function exportTo(file: string | undefined, options: CommonOptions): Promise<void> {
   const document = await (await connect(options)).ask("cluster export");
   if (options.json === true) return json(document);
-  const before = readFormer(file);
+  const before = readFormer(file, "a configuration of a cluster", /^[\s{]*"?name"?:/m);
   const text = writeYaml(document, before);
   if (file === undefined) return data(text);
   writeOutput(file, text);
@@ -57,9 +58,12 @@ function changesOf(
   options: DiffOptions,
   checkMs?: number,
 ): Promise<DocumentChanges> {
+  const body = readYaml<object | null>(text);
+  if (typeof body === "object" && body !== null && "madeAt" in body)
+    throw invalid("file", "it is a backup; for that, use: cluster restore");
   return client
     .send<DocumentChanges>("POST", "/v1/document/changes", {
-      body: readYaml(text),
+      body,
       query: {
         delete: options.delete === true ? "true" : undefined,
         check: checkMs === undefined ? undefined : "true",

@@ -216,7 +216,8 @@ export function describeEntryChanges(
       const now = before.find((one) => one.name === name)?.values;
       const keys = Object.keys({ ...now, ...values }).filter((key) => now?.[key] !== values[key]);
       const changes = keys.map((key) => `${key}: ${now?.[key] ?? "none"} -> ${values[key] ?? "none"}`);
-      if (now === undefined) clauses.push(`adds ${noun} ${name}`);
+      const hasSecret = listOf(change, secret?.property ?? "").some((pair) => pair.startsWith(`${name}=`));
+      if (now === undefined) clauses.push(`adds ${noun} ${name}${hasSecret ? ", with the password in the file" : ""}`);
       else if (keys.length > 0) clauses.push(`changes ${noun} ${name} (${changes.join(", ")})`);
     }
     const owners = before.map(({ name }) => name);

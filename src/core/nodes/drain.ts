@@ -134,8 +134,11 @@ function settleDrain(context: StepContext, id: NodeId): void {
   const down = row.leaving ? [] : notBackYet(context, id);
   if (down.some((group) => isComingUp(context, group) || isVolumeComingUp(context, group))) return;
   // A drain that failed because a role did not come up is complete after all once that role is online.
-  if (row.drainStatus === "Failed" && (groups.length + down.length > 0 || (row.drainAwaits ?? []).length === 0)) return;
-  context.setNode(id, { drainAwaits: down.map((group) => group.id) });
+  const hasFailed = row.drainStatus === "Failed";
+  const awaited = (row.drainAwaits ?? []).length;
+  if (hasFailed && (awaited === 0 || down.length === awaited)) return;
+  if (!hasFailed || groups.length + down.length === 0)
+    context.setNode(id, { drainAwaits: down.map((group) => group.id) });
   const name = context.nodeName(id);
   const resume = row.stops === true || row.evictedName !== null ? undefined : `muster node resume ${name}`;
   if (groups.length + down.length === 0) {
@@ -152,8 +155,10 @@ function settleDrain(context: StepContext, id: NodeId): void {
   const again = isRetried ? " The drain is tried again when another node can take roles." : "";
   const text = `${name} could not be drained: ${what}.${again}`;
   const next = `muster why ${quote((down[0] ?? groups[0]!).name)}`;
+  if (hasFailed && row.reason.text === text) return;
   context.setNode(id, { drainStatus: "Failed", reason: context.reason("drain", text, next) });
-  context.event("DrainFailed", { node: id, text, next });
+  // That a role has come online after all only corrects the reason.
+  if (!hasFailed) context.event("DrainFailed", { node: id, text, next });
 }
 
 /** The roles that the drain has taken from the node, that are still set to online and are not. */

@@ -30,7 +30,7 @@ export const clusterErrors = {
     httpStatus: 409,
     exitCode: 113,
     message: "The configuration of '{name}' fails its test on {node}, so it keeps running as it is: {problem}",
-    next: "A restart with --force skips the test. Correct the file there, then run: {retry}",
+    next: "A restart or drain with --force skips the test. Correct the file there, then run: {retry}",
   },
   MUSTER_RESOURCE_NOT_ONLINE: {
     httpStatus: 409,

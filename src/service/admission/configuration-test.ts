@@ -34,9 +34,25 @@ export async function testConfigurations(rpc: Rpc, resources: readonly ResourceV
   await Promise.all(tested.flatMap((one) => one.nodes.map((node) => test(one, node))));
 }
 
-/** @returns null if the command is no restart, or is forced @throws MusterError as {@link testConfigurations} */
+/** The files of a database are on its disk, so it would not start on another node either. */
+function testBeforeMove(state: ClusterState, rpc: Rpc, command: Command): Promise<void> | null {
+  const databases = (all: readonly ResourceView[]) =>
+    all.filter(({ privateProperties }) => (privateProperties["DatabaseServer"] ?? "none") !== "none");
+  if (command.verb === "group.move") {
+    const to = command.node === undefined ? "" : ` --to ${quoteWord(command.node)}`;
+    const retry = `muster role move ${quoteWord(command.group)}${to}`;
+    return testConfigurations(rpc, databases(resourcesOfRole(state, command.group)), retry);
+  }
+  if (command.verb !== "node.pause" || command.drain !== true || command.force === true) return null;
+  const here = describeResources(state).filter(({ nodes }) => nodes.some((node) => same(node, command.node)));
+  return testConfigurations(rpc, databases(here), `muster node drain ${quoteWord(command.node)}`);
+}
+
+/** @returns null if the command stops no program, or is forced @throws MusterError as {@link testConfigurations} */
 export function testBeforeRestart(state: ClusterState, rpc: Rpc, command: Command): Promise<void> | null {
-  if ((command.verb !== "group.restart" && command.verb !== "resource.restart") || command.force === true) return null;
+  if (command.verb !== "group.restart" && command.verb !== "resource.restart")
+    return testBeforeMove(state, rpc, command);
+  if (command.force === true) return null;
   if (command.verb === "group.restart")
     return testConfigurations(
       rpc,

@@ -19,7 +19,7 @@ import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
 import type { NodeInformation, NodeTypes } from "../../model/views.ts";
 import type { VmAnswer, VmOrderName } from "../../model/vm-requests.ts";
 import type { FenceStep, FenceStepResult } from "../../storage/fence-steps.ts";
-import type { GrowOrder } from "../../storage/grow.ts";
+import type { Grown, GrowOrder } from "../../storage/grow.ts";
 import type { Step } from "../../validation/examiner.ts";
 import type { Fact } from "../../validation/rules/facts.ts";
 import type {
@@ -58,7 +58,7 @@ export interface Rpcs {
   diskSpaces(): readonly DiskSpace[];
   /** The size is null if the node does not have the disk. */
   rescanDisk(id: string): { readonly sizeBytes: number | null };
-  growDisk(order: GrowOrder): { readonly problem: string | null };
+  growDisk(order: GrowOrder): Grown;
   /** Creates, enlarges or inspects a Ceph image. */
   rbdImage(order: ImageOrder): ImageAnswer;
   /** The node's part of a `muster vm` command. The two differ only in their timeout. */

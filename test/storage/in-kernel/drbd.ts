@@ -338,7 +338,10 @@ describe("drbd: administration", () => {
     const { path } = await takeVolume(volumeOf(a, "ext4"), claimant, workOf(a));
     const { blocks } = statfsSync(path);
     for (const side of [a, b]) await side.grow();
-    assert.equal(await growFileSystem({ disk: a.disk, fileSystem: "ext4", mountPoint: path }), null);
+    assert.deepEqual(await growFileSystem({ disk: a.disk, fileSystem: "ext4", mountPoint: path }), {
+      problem: null,
+      isUnchanged: false,
+    });
     assert.ok(statfsSync(path).blocks > blocks);
   });
 

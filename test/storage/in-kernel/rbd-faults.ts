@@ -112,7 +112,10 @@ describe("rbd: a mounted disk", () => {
     assert.match((await order("enlarge", 32)) ?? "", /cannot shrink/);
     assert.deepEqual([await order("enlarge", 256, true), await order("enlarge", 128)], [null, null]);
     assert.equal(await rescanDisk(node.disk.id), 128 * MIB);
-    assert.equal(await growFileSystem({ disk: node.disk, fileSystem: "ext4", mountPoint: path }), null);
+    assert.deepEqual(await growFileSystem({ disk: node.disk, fileSystem: "ext4", mountPoint: path }), {
+      problem: null,
+      isUnchanged: false,
+    });
     assert.ok(statfsSync(path).blocks * statfsSync(path).bsize > 100 * MIB);
     assert.equal(await releaseVolume(node.disk, claimant, number, work.log), null);
     assert.equal((await inspect(node.disk)).disk?.content.kind, "signature");

@@ -297,8 +297,8 @@ describe("scsi: as administrators set it up", () => {
       dmsetup --noudevsync resume ${BACKING}`);
     const before = statfsSync(mountPoint).blocks;
     assert.equal(await rescanDisk(id), (Number(first) + Number(second)) * 512);
-    assert.match((await growFileSystem({ ...order, mountPoint: "/srv" })) ?? "", /not mounted/);
-    assert.equal(await growFileSystem(order), null);
+    assert.match((await growFileSystem({ ...order, mountPoint: "/srv" })).problem ?? "", /not mounted/);
+    assert.deepEqual(await growFileSystem(order), { problem: null, isUnchanged: false });
     assert.ok(statfsSync(mountPoint).blocks > before * 1.1);
   });
 });

@@ -22,6 +22,7 @@ const MISTAKES = {
   unreadable: join(place, "unreadable"),
   directory: join(place, "directory"),
   empty: file("paths/empty", ""),
+  other: file("paths/other", "notes: mine\n"),
   belowFile: join(place, "empty", "file"),
 };
 type Mistake = keyof typeof MISTAKES;
@@ -38,11 +39,11 @@ const VM = "new --rbd pool --size 1G";
 /** By command and parameter: the other words, with PATH for the path, and the mistakes that are possible. */
 const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly Mistake[]]>> = {
   "cluster apply file": ["PATH", READ],
-  "cluster backup file": ["PATH", WRITTEN],
+  "cluster backup file": ["PATH", [...WRITTEN, "other"]],
   "cluster certificate files": ["PATH", READ],
   "cluster create --primary-key-file": ["shop --witness cloud --primary-key-file PATH --dry-run", READ],
   "cluster diff file": ["PATH", READ],
-  "cluster export file": ["PATH", WRITTEN],
+  "cluster export file": ["PATH", [...WRITTEN, "other"]],
   "cluster join-domain --password-file": ["ad.example.org --user admin --password-file PATH", READ],
   "cluster restore file": ["PATH", READ],
   "cluster restore --key": [`${BACKUP} --key PATH`, READ],

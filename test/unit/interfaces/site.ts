@@ -29,7 +29,9 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
   answers.rescanDisk = () => ({ sizeBytes: 2 * GIB });
   answers.growDisk = (node) => (calls.push(`growDisk on ${node}`), { problem: null });
   answers.controlProgram = (node, { action }) =>
-    action === "test" ? { problem: "a mistake in line 3" } : (calls.push(`reload on ${node}`), { problem: null });
+    action === "reload"
+      ? (calls.push(`reload on ${node}`), { problem: null })
+      : { problem: action === "test" ? "a mistake in line 3" : null };
   let holder = "";
   answers.fenceStep = (node, { action }) => {
     calls.push(`${action} on ${node}`);

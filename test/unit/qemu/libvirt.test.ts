@@ -45,6 +45,11 @@ test("what harms the guest is a loss of its kind, with a line for each device", 
     ["boot", /instead of 'cdrom'/, cd("/live.iso", "<boot order='1'/>")],
     ["boot", /instead of 'network'/, adapter(""), "<boot dev='network'/><boot dev='hd'/>"],
     ["", /CD drive on virtio-scsi instead of sata/, cd("/tools.iso"), "<boot dev='hd'/><boot dev='cdrom'/>"],
+    [
+      "",
+      /disks in boot order \(vdb, /,
+      "<disk type='file'><source file='/b'/><target dev='vdb' bus='virtio'/><boot order='1'/></disk>",
+    ],
     ["", /disk\[sda\]/, cd(""), cdFirst],
     ["", /sound/, `<sound/><graphics/><watchdog model='itco' action='reset'/>${adapter("<link state='up'/>")}`],
   ] as const) {

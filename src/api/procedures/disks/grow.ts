@@ -47,7 +47,11 @@ export async function growDisk(work: Work, input: InputOf<"disk grow">): Promise
   const answer = dryRun ? { problem: null } : await rpc.ask(ownerNode, "growDisk", order);
   if (answer === null) throw refuse(`${ownerNode} does not answer`);
   if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
-  return grown(sizeBytes);
+  if (answer.isUnchanged !== true) return grown(sizeBytes);
+  work.warn(
+    `Disk '${name}' has not grown: its file system fills ${writeSize(sizeBytes)} already. Enlarge the disk first.`,
+  );
+  return { ...work.outcome(name), sizeBytes };
 }
 
 interface Rescan {

@@ -61,7 +61,7 @@ function availableDisk(work: Work, wanted: string): { name: string; mountPoint: 
   const disk = describeDisks(work.state).find(({ name }) => name.toLowerCase() === wanted.toLowerCase());
   if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name: wanted });
   if (disk.role !== AVAILABLE_STORAGE) throw invalid("clusterDisk", `'${disk.name}' belongs to role '${disk.role}'`);
-  return { name: disk.name, mountPoint: `/srv/${disk.name}` };
+  return { name: disk.name, mountPoint: disk.mountPoint || `/srv/${disk.name}` };
 }
 
 /** The step that creates an image. */

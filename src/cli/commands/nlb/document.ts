@@ -53,7 +53,7 @@ async function exportTo(file: string | undefined, options: NlbOptions): Promise<
   const { status, hosts } = await check(options);
   const document = documentOf(status.cluster, hosts);
   if (options.json === true) return json(document);
-  const text = writeYaml(document, readFormer(file));
+  const text = writeYaml(document, readFormer(file, "a configuration of load balancing", /\bprimaryAddress\b/));
   if (file === undefined) return data(text);
   writeOutput(file, text);
   printNote(`Wrote ${file}. To see later what has changed since: muster nlb diff ${file}`);
