@@ -124,11 +124,14 @@ function optionFor(name: string, field: Field): Option {
   const placeholder = field.placeholder ?? (typeof written === "string" ? (PLACEHOLDERS[written] ?? written) : "word");
   const form = isRepeated === true ? "; can be repeated" : written === "list" ? "; with commas" : "";
   const option = new Option(`${flag} <${placeholder}>`, `${description}${form}`).makeOptionMandatory(!isOptional);
-  if (typeof written === "object" && "choices" in written) {
-    // Unlike Commander's own check, this one accepts them in any case.
-    option.choices(Object.keys(written.choices)).argParser((word) => (readTexts([word], field, flag), word));
-  }
-  return isRepeated === true ? option.argParser((word, before: string[] = []) => [...before, word]) : option;
+  const hasChoices = typeof written === "object" && "choices" in written;
+  if (hasChoices) option.choices(Object.keys(written.choices));
+  else if (isRepeated !== true) return option;
+  return option.argParser<string | string[]>((word, before = []) => {
+    // Unlike Commander's own check, this one accepts the choices in any case.
+    if (hasChoices) readTexts([word], field, flag);
+    return isRepeated === true ? [...before, word] : word;
+  });
 }
 
 /** @param given as Commander has parsed it */
