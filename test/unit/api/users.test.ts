@@ -14,6 +14,7 @@ const OPERATIONS = new Set([
   "roleStop",
   "roleRestart",
   "roleReload",
+  "vmWake",
   "roleMove",
   "roleCancel",
   "roleHold",
