@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 import type { Lab } from "../../../src/lab/lab.ts";
 import type { DiskFault } from "../../../src/lab/record.ts";
 import type { GroupView, NodeView } from "../../../src/model/views.ts";
+import { sleepMs } from "../../../src/platform/clock.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { ASK_MS, ask, sh, until } from "../../storage/rounds/commands.ts";
@@ -21,6 +22,7 @@ import { Workload } from "../../volumes/workload.ts";
  * round.
  */
 
+const HANG_MS = 60_000;
 const RIGS: Readonly<Record<string, VolumeRig>> = { nfs, cephfs: cephfsRig() };
 
 /** It keeps its file open and never syncs, so its node always has writes that it has not sent. */
@@ -103,14 +105,18 @@ async function round(
   return `${name} ${target} ${victim}${role}: longest pause ${(pauseMs / 1_000).toFixed(1)} s${failed.join("")}`;
 }
 
-/** The disk fails on all nodes, until its coordinator has given it up. Only errors may reach the programs. */
+/** The disk hangs for a minute, or fails until its coordinator gives it up. Only errors may reach the programs. */
 async function breakDisk(lab: Lab, workload: Workload, fault: DiskFault): Promise<string> {
   const through = lab.host("n1");
   const faultMs = Date.now();
   await lab.breakDisk(lab.storage!.disks[0]!.name, fault);
   const hasFailed = async (): Promise<boolean> =>
     ![undefined, "Online"].includes((await ask<GroupView>(through, `/v1/groups/${VOLUME}%20volume`))?.state);
-  await until("the disk has failed", hasFailed, { everyMs: ASK_MS });
+  // While the storage hangs for all nodes, the volume waits. It would fail only when the kernel stops queueing.
+  if (fault === "hang") {
+    await sleepMs(HANG_MS);
+    assert.equal(await hasFailed(), false, "the volume has not waited for its storage");
+  } else await until("the disk has failed", hasFailed, { everyMs: ASK_MS });
   await lab.heal();
   const healedMs = Date.now();
   await untilActive(through);
