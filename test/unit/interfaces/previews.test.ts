@@ -24,6 +24,7 @@ const APP = [
 const VM = ["vm create web --rbd pool --size 1G", "vm stop web", "vm snapshot create web first"];
 const RUNNING_VM = [...VM, "vm start web"];
 const DISK = ["disk add data wwn:shared"];
+const COPIES = ["disk create data --copy n1:/dev/sdb --copy n2:/dev/sdb"];
 const VOLUME = [...DISK, "volume add data"];
 const USED_VOLUME = [...VOLUME, "role create app --volume data -- /srv/app"];
 const SHARE = [
@@ -44,6 +45,15 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     [SHARE, "alice"],
     [[...SHARE, "share remove docs"], "alice"],
   ],
+  "disk add": [[[], "data wwn:shared"]],
+  "disk create": [[[], "data --copy n1:/dev/sdb --copy n2:/dev/sdb"]],
+  "disk format": [[DISK, "data --force"]],
+  "disk replace": [
+    [COPIES, "data --copy n3:/dev/sdb --from n2"],
+    [COPIES, "data --copy n3:/dev/sdb --from n1"],
+  ],
+  "disk use-copy": [[COPIES, "data --node n2 --force"]],
+  "disk repair": [[[...DISK, "role create app --disk data -- /srv/app"], "data"]],
   "disk remove": [
     [DISK, "data"],
     [[...DISK, "role create app --disk data -- /srv/app"], "data"],
@@ -89,6 +99,9 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
   "volume maintenance": [[USED_VOLUME, "data"]],
 };
 
+/** The first owner of a new role is drawn by its id, which a preview cannot know. Here those roles are offline. */
+const placeOf = (state: string, node: string | null): string => (state === "Offline" ? state : `${state} on ${node}`);
+
 async function compare(name: string, [before, args]: Case, isDegraded: boolean): Promise<void> {
   const site = openSite();
   const muster = (line: string): Promise<string> => site.muster(parseCommandLine(line));
@@ -98,7 +111,7 @@ async function compare(name: string, [before, args]: Case, isDegraded: boolean):
   if (isDegraded) site.facade.loseLastNode();
   const roles = (): Record<string, string> =>
     Object.fromEntries(
-      describeRoles(site.facade.state()).map(({ name: role, state, ownerNode }) => [role, `${state} on ${ownerNode}`]),
+      describeRoles(site.facade.state()).map(({ name: role, state, ownerNode }) => [role, placeOf(state, ownerNode)]),
     );
   const [summary, expected] = [site.summary(), roles()];
   const refusalOf = (error: unknown): MusterError => MusterError.from(error);
@@ -126,7 +139,7 @@ async function compare(name: string, [before, args]: Case, isDegraded: boolean):
   site.facade.passTime(durationMs);
   for (const { group, after, ownerNode } of groups) {
     if (after === null) delete expected[group];
-    else expected[group] = `${after} on ${ownerNode}`;
+    else expected[group] = placeOf(after, ownerNode);
   }
   assert.deepEqual(roles(), expected, line);
 }

@@ -135,7 +135,7 @@ async function addAndFormat(work: Work, command: CommandOf<"disk.add" | "disk.cr
     { verb: "resource.offline", resource: name },
   ] as const;
   // A start that would be refused, as on hold, must not leave the disk half added.
-  const plan = await work.rehearse([command, start]);
+  const plan = await work.rehearse([command, start, stop]);
   const isFormatted = command.verb === "disk.create" || command.uuid === undefined;
   if (work.dryRun) {
     const what = command.verb === "disk.add" ? command.id : command.copies.join(" and ");
