@@ -155,8 +155,28 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform", "monitor", "storage", "domain"],
     about: "Samba, CTDB and nfs-ganesha for a role: their configuration, their processes and their clients",
   },
+  "postgresql/rules": {
+    uses: ["model"],
+    about: "the replication protocol of PostgreSQL: the next step of a primary and of a standby",
+    isPure: true,
+  },
+  postgresql: {
+    uses: ["model", "platform", "monitor", "security", "postgresql/rules"],
+    about: "one member of a replicated PostgreSQL role: its directory, configuration and server",
+  },
   resources: {
-    uses: ["model", "platform", "monitor", "monitor/*", "network", "lease/thread", "storage", "file-server", "qemu"],
+    uses: [
+      "model",
+      "platform",
+      "monitor",
+      "monitor/*",
+      "network",
+      "lease/thread",
+      "storage",
+      "file-server",
+      "qemu",
+      "postgresql",
+    ],
     about: "the types of resources that come with Muster, and the two programs that run types",
   },
   checkpoints: {
@@ -394,6 +414,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "model",
       "platform",
       "qemu",
+      "postgresql",
       "core",
       "history",
       "security",

@@ -19,7 +19,7 @@ import { keptCertificate } from "../service/admission/secret-values.ts";
 import { clusterPaths, PUBLIC_SOCKET, readCluster } from "../service/directory/cluster-files.ts";
 import { readToken } from "../service/directory/key-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
-import { isRestartWithVms, leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
+import { isRestartWithKeptRoles, leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
 import { ClusterService } from "../service/service.ts";
 import { createSecureServer } from "./secure-server.ts";
 import type { SecureServer } from "./secure-server.ts";
@@ -184,7 +184,7 @@ class NodeProcess {
     this.#leaving = true;
     this.#options.observer?.stopping(reason);
     this.#log(`leaves: ${reason}`);
-    this.#keepVms = this.#service !== null && (await isRestartWithVms(this.#service));
+    this.#keepVms = this.#service !== null && (await isRestartWithKeptRoles(this.#service));
     if (this.#service !== null)
       await leaveInGoodOrder(
         this.#service,

@@ -59,7 +59,7 @@ async function availableDisk(reader: Asker, word: string): Promise<ReturnType<ty
 }
 
 /** An address has the length of its network, so another length is refused rather than dropped. */
-async function addressOfRole(client: Asker, text: string | undefined): Promise<string | null> {
+export async function addressOfRole(client: Asker, text: string | undefined): Promise<string | null> {
   const subnet = text === undefined ? null : parseSubnet(text);
   if (subnet === null) return text ?? null;
   const prefixes = (await client.ask("network list")).flatMap((network) => network.prefixes);

@@ -194,3 +194,7 @@ export { decideOutages } from "./answers/storage-verdicts.ts";
 export { bridgesOf, hasUplinkElsewhere, uplinkOn } from "./state/bridges.ts";
 export { cephClientsOf } from "./state/ceph.ts";
 export { whyNotSaved } from "./roles/migration-obstacles.ts";
+export { replicaAssignments } from "./answers/replica-assignments.ts";
+export { findMember, findReplicaSet } from "./commands/replicas.ts";
+export { hasReplicatedPrimary, replicaSetOf, replicaSets } from "./state/replicas.ts";
+export type { ReplicaSet } from "./state/replicas.ts";

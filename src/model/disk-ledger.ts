@@ -1,3 +1,6 @@
+import { copyOn, isTrusted, whyNotComplete, whyOutdated } from "./ledger.ts";
+import type { CopyList, LedgerSender } from "./ledger.ts";
+
 /**
  * What the replicated log keeps for the drivers of a disk, and how nodes change it (docs/safety.md, "Cluster disks").
  * The core and the drivers' tests both apply changes with {@link changeLedger}.
@@ -14,13 +17,7 @@ export interface DiskLedger {
 }
 
 /** Copies are named as in the property DiskCopies: `NODE:DEVICE-ID`. */
-export interface CopiesLedger {
-  /** Rises with every change, so that an observation that is out of date is refused. */
-  readonly version: number;
-  /** The copies that have every acknowledged write. Empty = not known, after a forced start or a restore. */
-  readonly complete: readonly string[];
-  /** The forced start that the log descended from when a node last confirmed the list; null = none has yet. */
-  readonly lineage: number | null;
+export interface CopiesLedger extends CopyList {
   /** Copies that an administrator has allowed to be initialized, and that are not initialized yet. */
   readonly fresh: readonly FreshCopy[];
   /** An administrator has declared this copy the valid one. No start has used it, and the list is unchanged. */
@@ -104,12 +101,6 @@ export type CopyChange =
 
 export type LedgerChange = DriverChange | CopyChange;
 
-export interface LedgerSender {
-  readonly node: string;
-  /** The forced start that its log descends from; 0 = none. */
-  readonly lineage: number;
-}
-
 /** The outcome of a request, once it is committed. */
 export interface LedgerAnswer {
   /** Why it was refused, as a clause; null = it was accepted. */
@@ -118,18 +109,9 @@ export interface LedgerAnswer {
   readonly ledger: DiskLedger;
 }
 
-export function nodeOfCopy(copy: string): string {
-  return copy.slice(0, Math.max(0, copy.indexOf(":")));
-}
-
 /** The id of the device that holds the copy. */
 export function deviceOfCopy(copy: string): string {
   return copy.slice(copy.indexOf(":") + 1);
-}
-
-/** The node's copy among `copies`; undefined = it has none. */
-export function copyOn(copies: readonly string[], node: string): string | undefined {
-  return copies.find((copy) => nodeOfCopy(copy) === node);
 }
 
 /** Empty if nothing is recorded. */
@@ -171,9 +153,8 @@ export function changeLedger(
   return typeof changed === "string" ? { refusal: changed, ledger: before } : { refusal: null, ledger: changed };
 }
 
-/** A forced start may have lost the entry that struck a copy from the list. */
 function trusted(copies: CopiesLedger, lineage: number): CopiesLedger {
-  if (copies.lineage === null || copies.lineage === lineage) return { ...copies, lineage };
+  if (isTrusted(copies, lineage)) return { ...copies, lineage };
   const { version, records } = copies;
   return { ...UNKNOWN_COPIES, version: version + 1, lineage, ...(records && { records }) };
 }
@@ -212,8 +193,12 @@ function changeCopies(
     case "lineage":
       return ledger;
     case "report":
-      if (change.version !== copies.version) return "the list of complete copies has changed meanwhile";
-      return { ...ledger, copies: { ...copies, records: withRecord(copies, own, recordAfter(copies, own, change)) } };
+      return (
+        whyOutdated(copies, change.version) ?? {
+          ...ledger,
+          copies: { ...copies, records: withRecord(copies, own, recordAfter(copies, own, change)) },
+        }
+      );
     case "initialized": {
       const fresh = copies.fresh.filter(({ copy, version }) => copy !== own || version !== change.version);
       const isErased = fresh.length < copies.fresh.length && !isComplete;
@@ -223,13 +208,14 @@ function changeCopies(
       if (!isComplete || change.version !== copies.version) return "the list of complete copies has changed meanwhile";
       return next({ fresh: copies.fresh.map(({ copy, force, version }) => ({ copy, force, version })) });
     case "alone":
-      if (!isComplete) return `the copy on ${node} is not known to be complete`;
+      if (!isComplete) return whyNotComplete(copies, own)!;
       // The version rises even if the list stays: an observation from before the cut must not be accepted after it.
       return ledger.node === node ? next({ complete: [own] }) : "a newer start has taken the disk";
     case "observed": {
-      if (change.version !== copies.version) return "the list of complete copies has changed meanwhile";
       // A node that was struck from the list may not have noticed the cut yet.
-      if (!isComplete && copies.complete.length > 0) return `the copy on ${node} is not known to be complete`;
+      const struck = copies.complete.length > 0 ? whyNotComplete(copies, own) : null;
+      const refusal = whyOutdated(copies, change.version) ?? struck;
+      if (refusal !== null) return refusal;
       const complete = configured.filter(
         (one) => change.complete.includes(one) && !copies.fresh.some(({ copy }) => copy === one),
       );

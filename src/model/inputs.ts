@@ -8,6 +8,7 @@ import type { SendingStatus } from "./migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import type { ReadinessReport } from "./readiness.ts";
+import type { ReplicaReport } from "./replicas.ts";
 import type { RoutesReport } from "./routes.ts";
 import type { ProcessCopy, UnmanagedCopy } from "./unmanaged-copies.ts";
 import type { Divergence, Release } from "./version.ts";
@@ -256,6 +257,8 @@ export interface ReportedStatus {
   readonly warning?: ResourceWarning;
   /** The last answer of its ScoreCommand. */
   readonly score?: Score;
+  /** From a member of a replicated role. */
+  readonly replica?: ReplicaReport;
   /** It has finished by its own decision, and its role is to be set to offline. */
   readonly wantsOffline?: true;
   /** With `wantsOffline`: why, as a clause. */

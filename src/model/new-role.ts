@@ -1,5 +1,5 @@
 import { quoteCommandLine } from "./command-line.ts";
-import type { Command } from "./commands/index.ts";
+import type { Command, CommandOf } from "./commands/index.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "./references.ts";
 import { VOLUME_ACCESS, volumesNamedIn } from "./volumes.ts";
@@ -53,15 +53,7 @@ export function newRole(role: NewRole): readonly Command[] {
   const isShared = instances !== undefined && instances !== 1;
   const commands: Command[] = [{ verb: "group.create", name, properties, preferredOwners, instances }];
   if (address !== null)
-    commands.push({
-      verb: "resource.create",
-      name: addressName,
-      group: name,
-      type: address.includes(":") ? "IPv6 Address" : "IP Address",
-      privateProperties: { Address: address },
-      ...(isShared ? { primary: true } : {}),
-      ...force,
-    });
+    commands.push({ ...addressResource(name, address), ...(isShared && { primary: true }), ...force });
   for (const disk of disks)
     commands.push({ verb: "resource.move", resource: disk.name, group: name, ...(isShared ? { primary: true } : {}) });
   for (const disk of disks) {
@@ -93,6 +85,17 @@ export function newRole(role: NewRole): readonly Command[] {
       ...force,
     });
   return commands;
+}
+
+/** The command that gives a role its address. */
+export function addressResource(role: string, address: string): CommandOf<"resource.create"> {
+  return {
+    verb: "resource.create",
+    name: `${role} address`,
+    group: role,
+    type: address.includes(":") ? "IPv6 Address" : "IP Address",
+    privateProperties: { Address: address },
+  };
 }
 
 export function volumesOfRole({ volumes = [], part }: Pick<NewRole, "volumes" | "part">): string[] {

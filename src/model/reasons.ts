@@ -109,6 +109,7 @@ export const obstacleCodes = [
   "notReady",
   "staleCopy",
   "noVolume",
+  "staleReplica",
 ] as const;
 export type ObstacleCode = (typeof obstacleCodes)[number];
 

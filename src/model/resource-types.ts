@@ -4,6 +4,7 @@ import { unitMsOf } from "./durations.ts";
 import { FILE_SERVER, SCALE_OUT_FILE_SERVER } from "./file-servers.ts";
 import { ISCSI_TARGET_SERVER, iscsiTargetProperties } from "./iscsi.ts";
 import type { ResourceRecord, ResourceTypeRecord } from "./objects.ts";
+import { POSTGRESQL_PRIMARY, POSTGRESQL_SERVER, POSTGRESQL_SWITCHOVER, postgresqlProperties } from "./postgresql.ts";
 import { ipAddressProperties, ipv6AddressProperties } from "./properties/addresses.ts";
 import { fileServerProperties, shareProperties } from "./properties/file-server.ts";
 import { genericServiceProperties } from "./properties/generic-service.ts";
@@ -17,6 +18,7 @@ import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
 import { virtualMachineProperties } from "./properties/virtual-machine.ts";
 import { volumeAccessProperties, volumeServerProperties } from "./properties/volumes.ts";
 import type { PropertyBag, PropertyTable } from "./property-definition.ts";
+import type { ReplicationPart } from "./replicas.ts";
 import type { ProtectionClass } from "./states.ts";
 import { STORAGE_CHECK_MS } from "./storage-outage.ts";
 import { VIRTUAL_MACHINE } from "./vms.ts";
@@ -37,6 +39,8 @@ export interface BuiltInResourceType extends ResourceTypeRecord {
   readonly unique?: readonly (readonly string[])[];
   /** Its embedded failures are problems of the resource itself: it has no application inside. */
   readonly reportsProblems?: true;
+  /** Its part in a role whose servers replicate their own data. */
+  readonly replication?: ReplicationPart;
 }
 
 /**
@@ -176,6 +180,32 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     reportsProblems: true,
   },
   {
+    name: POSTGRESQL_PRIMARY,
+    description: "Promotes the PostgreSQL Server of its node. It is online when commits are safe.",
+    properties: {},
+    privateProperties: [],
+    // The promotion of a complete copy keeps the old primary from acknowledging a commit.
+    protection: "gatedNetwork",
+    replication: "primary",
+  },
+  {
+    name: POSTGRESQL_SERVER,
+    description: "One copy of a replicated PostgreSQL database. Its possible owners are the members.",
+    properties: {},
+    privateProperties: postgresqlProperties,
+    // It has data of its own on each node.
+    protection: "gatedNetwork",
+    replication: "member",
+  },
+  {
+    name: POSTGRESQL_SWITCHOVER,
+    description: "Shortens a switchover: it writes a checkpoint and closes the sessions before the address leaves.",
+    properties: {},
+    privateProperties: [],
+    protection: "gatedNetwork",
+    replication: "switchover",
+  },
+  {
     name: SCALE_OUT_FILE_SERVER,
     description: "SMB shares on a shared volume that all nodes serve at once, by Samba and CTDB.",
     properties: { LooksAlivePollInterval: 1_000, IsAlivePollInterval: 10_000, EmbeddedFailureAction: 1 },
@@ -223,6 +253,11 @@ export function clientAddressOf({
 }: Pick<ResourceRecord, "type" | "privateProperties">): string | null {
   const property = builtInResourceTypes.find((one) => one.name === type)?.clientAddress;
   return property === undefined ? null : String(privateProperties[property] ?? "");
+}
+
+/** undefined = the type has no part in a replicated role. */
+export function replicationPartOf(type: string): ReplicationPart | undefined {
+  return builtInResourceTypes.find((one) => one.name === type)?.replication;
 }
 
 /** Whether resources of the type have an address that clients use. */

@@ -1,11 +1,13 @@
 import type { CallFigures } from "../model/calls.ts";
 import type { DriverChange, LedgerAnswer } from "../model/disk-ledger.ts";
 import type { DiskConsent } from "../model/disks.ts";
-import type { EffectId, Generation, ResourceId } from "../model/identifiers.ts";
+import type { EffectId, Generation, GroupId, ResourceId } from "../model/identifiers.ts";
 import type { ExceededLimit, InventoryItem, ReportedState, ReportedStatus } from "../model/inputs.ts";
 import type { StopMode } from "../model/migrations.ts";
 import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../model/objects.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
+import type { ReplicaChange } from "../model/replica-ledger.ts";
+import type { ReplicaAssignment, ReplicaFigures } from "../model/replicas.ts";
 import type { Periods } from "../model/resiliency.ts";
 import type { StorageVerdicts } from "../model/storage-outage.ts";
 import type { ProcessCopy } from "../model/unmanaged-copies.ts";
@@ -104,6 +106,8 @@ export type MonitorOrder =
   | { readonly kind: "hold"; readonly resources: "all" | readonly ResourceId[] }
   /** What resources do whose storage does not answer. It replaces the last such order. */
   | { readonly kind: "storage"; readonly verdicts: StorageVerdicts }
+  /** The replicated roles of which this node is a member. It replaces the last such order. */
+  | { readonly kind: "replicas"; readonly assignments: readonly ReplicaAssignment[] }
   /** New poll intervals and the like, for a resource that runs. */
   | {
       readonly kind: "update";
@@ -119,6 +123,8 @@ export type MonitorOrder =
   | { readonly kind: "addressesOwned"; readonly number: number; readonly problem: string | null }
   /** The outcome of the `ledger` report with this id. A string explains why the outcome is unknown. */
   | { readonly kind: "ledgerChanged"; readonly id: string; readonly answer: LedgerAnswer | string }
+  /** The same for a `replicaChange`. The assignments that were sent before it show its effect. null = accepted. */
+  | { readonly kind: "replicaChanged"; readonly id: string; readonly refusal: string | null }
   /** Load the modules of users' resource types again; what runs keeps the type that it was started with. */
   | { readonly kind: "loadTypes" }
   /** Check whether a resource could run here; answered with `examined`. */
@@ -154,6 +160,9 @@ export type MonitorReport =
   | { readonly kind: "addresses"; readonly number: number; readonly owned: readonly string[] }
   /** The driver of a disk asks the cluster's log; answered with `ledgerChanged`. */
   | { readonly kind: "ledger"; readonly id: string; readonly disk: string; readonly change: DriverChange }
+  /** The same from a member of a replicated role; answered with `replicaChanged`. */
+  | { readonly kind: "replicaChange"; readonly id: string; readonly role: GroupId; readonly change: ReplicaChange }
+  | { readonly kind: "replicaFigures"; readonly role: GroupId; readonly figures: ReplicaFigures }
   | { readonly kind: "examined"; readonly number: number; readonly problem: Examined }
   /** How often each entry point of each type was called since this monitor was started, and how that went. */
   | { readonly kind: "calls"; readonly figures: readonly CallFigures[] }

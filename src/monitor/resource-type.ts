@@ -7,6 +7,8 @@ import type { ProviderRecord, ResourceRecord, ResourceTypeRecord } from "../mode
 import { requireProperties, validateProperties } from "../model/properties.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "../model/property-definition.ts";
 import { resolveReferences } from "../model/references.ts";
+import type { ReplicaChange } from "../model/replica-ledger.ts";
+import type { ReplicaAssignment, ReplicaFigures, ReplicaReport } from "../model/replicas.ts";
 import { ProtectionClasses } from "../model/states.ts";
 import type { ProtectionClass } from "../model/states.ts";
 import type { StorageVerdict } from "../model/storage-outage.ts";
@@ -95,6 +97,24 @@ export interface SpawnOptions {
   readonly neverFreezes?: boolean;
 }
 
+/** The interface of a replicated role's resources to the cluster. Only built-in types can have a part in one. */
+export interface Replication {
+  /** null = this node is not a member. */
+  readonly assignment: ReplicaAssignment | null;
+  /** The listener is called after each new assignment, until the resource stops. */
+  watch(listener: () => void): void;
+  /**
+   * Asks the log. When it resolves, {@link Replication.assignment} shows the effect.
+   *
+   * @returns why it was refused, as a clause; null = it was accepted
+   * @throws Error if the outcome is not known
+   */
+  change(change: ReplicaChange): Promise<string | null>;
+  /** Reporting the same again costs nothing. */
+  report(report: ReplicaReport): void;
+  publish(figures: ReplicaFigures): void;
+}
+
 /** A type's interface to its resource and the monitor. One object per start of the resource. */
 export interface ResourceContext {
   /** The record as it is now; an update replaces it. */
@@ -125,6 +145,7 @@ export interface ResourceContext {
   readonly diskConsent: DiskConsent;
   /** For cluster disks: changes what the cluster's log keeps about the disk with this id. */
   readonly changeDiskLedger: (disk: string, change: DriverChange) => Promise<LedgerAnswer>;
+  readonly replication: Replication;
   /** Its role or the cluster is on hold now: the type should not start, stop or repair anything by itself. */
   readonly isOnHold: boolean;
   /** false = the node's lease has expired, as after a pause, and another node may be running the resource now. */

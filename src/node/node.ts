@@ -26,6 +26,7 @@ import { LeveledStateMachine } from "./leveled-state-machine.ts";
 import { Levels } from "./levels.ts";
 import { MonitorOrders } from "./monitor-orders.ts";
 import { NetworkReport } from "./network-report.ts";
+import { ReplicaFollower } from "./replica-follower.ts";
 import { Replica } from "./replica.ts";
 import { ResiliencyKeeper } from "./resiliency.ts";
 import { WitnessClaim } from "./witness-claim.ts";
@@ -60,6 +61,7 @@ export class ClusterNode {
   readonly #orders: MonitorOrders;
   readonly #hold: HoldFollower;
   readonly #resiliency: ResiliencyKeeper;
+  readonly replicas: ReplicaFollower;
   #lastEntry = { clusterTimeMs: 0, atMs: 0 };
   #nextTicket = 1;
   #lastRequestNumber = 0;
@@ -81,6 +83,7 @@ export class ClusterNode {
     });
     this.#hold = this.#followHold(nowMs);
     this.#resiliency = this.#keepResiliency();
+    this.replicas = this.#followReplicas(nowMs);
     this.#replica = new Replica(options, durable, initialWeights, this.#stateMachine, {
       ...environment,
       onStepped: (entry, _stamp, handled, replayed) => this.#onStepped(entry, handled, replayed),
@@ -166,6 +169,17 @@ export class ClusterNode {
     return new ResiliencyKeeper(this.#self, {
       state: () => (this.#replica.status.phase === "active" ? this.#stateMachine.state : null),
       order: (order) => this.#environment.order(order),
+      send: (command, done) => this.commandsWaiting < REQUESTS_IN_FLIGHT_MAX && this.command(command, done) > 0,
+    });
+  }
+
+  #followReplicas(nowMs: () => number): ReplicaFollower {
+    return new ReplicaFollower(this.#self.node, {
+      nowMs,
+      state: () => this.#stateMachine.state,
+      lineage: () => this.#replica.lineage,
+      order: (order) => this.#environment.order(order),
+      read: (done) => this.read(done),
       send: (command, done) => this.commandsWaiting < REQUESTS_IN_FLIGHT_MAX && this.command(command, done) > 0,
     });
   }
@@ -364,6 +378,7 @@ export class ClusterNode {
       return this.changeDiskLedger(report.disk, report.change, (answer) =>
         this.#environment.order({ kind: "ledgerChanged", id: report.id, answer }),
       );
+    if (report.kind === "replicaChange" || report.kind === "replicaFigures") return this.replicas.onReport(report);
     if (report.kind !== "state") return;
     this.#levels.report(report);
     this.#orders.forgetAnsweredStarts();
@@ -467,6 +482,7 @@ export class ClusterNode {
     this.#levels.seen(input);
     this.#sendReleasesToLease(input);
     this.#environment.onEntry?.(entry, handled, replayed);
+    if (!replayed) this.replicas.follow(input);
     // Effects of replayed entries are history: what is still wanted is ordered again when the inventory is handled.
     if (!replayed)
       for (const effect of result.effects) if (effect.node === this.#self.node) this.#orders.carryOut(effect);

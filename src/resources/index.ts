@@ -6,6 +6,7 @@ import { ipv6Address } from "./ipv6-address.ts";
 import { iscsiTargetServer } from "./iscsi-target/index.ts";
 import { networkName } from "./network-name.ts";
 import { physicalDisk } from "./physical-disk.ts";
+import { postgresqlPrimary, postgresqlServer, postgresqlSwitchover } from "./postgresql.ts";
 import { scaleOutFileServer } from "./scale-out-file-server.ts";
 import { scheduledTask } from "./scheduled-task.ts";
 import { genericScript } from "./script/generic-script.ts";
@@ -25,6 +26,9 @@ export const builtInTypes: readonly ResourceType[] = [
   iscsiTargetServer,
   networkName,
   physicalDisk,
+  postgresqlPrimary,
+  postgresqlServer,
+  postgresqlSwitchover,
   scaleOutFileServer,
   scheduledTask,
   virtualMachine,

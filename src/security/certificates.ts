@@ -40,6 +40,11 @@ export function createIdentity(name: string): Promise<KeyPair> {
   return selfSigned(`/O=Muster/CN=${name}`, "extendedKeyUsage=serverAuth");
 }
 
+/** One key and certificate for a group of servers, which accept it from each other in both directions. */
+export function createSharedIdentity(name: string): Promise<KeyPair> {
+  return selfSigned(`/O=Muster/CN=${name}`, "extendedKeyUsage=serverAuth,clientAuth");
+}
+
 async function selfSigned(subject: string, extension: string): Promise<KeyPair> {
   const { key, request } = await createRequest("self");
   return { key, certificate: await sign({ key }, request, subject, ["basicConstraints=critical,CA:true", extension]) };

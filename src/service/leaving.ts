@@ -1,4 +1,4 @@
-import { clusterHold, clusterNumber, describeGroups, describeNode } from "../core/index.ts";
+import { clusterHold, clusterNumber, describeGroups, describeNode, hasReplicatedPrimary } from "../core/index.ts";
 import { MusterError } from "../model/errors.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { isServiceRestarting } from "../updating/launch.ts";
@@ -45,12 +45,13 @@ export async function leaveInGoodOrder(
   }
 }
 
-/** Whether this node has machines with a resiliency period, and systemd is stopping its service to start it again. */
-export async function isRestartWithVms(service: ServiceFacade): Promise<boolean> {
+/** Whether systemd is stopping the service to start it again, and resilient machines or a primary are to stay. */
+export async function isRestartWithKeptRoles(service: ServiceFacade): Promise<boolean> {
   try {
     const state = service.state();
+    const { id } = describeNode(state, service.nodeName);
     return (
-      state.tables.resiliency.has(String(describeNode(state, service.nodeName).id)) && (await isServiceRestarting())
+      (state.tables.resiliency.has(String(id)) || hasReplicatedPrimary(state, id)) && (await isServiceRestarting())
     );
   } catch {
     // Between two incarnations, or without an answer from systemd, it is handled as a stop.

@@ -1,8 +1,8 @@
 import { nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
 import type { CopyStep } from "../../src/core/index.ts";
-import { copyOn } from "../../src/model/disk-ledger.ts";
 import type { CopyChange, DiskLedger } from "../../src/model/disk-ledger.ts";
 import { hasData, isDisconnected } from "../../src/model/drbd.ts";
+import { copyOn } from "../../src/model/ledger.ts";
 import type { ClusterNode } from "../../src/node/node.ts";
 import type { DriverOptions, Started } from "./disk-start.ts";
 import { Drbd, GARBAGE } from "./drbd.ts";

@@ -20,6 +20,7 @@ import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
 import { fixUnitsOnNodes } from "../units.ts";
 import type { Handlers } from "./handlers.ts";
+import { createReplicatedRole } from "./postgresql/create.ts";
 import { reloadRole } from "./reload.ts";
 import type { Work } from "./work.ts";
 
@@ -35,6 +36,7 @@ export const roleHandlers: Handlers<keyof typeof roleProcedures> = {
 /** All or nothing: a refusal leaves no half of a role behind, whose name would then be taken. */
 async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const { name, unit, ou, fix = false } = input;
+  if ((input.replicas ?? input.readAddress ?? input.adopt) !== undefined) return createReplicatedRole(work, input);
   const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
   const role = await roleOf(work.reader, input, postgresql);
   const all = newRole(role);

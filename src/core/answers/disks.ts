@@ -1,7 +1,7 @@
-import { copyOn } from "../../model/disk-ledger.ts";
 import { diskOf } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
+import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { quote } from "../context/text.ts";
 import { replicationPath } from "../networks/traffic.ts";

@@ -1,4 +1,3 @@
-import { copyOn } from "../../model/disk-ledger.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import type { Outage } from "../../model/explanations.ts";
 import {
@@ -10,6 +9,7 @@ import {
   VOLUME_START_MS,
 } from "../../model/fault-times.ts";
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import { copyOn } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { passesCoordinator } from "../../model/volumes.ts";
 import { allInterfaces } from "../networks/networks.ts";

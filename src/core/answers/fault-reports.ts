@@ -1,7 +1,7 @@
-import { nodeOfCopy } from "../../model/disk-ledger.ts";
 import { finding } from "../../model/findings.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { Command, CoreInput } from "../../model/inputs.ts";
+import { nodeOfCopy } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { isConnected, pairIn } from "../networks/routes.ts";

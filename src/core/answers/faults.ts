@@ -1,7 +1,7 @@
-import { copyOn } from "../../model/disk-ledger.ts";
 import { invalid } from "../../model/errors.ts";
 import type { Hypothesis } from "../../model/explanations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { copyOn } from "../../model/ledger.ts";
 import type { NetworkInterfaceRecord, ResourceRecord } from "../../model/objects.ts";
 import type { Route } from "../../model/routes.ts";
 import { WITNESS_TARGET } from "../../model/routes.ts";

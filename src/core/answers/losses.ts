@@ -154,6 +154,7 @@ const AGAINST: Readonly<Record<ObstacleCode, string>> = {
   room: "no capacity",
   tooSmall: "too few processors",
   staleCopy: "no complete copy of its disk",
+  staleReplica: "its replica is not complete",
   noVolume: "cannot mount its volume",
   notReady: "could not start it",
   noMajority: "no majority",

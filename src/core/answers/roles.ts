@@ -61,9 +61,10 @@ function withInstances(state: ClusterState, view: GroupView): GroupView {
   };
 }
 
-/** With scores, the node that the primary has is provisional until it is started there. */
+/** With scores or replicas, the node that the primary has is provisional until it is started there. */
 function isChosen(state: ClusterState, primary: GroupRecord): boolean {
-  return !isElected(contextOf(state), primary) || groupRow(state, primary.id).election === "done";
+  const hasElection = isElected(contextOf(state), primary) || state.tables.replicaSets.has(roleOf(primary));
+  return !hasElection || groupRow(state, primary.id).election === "done";
 }
 
 function instanceOf(view: GroupView, place: number, primary: GroupView | null): InstanceView {

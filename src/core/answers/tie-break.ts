@@ -7,6 +7,7 @@ import { cutOffAddress } from "../placement/adapters.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import { incompleteDiskOn } from "../state/disk-copies.ts";
 import { whyNotReady } from "../state/readiness.ts";
+import { whyNoCompleteReplica } from "../state/replicas.ts";
 import { runsRoles } from "../state/shutdown.ts";
 import { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
@@ -45,6 +46,7 @@ function runnable(state: ClusterState, nodes: readonly NodeId[], unplugged: read
   };
   const canServe = (group: GroupRecord, node: NodeId): boolean =>
     incompleteDiskOn(state, group, node) === null &&
+    whyNoCompleteReplica(state, group, node) === null &&
     cutOffAddress(context, group, node) === null &&
     (groupRow(state, group.id).owner === node || whyNotReady(state, group, node) === null) &&
     context

@@ -30,6 +30,7 @@ import { onHoldHandlers } from "./on-hold.ts";
 import { operationsHandlers } from "./operations.ts";
 import { quorumHandlers } from "./quorum.ts";
 import { refuseOnHold } from "./refuse-on-hold.ts";
+import { followReplicaSets, replicasHandlers, withReaders } from "./replicas.ts";
 import { resiliencyHandlers } from "./resiliency.ts";
 import { resourceMovesHandlers } from "./resource-moves.ts";
 import { resourceTypesHandlers } from "./resource-types.ts";
@@ -56,6 +57,7 @@ const handlers: Handlers = {
   ...checkpointHandlers,
   ...disksHandlers,
   ...diskCopiesHandlers,
+  ...replicasHandlers,
   ...iscsiHandlers,
   ...volumesHandlers,
   ...sharesHandlers,
@@ -100,15 +102,17 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   if (verb === "database.batch" || Object.hasOwn(auditHandlers, verb)) return handler(configuring, command);
   // It changes the secrets of instances together with those of their roles, and neither has to follow the other.
   if (verb === "keys.record") return handler(configuring, command);
-  // A hold must not keep a replicated disk frozen.
-  if (verb === "disk.ledger" || verb === "node.resiliency") return handler(configuring, command);
+  // A hold must not keep a replicated disk frozen, or commits waiting.
+  if (verb === "disk.ledger" || verb === "replica.ledger" || verb === "node.resiliency")
+    return handler(configuring, command);
   refuseOnHold(configuring.state, command as Command);
-  const reactions = commandsFor(configuring.state, withWholeFields(configuring.state, command as Command)).map((one) =>
-    handler(configuring, one as CommandOf<Verb>),
-  );
+  const reactions = commandsFor(configuring.state, withWholeFields(configuring.state, command as Command))
+    .flatMap((one) => withReaders(configuring.state, one))
+    .map((one) => handler(configuring, one as CommandOf<Verb>));
   refuseSharedWitnessDisk(configuring.state);
   refuseOverlappingMounts(configuring.state);
   refuseUnsafeFileServers(configuring.state);
+  const followMembers = followReplicaSets(configuring);
   const follow = followRoles(configuring.state);
   const noteStartedValues = followStartedValues(configuring.state);
   const forgetPromises = followWatchdogs(configuring.state);
@@ -123,6 +127,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
     forgetClaims(context);
     const notes = reactions.map((reaction) => reaction(context));
     follow(context);
+    followMembers(context);
     return notes.includes(null) ? null : (notes[0] ?? null);
   };
 }

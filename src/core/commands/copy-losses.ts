@@ -1,5 +1,6 @@
-import { nodeOfCopy, recordOfCopy } from "../../model/disk-ledger.ts";
+import { recordOfCopy } from "../../model/disk-ledger.ts";
 import { invalid } from "../../model/errors.ts";
+import { nodeOfCopy } from "../../model/ledger.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { contentOfCopy, hasFault, isPartlyCopied } from "../state/copy-states.ts";

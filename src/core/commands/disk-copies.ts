@@ -1,9 +1,10 @@
-import { changeLedger, copyOn, deviceOfCopy, nodeOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
+import { changeLedger, deviceOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
 import { COPY_FAULTS, recordOfCopy, withRecord } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyRecord, DiskLedger, LedgerChange } from "../../model/disk-ledger.ts";
 import { copiesOf, diskOf, isReplicated } from "../../model/disks.ts";
 import { DRBD_ID, DRBD_PORTS } from "../../model/drbd.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";

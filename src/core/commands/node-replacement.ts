@@ -1,6 +1,6 @@
-import { copyOn, nodeOfCopy } from "../../model/disk-ledger.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { NodeRecord } from "../../model/objects.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { forgetQuarantine } from "../nodes/quarantine.ts";

@@ -1,6 +1,6 @@
 import { isVersion6 } from "../../model/addresses.ts";
-import { copyOn, nodeOfCopy } from "../../model/disk-ledger.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { NetworkInterfaceRecord, NetworkRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { NetworkRole } from "../../model/states.ts";

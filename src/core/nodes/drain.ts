@@ -6,6 +6,7 @@ import { isEnding } from "../placement/instances.ts";
 import { whyCompanionStays, whyLocked, whyOnHold } from "../placement/locks.ts";
 import { bestNode, whyNot, whyNowhere } from "../placement/placement.ts";
 import { isServing } from "../placement/readiness.ts";
+import { whyMemberStays } from "../placement/replicas.ts";
 import { isReturnPending, putOffReturn } from "../roles/failback.ts";
 import { whyFollowerStays } from "../roles/following.ts";
 import { endInstance } from "../roles/instances.ts";
@@ -97,13 +98,14 @@ function drainGroup(
   });
 }
 
-/** Force overrides a lock, but not a hold. */
+/** Force overrides a lock and a missing replica, but not a hold. */
 function whyItStays(context: StepContext, group: GroupRecord, order: DrainOrder): string | null {
   const why = order.force ? whyOnHold : whyLocked;
   return (
     why(context, group) ??
     whyCompanionStays(context, companionsOf(context, group), why) ??
-    whyFollowerStays(context, group, why)
+    whyFollowerStays(context, group, why) ??
+    (order.force ? null : whyMemberStays(context, group))
   );
 }
 

@@ -1,6 +1,6 @@
-import { copyOn, nodeOfCopy } from "../../model/disk-ledger.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
+import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { isDiskOperation } from "../../model/operations.ts";
 import type { DiskOperation, DiskOperationKind, OperationOutcome, OperationRecord } from "../../model/operations.ts";

@@ -3,8 +3,9 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { clusterNumber } from "../state/cluster-properties.ts";
-import { instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
+import { idOfInstance, instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
 import { lastOwner } from "../state/last-owner.ts";
+import { replicaSetOf, reportOn, sourceOf } from "../state/replicas.ts";
 import { compareStart } from "../state/start-priority.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { capacitiesOf, loadsOf, ownLoad, weightOfAll } from "./capacity.ts";
@@ -24,6 +25,7 @@ import {
 } from "./preferences.ts";
 import type { Criterion, Member } from "./preferences.ts";
 import { isElected, isServedOn, scoreOn } from "./primary.ts";
+import { positionOn, unfitness } from "./replicas.ts";
 import type { PlacementRequest } from "./request.ts";
 import { bySize } from "./vms.ts";
 
@@ -47,6 +49,7 @@ export function criteriaOf(context: StepContext, request: PlacementRequest, part
   ];
   return [
     ...(isOfPrimary(first) ? byInstance(context, first) : []),
+    ...byReplicas(context, first),
     ...(companions === null ? [] : byCompanions(context, request, groups, companions)),
     ...byFollowers(context, first),
     ...bySites(context, members, request.from ?? null),
@@ -64,6 +67,27 @@ function byInstance(context: StepContext, primary: GroupRecord): Criterion[] {
   if (!isElected(context, primary)) return [online];
   const explain = (node: NodeId): string => `its score is ${scoreOn(context, primary, node)}`;
   return [online, { value: (node) => -scoreOn(context, primary, node), better: explain, worse: explain }];
+}
+
+/** The criteria for the primary of a replicated role, or for its read address; none for other groups. */
+function byReplicas(context: StepContext, group: GroupRecord): Criterion[] {
+  const source = sourceOf(context.state, group);
+  if (source !== null) {
+    const primary = context.group(idOfInstance(source.role.id, 0)).owner;
+    const value = (node: NodeId): number => Number(node === primary);
+    return [{ value, better: () => "it has a current replica", worse: () => "it has the primary" }];
+  }
+  const set = isOfPrimary(group) ? replicaSetOf(context.state, group) : null;
+  if (set === null) return [];
+  const problem = (node: NodeId): string => reportOn(context.state, set, node)?.problem ?? "";
+  return [
+    { value: (node) => unfitness(context, set, node), better: () => "its replica has no problem", worse: problem },
+    {
+      value: (node) => -positionOn(context, set, node),
+      better: () => "its replica has received the most",
+      worse: () => "its replica has received less",
+    },
+  ];
 }
 
 /** An instance goes to a possible owner of a role that follows it, if that role has no other instance. */

@@ -2,9 +2,10 @@ import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { isOnTrial, standInsFor } from "../state/group-state.ts";
-import { instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
+import { isOfPrimary, roleOf } from "../state/instances.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import type { GroupRow } from "../state/records.ts";
+import { instancesInRestartOrder, isReplicaReturning } from "../state/replicas.ts";
 import { resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 
 /** Where instances of a role may be: never two on one node, and the primary where one of them is. */
@@ -90,7 +91,7 @@ export function isRestartDue(context: StepContext, group: GroupRecord): boolean 
 
 /** Instances are restarted one after the other, so that the others serve meanwhile. */
 export function waitsForTurn(context: StepContext, group: GroupRecord): boolean {
-  const instances = instancesOf(context.state, roleOf(group));
+  const instances = instancesInRestartOrder(context.state, roleOf(group));
   if (instances.length === 1 || isOfPrimary(group)) return false;
   const position = instances.indexOf(group.id);
   return instances.some((id, place) => {
@@ -99,6 +100,6 @@ export function waitsForTurn(context: StepContext, group: GroupRecord): boolean 
       return false;
     const isBefore =
       place < position && context.state.someResourceOf(id, (resource) => context.resource(resource).isRestarting);
-    return isBefore || !works(context, id);
+    return isBefore || !works(context, id) || isReplicaReturning(context.state, id);
   });
 }

@@ -4,6 +4,7 @@ import type { ObstacleCode } from "../../model/reasons.ts";
 import type { StepContext } from "../context/context.ts";
 import { incompleteDiskOn, whyNoCopy } from "../state/disk-copies.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
+import { whyNoCompleteReplica } from "../state/replicas.ts";
 import { isClusterStopped } from "../state/shutdown.ts";
 import { runsOn } from "../state/unmanaged-copies.ts";
 import { cutOffAddress } from "./adapters.ts";
@@ -11,6 +12,7 @@ import { affinityOf } from "./affinity.ts";
 import type { AffinityView } from "./affinity.ts";
 import { obstacleOfInstance } from "./instances.ts";
 import { whyNotPrimary } from "./primary.ts";
+import { whyNotReadable } from "./replicas.ts";
 import { whyNoVolume } from "./volumes.ts";
 
 /** Obstacles for a role on a node, other than capacity and roles that have to move along. */
@@ -78,6 +80,10 @@ export function ownObstacle(
   if (unmounted !== null) return { code: "noVolume", text: unmounted };
   const instance = obstacleOfInstance(context, group, node);
   if (instance !== null) return instance;
+  const outdated = whyNoCompleteReplica(context.state, group, node);
+  if (outdated !== null) return { code: "staleReplica", text: outdated };
+  const unreadable = whyNotReadable(context, group, node);
+  if (unreadable !== null) return { code: "noInstance", text: unreadable };
   const declines = whyNotPrimary(context, group, node);
   if (declines !== null) return { code: "score", text: declines };
   const cutOff = cutOffAddress(context, group, node);

@@ -8,6 +8,7 @@ import { isOfPrimary, roleOf } from "../state/instances.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { missingInstance } from "./following.ts";
 import { hostOf, works } from "./instances.ts";
+import { whyNotPromotable } from "./replicas.ts";
 
 /** Which instance can be the primary, and the score that it reports (ScoreCommand). */
 
@@ -19,10 +20,12 @@ export function isServedOn(context: StepContext, primary: GroupRecord, node: Nod
 }
 
 /**
- * Why the score of an online instance keeps the primary from its node, as the end of a sentence "node X …"; null = it
- * does not. A missing score promotes no instance, but does not stop a running primary.
+ * Why the score or the copy of an instance keeps the primary from its node, as the end of a sentence "node X …"; null =
+ * it does not. A missing score promotes no instance, but does not stop a running primary.
  */
 export function whyNotPrimary(context: StepContext, primary: GroupRecord, node: NodeId): string | null {
+  const stale = whyNotPromotable(context, primary, node);
+  if (stale !== null) return stale;
   const host = isOfPrimary(primary) ? hostOf(context, primary, node) : undefined;
   const score = host === undefined ? null : scoreOf(context, host);
   if (score === null || typeof score.value === "number" || !works(context, host!)) return null;

@@ -36,6 +36,8 @@ import { endWaiting, placeGroup, logWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
 import { leaveUnfitNode, leaveUnreadyNode } from "./readiness.ts";
+import { noteReplicaElection } from "./replica-election.ts";
+import { followReplicas, touchReplicaUsers } from "./replicas.ts";
 import { closeWhenOffline, mayStart } from "./start-order.ts";
 import { endCopyCheck, isFreeOfCopies, waitForCopies } from "./unmanaged-copies.ts";
 import { hasVolumes, leaveWithoutVolume, touchVolumeUsers, waitsForUnmounts } from "./volumes.ts";
@@ -59,6 +61,7 @@ export function advanceGroup(context: StepContext, id: string): void {
         throw new MusterError("MUSTER_INTERNAL", { problem: `the group ${group.name} does not settle` });
     }
     noteElection(context, group);
+    noteReplicaElection(context, group);
   }
   endCopyCheck(context, id);
   settleClaims(context, group);
@@ -69,6 +72,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   touchWaitingInstance(context, group);
   touchFollowing(context, group);
   touchVolumeUsers(context, group);
+  touchReplicaUsers(context, group);
 }
 
 function logClusterStopped(context: StepContext, group: GroupRecord): void {
@@ -102,6 +106,7 @@ export function stopGroup(context: StepContext, group: GroupRecord, why: string)
 function advanceOnce(context: StepContext, group: GroupRecord): boolean {
   if (!wantsAnything(context.state, group.id)) endPreemption(context, group.id);
   noteElection(context, group);
+  noteReplicaElection(context, group);
   const row = context.group(group.id);
   if (row.owner === null) return placeGroup(context, group);
   if (isPreempted(context, group.id) && isStopped(context, group)) {
@@ -117,7 +122,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     return true;
   if (leaveUnreadyNode(context, group) || leaveStaleCopy(context, group) || leaveWithoutVolume(context, group))
     return true;
-  if (leaveUnfitNode(context, group)) return true;
+  if (leaveUnfitNode(context, group) || followReplicas(context, group)) return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
   if (isMigrating(context, group)) return false;
   // A migration may have finished just now, and its move with it.
@@ -404,6 +409,7 @@ function startResource(
     processId: null,
     ...(before.lastWarning === undefined ? {} : { lastWarning: 0 }),
     ...(before.score === undefined ? {} : { score: null }),
+    ...(before.replica === undefined ? {} : { replica: null }),
     reason: context.reason("starting", `It is being brought online on ${context.nodeName(row.owner)}.`),
   });
   return effect;

@@ -6,6 +6,7 @@ import { missingInstance } from "../placement/following.ts";
 import { hostOf, isEnding, works } from "../placement/instances.ts";
 import { bestNode } from "../placement/placement.ts";
 import { isServedOn, whyNotPrimary } from "../placement/primary.ts";
+import { whyNotReadable } from "../placement/replicas.ts";
 import { isRunning } from "../state/group-state.ts";
 import { instancesOf, isOfPrimary, primaryOf, roleOf } from "../state/instances.ts";
 import { PREEMPTED } from "../state/placement-indices.ts";
@@ -13,6 +14,7 @@ import { wantsAnything } from "../state/wanted.ts";
 import { whyElectionWaits } from "./election.ts";
 import { whyInstanceIsMissing } from "./following.ts";
 import { changeOwner, isStopped, move } from "./moving.ts";
+import { whyReplicasAreAwaited } from "./replica-election.ts";
 import { whyVolumeIsOffline } from "./volumes.ts";
 
 /** Run-time behavior of roles with several instances. */
@@ -74,9 +76,14 @@ export function followInstance(context: StepContext, group: GroupRecord): boolea
 /** Why the group cannot use the instance on its node, as the end of a sentence "it waits: …"; null = it can. */
 export function whyNotServed(context: StepContext, group: GroupRecord): string | null {
   const { owner } = context.group(group.id);
-  if (!isOfPrimary(group)) return whyInstanceIsMissing(context, group) ?? whyVolumeIsOffline(context, group);
+  if (!isOfPrimary(group)) {
+    const unreadable = owner === null ? null : whyNotReadable(context, group, owner);
+    if (unreadable !== null) return `${context.nodeName(owner!)} ${unreadable}`;
+    return whyInstanceIsMissing(context, group) ?? whyVolumeIsOffline(context, group);
+  }
   if (owner === null) return null;
-  if (isServedOn(context, group, owner)) return whyElectionWaits(context, group);
+  if (isServedOn(context, group, owner))
+    return whyElectionWaits(context, group) ?? whyReplicasAreAwaited(context, group);
   const name = context.nodeName(owner);
   const declines = whyNotPrimary(context, group, owner);
   return declines === null ? `the instance on ${name} must be online first` : `${name} ${declines}`;
@@ -91,7 +98,8 @@ export function waitsForPrimary(context: StepContext, group: GroupRecord): boole
     movingTo !== null ||
     isEnding(context, group.id) ||
     !wantsAnything(context.state, group.id) ||
-    missingInstance(context, group) !== null;
+    missingInstance(context, group) !== null ||
+    (context.state.tables.replicaSets.has(roleOf(group)) && context.group(primary.id).movingTo !== null);
   return leaves && context.state.someResourceOf(primary.id, (id) => isRunning(context.resource(id)));
 }
 

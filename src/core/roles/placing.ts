@@ -16,6 +16,7 @@ import { instancesOf, isOfPrimary, roleOf, titleOf } from "../state/instances.ts
 import { lastOwner } from "../state/last-owner.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { PREEMPTED, WAITING } from "../state/placement-indices.ts";
+import { replicaSetOf, sourceOf } from "../state/replicas.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { touchRuleMembers } from "./following.ts";
 import { changeOwner } from "./moving.ts";
@@ -77,6 +78,7 @@ export function placeFollowed(context: StepContext, group: GroupRecord): void {
  * once.
  */
 function whyChosen(context: StepContext, group: GroupRecord, to: NodeId, last: NodeId | null): string {
+  if (isOfPrimary(group) && context.state.tables.replicaSets.has(roleOf(group))) return "its copy is complete";
   if (isElected(context, group))
     return scoreOn(context, group, to) < 0 ? "no instance has reported a score yet" : "it has the highest score";
   if (group.preferredOwners.includes(to) && unitOf(context, group).length === 1)
@@ -176,6 +178,8 @@ function logOwnerAwaited(context: StepContext, group: GroupRecord, node: NodeId)
  * down needs investigation.
  */
 function commandThatHelps(context: StepContext, group: GroupRecord): string {
+  const set = replicaSetOf(context.state, group) ?? sourceOf(context.state, group);
+  if (set !== null) return `muster replica list ${quote(set.role.name)}`;
   if (isElected(context, group)) return `muster why ${quote(context.state.tables.groups.get(roleOf(group))!.name)}`;
   const stopped = followedBy(context.state, group).find(
     ({ role, rule }) => !rule.soft && !wantsAnything(context.state, role.id),

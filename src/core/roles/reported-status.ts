@@ -17,6 +17,7 @@ import { endCopy } from "./leftovers.ts";
 import { stopRefused } from "./migration.ts";
 import { companionsOf } from "./moving.ts";
 import { storageWorksAgain } from "./repairs.ts";
+import { noteReplica } from "./replicas.ts";
 
 /**
  * The status that a type reports in addition to the state (Windows: resource states and flags, restart and failover
@@ -64,6 +65,7 @@ export function noteStatus(
     context.setResource(row.id, { freezeProblem });
   if (score !== undefined && (score.value !== row.score?.value || score.reason !== row.score.reason))
     context.setResource(row.id, { score });
+  if (status.replica !== undefined) noteReplica(context, resource, status.replica);
   const action = embeddedFailureAction(context.state, resource);
   const heeded = action === EmbeddedFailureAction.None ? { ...status, embeddedFailure: false } : status;
   const bits = withReported(row.status, heeded);

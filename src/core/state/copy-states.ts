@@ -1,6 +1,7 @@
-import { deviceOfCopy, nodeOfCopy, recordOfCopy } from "../../model/disk-ledger.ts";
+import { deviceOfCopy, recordOfCopy } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyFault } from "../../model/disk-ledger.ts";
 import type { CopyState, CopyView } from "../../model/disks.ts";
+import { nodeOfCopy } from "../../model/ledger.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { isNodeUp } from "./disk-copies.ts";
 import type { ReplicatedDisk } from "./disk-copies.ts";

@@ -10,6 +10,8 @@ import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime
 import type { OperationOutcome } from "../../model/operations.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { ReadinessProblem } from "../../model/readiness.ts";
+import type { ReplicaLedger } from "../../model/replica-ledger.ts";
+import type { ReplicaReport } from "../../model/replicas.ts";
 import type { Periods } from "../../model/resiliency.ts";
 import type { GroupState, NetworkInterfaceState, NetworkState, NodeDrainStatus } from "../../model/states.ts";
 import type { UnmanagedCopy } from "../../model/unmanaged-copies.ts";
@@ -236,6 +238,8 @@ export interface GroupRow extends GroupRuntime {
   readonly election?: Election;
   /** Since when another instance has had a higher score than that of the running primary. */
   readonly outscoredSinceMs?: number | null;
+  /** For a replicated primary: until when no other member is promoted, because the service of its node restarts. */
+  readonly awaitsRestartUntilMs?: number | null;
   /** For a role with a virtual machine: how its present move is made. */
   readonly migration?: MigrationKind;
   /** Its present move is given up if the live migration fails. Otherwise the machine is stopped for it. */
@@ -284,6 +288,15 @@ export interface MigrationRow {
   readonly text: string;
 }
 
+/** A role whose servers replicate their own data. */
+export interface ReplicaSetRow {
+  /** The resource that keeps the copies. The ledger is about its data, and is discarded with it. */
+  readonly resource: ResourceId;
+  readonly ledger: ReplicaLedger;
+  /** The roles that name it in ReadsFrom. */
+  readonly readers: readonly GroupId[];
+}
+
 export interface ResourceRow extends ResourceRuntime {
   /** Bits of its StatusInformation (Windows: resource states and flags), as its type reported them. */
   readonly status: number;
@@ -309,6 +322,8 @@ export interface ResourceRow extends ResourceRuntime {
   readonly isAddition: boolean;
   /** The result of its ScoreCommand since its last start; absent or null = nothing. */
   readonly score?: Score | null;
+  /** The same for a member of a replicated role. */
+  readonly replica?: ReplicaReport | null;
   /** These two as they were last reported while it is online: `ReportedStatus`. */
   readonly freezeProblem?: string;
   readonly saveProblem?: string;

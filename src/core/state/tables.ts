@@ -56,6 +56,7 @@ import type {
   RebalancingRow,
   RecordingRow,
   RefusalRow,
+  ReplicaSetRow,
   RequestRow,
   ResiliencyRow,
   ResourceRow,
@@ -89,6 +90,8 @@ export interface Rows {
   readonly memos: { readonly text: string };
   /** By the id of the disk, so that a claim outlasts its resource. */
   readonly disks: DiskRecord;
+  /** By the id of the role. */
+  readonly replicaSets: ReplicaSetRow;
   readonly operations: OperationRecord;
   readonly updateSettings: UpdateSettings;
   /** By the id of its operation. */
@@ -237,6 +240,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   auditCounted: "durable",
   revokedLogins: "durable",
   routes: "volatile",
+  replicaSets: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];

@@ -1,8 +1,8 @@
-import { copyOn } from "../../model/disk-ledger.ts";
 import { EventCatalogue } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Hypothesis } from "../../model/explanations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { finish } from "../../model/sliced.ts";
 import { UPDATE_LIST_MAX, UPDATE_TEXT_MAX } from "../../model/update-tasks.ts";
@@ -14,6 +14,7 @@ import { quote } from "../context/text.ts";
 import { howItMoves } from "../roles/move-method.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";
+import { whyReplicasLag } from "../state/replicas.ts";
 import { isClusterStopped, runningOn } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes, volumeStateOn } from "../state/volumes.ts";
@@ -30,7 +31,7 @@ export function whyNotMember(state: ClusterState, node: NodeId): string | null {
   return votesAreSettled(state) ? null : "the votes are still changing";
 }
 
-/** null = its copies of replicated disks are complete, and it has all shared volumes. */
+/** null = its copies of replicated disks and databases are complete, and it has all shared volumes. */
 export function whyStorageLags(state: ClusterState, node: NodeId): string | null {
   const name = nodeName(state, node);
   for (const { resource, copies, ledger } of replicatedDisks(state))
@@ -40,7 +41,7 @@ export function whyStorageLags(state: ClusterState, node: NodeId): string | null
     const [now, why] = volumeStateOn(state, volume, node);
     if (now !== "Active") return `volume '${volume.name}' is not active on ${name}: ${why}`;
   }
-  return null;
+  return whyReplicasLag(state, node);
 }
 
 /** null = nothing runs on the node, and what has left it is online again. */

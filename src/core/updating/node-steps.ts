@@ -1,7 +1,7 @@
 import type { CommandOf } from "../../model/commands/index.ts";
 import { typedLine } from "../../model/commands/syntax.ts";
-import { copyOn } from "../../model/disk-ledger.ts";
 import { mountPointOf } from "../../model/disks.ts";
+import { copyOn } from "../../model/ledger.ts";
 import { updateProperties } from "../../model/properties/update.ts";
 import type { UpdateOption } from "../../model/properties/update.ts";
 import type { UpdateTask, UpdateWork } from "../../model/update-tasks.ts";

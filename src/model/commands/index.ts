@@ -7,6 +7,7 @@ import { iscsiCommands } from "./iscsi.ts";
 import { nodeCommands } from "./nodes.ts";
 import { operationCommands } from "./operations.ts";
 import { placementCommands } from "./placement.ts";
+import { replicaCommands } from "./replicas.ts";
 import { resourceCommands } from "./resources.ts";
 import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
@@ -21,6 +22,7 @@ export const commands = {
   ...runningCommands,
   ...resourceCommands,
   ...diskCommands,
+  ...replicaCommands,
   ...iscsiCommands,
   ...volumeCommands,
   ...shareCommands,

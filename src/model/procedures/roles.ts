@@ -1,5 +1,6 @@
 import { as, data, flag, name, optional, secret } from "../commands/field.ts";
 import { roleCommands } from "../commands/roles.ts";
+import { MEMBERS_MAX } from "../replicas.ts";
 import { TEMPLATE_NAMES } from "../role-templates.ts";
 import { procedure } from "./declaration.ts";
 import { integer, line, negated, repeated, shownAs } from "./field.ts";
@@ -43,6 +44,16 @@ export const roleProcedures = {
       agent: optional(line("run this OCF agent")),
       script: optional(shownAs("path", line("run this control script"))),
       template: optional(line(`run a server that Muster sets up: ${TEMPLATE_NAMES.join(", ")}`)),
+      replicas: optional(
+        integer("with --template postgresql: keep this many copies besides the primary, each on its node's own disk", {
+          minimum: 1,
+          maximum: MEMBERS_MAX - 1,
+        }),
+      ),
+      readAddress: optional(shownAs("address", line("with --replicas: an address that follows a current replica"))),
+      adopt: optional(
+        shownAs("directory", line("with --replicas: take over this stopped server of the node that is asked")),
+      ),
       settings: texts("properties of the role and of what it runs, each as NAME=VALUE"),
       ou: optional(
         shownAs("dn", line("where the computer object of a file server goes; default: beside the cluster's")),
@@ -56,6 +67,7 @@ export const roleProcedures = {
     help: `Examples:
   muster role create shop --address 10.0.0.60 --user www -- python3 /srv/shop.py
   muster role create db --address 10.0.0.70 --template postgresql --disk data
+  muster role create orders --address 10.0.0.70 --template postgresql --replicas 2
   muster role create files --address 10.0.0.61 --template file-server --disk data
   muster role create cache --address 10.0.0.61 --unit redis-server
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`,

@@ -196,6 +196,14 @@ export const groupProperties = propertyTable([
     description: "Start and preemption priority: 3000 high, 2000 medium, 1000 low, 0 no automatic start.",
   },
   {
+    name: "ReadsFrom",
+    type: "string",
+    default: "",
+    description:
+      "Muster's own: a replicated role. This one runs on a replica of it that is within MaximumLag, or else on its " +
+      "primary. It is started, stopped and deleted with it.",
+  },
+  {
     name: "RequireFencing",
     type: "number",
     default: 0,

@@ -14,6 +14,7 @@ import type { CallRecord } from "./call-record.ts";
 import { FreezeWatch } from "./freeze-watch.ts";
 import { LedgerRequests } from "./ledger-requests.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
+import { ReplicaLinks } from "./replica-links.ts";
 import { ResourceRunner } from "./resource-runner.ts";
 import type { OnlineOrder, RunnerOptions } from "./resource-runner.ts";
 import { VmDeadlines } from "./vm-deadlines.ts";
@@ -42,6 +43,7 @@ export class Monitor {
   readonly #runners = new Map<ResourceId, ResourceRunner>();
   readonly #seen = new Set<EffectId>();
   readonly #ledger: LedgerRequests;
+  readonly #replicas: ReplicaLinks;
   /** null until the first permit: a service that gives none trusts the connection alone. */
   #permitUntilMs: number | null = null;
   #permitTimer: NodeJS.Timeout | null = null;
@@ -56,6 +58,7 @@ export class Monitor {
     this.#dependencies = dependencies;
     this.#types = dependencies.types;
     this.#ledger = new LedgerRequests(dependencies.report);
+    this.#replicas = new ReplicaLinks(dependencies.report);
     this.#freezeWatch = new FreezeWatch(dependencies.options.clusterId);
   }
 
@@ -109,6 +112,9 @@ export class Monitor {
       case "ledgerChanged":
         this.#ledger.answered(order.id, order.answer);
         return;
+      case "replicas":
+      case "replicaChanged":
+        return this.#replicas.handle(order);
       case "loadTypes":
         void this.#dependencies.loadTypes().then((types) => {
           this.#types = types;
@@ -268,6 +274,7 @@ export class Monitor {
       startGeneration: generationOfEffect(order.effect),
       diskConsent: order.diskConsent ?? {},
       changeDiskLedger: (disk, change) => this.#ledger.ask(disk, change),
+      replicas: this.#replicas,
       reason: order.reason,
       guard,
       // On one machine, the role's lock proves more than a deadline.

@@ -18,6 +18,7 @@ import type {
   SpawnOptions,
   TypeStatus,
 } from "../resource-type.ts";
+import type { ReplicaLinks } from "./replica-links.ts";
 import type { RoleOutput } from "./role-output.ts";
 
 /** The part of an order that a type sees. */
@@ -31,6 +32,7 @@ export interface ContextOptions {
   readonly startGeneration: Generation;
   readonly diskConsent: DiskConsent;
   readonly changeDiskLedger: ResourceContext["changeDiskLedger"];
+  readonly replicas: Pick<ReplicaLinks, "linkOf">;
   readonly isOnHold: () => boolean;
   readonly hasLease: () => boolean;
   readonly storageVerdict: () => ResourceContext["storageVerdict"];
@@ -90,6 +92,9 @@ export function resourceContext(
     startGeneration: options.startGeneration,
     diskConsent,
     changeDiskLedger: options.changeDiskLedger,
+    replication: options.replicas.linkOf(lifecycle.resource().group, signal, (replica) =>
+      options.onStatus({ replica }, null),
+    ),
     get isRestart() {
       return lifecycle.isRestart();
     },

@@ -31,7 +31,7 @@ import { AdoptedProcess } from "./adopted-process.ts";
 import { Culprits } from "./culprits.ts";
 import { GateOwners } from "./gate-owners.ts";
 import { MonitorProcess } from "./monitor-process.ts";
-import { COMMON, VM_MONITOR, monitorOf, monitorOfKind } from "./placement.ts";
+import { COMMON, REPLICA_MONITOR, VM_MONITOR, monitorOf, monitorOfKind } from "./placement.ts";
 import type { MonitorName } from "./placement.ts";
 
 export interface MonitorHostOptions {
@@ -102,6 +102,8 @@ export class ProcessMonitorHost implements MonitorHost {
   #hold: MonitorOrder | null = null;
   /** null = no resource waits for its storage. */
   #storage: MonitorOrder | null = null;
+  /** null = this node is a member of no replicated role. */
+  #replicas: MonitorOrder | null = null;
   #processNumber = 0;
   #idleTimer: NodeJS.Timeout | null = null;
   /** A monitor that was adopted may run an earlier release, so it is not kept for readiness checks. */
@@ -172,6 +174,11 @@ export class ProcessMonitorHost implements MonitorHost {
         this.#storage = Object.keys(order.verdicts).length > 0 ? order : null;
         for (const monitor of this.#monitors.values()) monitor.enqueue(order);
         return;
+      case "replicas":
+        this.#replicas = order.assignments.length > 0 ? order : null;
+        return this.#monitors.get(REPLICA_MONITOR)?.enqueue(order);
+      case "replicaChanged":
+        return this.#monitors.get(REPLICA_MONITOR)?.enqueue(order);
       case "online":
         if (!this.#stopping) this.#start(order);
         return;
@@ -246,7 +253,8 @@ export class ProcessMonitorHost implements MonitorHost {
   #start(order: Extract<MonitorOrder, { kind: "online" }>): void {
     const monitor = this.#place(order);
     // Its process may be newer than these.
-    for (const standing of [this.#hold, this.#storage]) if (standing !== null) monitor.enqueue(standing);
+    const replicas = monitor === this.#monitors.get(REPLICA_MONITOR) ? this.#replicas : null;
+    for (const standing of [this.#hold, this.#storage, replicas]) if (standing !== null) monitor.enqueue(standing);
     monitor.enqueue(order);
   }
 
@@ -335,7 +343,9 @@ export class ProcessMonitorHost implements MonitorHost {
       token: formatMonitorToken(clusterId, node.id, incarnation, ++this.#processNumber),
       workingDirectory,
       // Modules of users may do anything when they are loaded.
-      resourceTypeDirectory: isCommon || name === VM_MONITOR ? null : (rest.resourceTypeDirectory ?? null),
+      resourceTypeDirectory: [COMMON, VM_MONITOR, REPLICA_MONITOR].includes(name)
+        ? null
+        : (rest.resourceTypeDirectory ?? null),
       isCommon,
       ...(name === VM_MONITOR ? { keepsMachines: true } : {}),
       isGated: rest.addresses !== undefined,

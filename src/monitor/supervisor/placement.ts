@@ -2,7 +2,7 @@ import { parseAgentName } from "../../model/agents.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { whyNotFenced } from "../../model/resiliency.ts";
-import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { builtInResourceTypes, replicationPartOf } from "../../model/resource-types.ts";
 import { isVm } from "../../model/vms.ts";
 
 /** The name of a monitor process of a node. */
@@ -13,6 +13,9 @@ export const COMMON: MonitorName = "";
 
 /** Runs the virtual machines to which a resiliency period can apply. It can outlive its service (kept-monitor.ts). */
 export const VM_MONITOR: MonitorName = "machines";
+
+/** The resources of a replicated role share their server, so they need one monitor. A disk that hangs can block it. */
+export const REPLICA_MONITOR: MonitorName = "replicas";
 
 const builtIn: ReadonlySet<string> = new Set(builtInResourceTypes.map(({ name }) => name));
 
@@ -27,7 +30,8 @@ export function isOfUsers(type: string): boolean {
  */
 export function monitorOf(resource: ResourceRecord, keepsVms = false): MonitorName {
   const { id, properties, dependencies } = resource;
-  if (numberPropertyOf(resourceProperties, properties, "SeparateMonitor") !== 0) return `resource ${id}`;
+  const isSeparate = numberPropertyOf(resourceProperties, properties, "SeparateMonitor") !== 0;
+  if (isSeparate && replicationPartOf(resource.type) === undefined) return `resource ${id}`;
   // A machine stays with its providers, whose loss the monitor must see.
   return monitorOfKind(resource, keepsVms && dependencies.length === 0);
 }
@@ -38,5 +42,6 @@ export function monitorOfKind(
   keepsVms: boolean,
 ): MonitorName {
   if (keepsVms && isVm({ type }) && whyNotFenced(privateProperties) === null) return VM_MONITOR;
+  if (replicationPartOf(type) !== undefined) return REPLICA_MONITOR;
   return isOfUsers(type) ? `type ${type}` : COMMON;
 }

@@ -1,8 +1,8 @@
 import { addressesInNetwork, networkAt, replicatedDisks, replicationAddresses } from "../../core/index.ts";
 import { scaleOutDuty, sharedVolumes, sourceAddresses, volumeAddresses } from "../../core/index.ts";
 import type { ClusterState, NodeAddress } from "../../core/index.ts";
-import { copyOn } from "../../model/disk-ledger.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { copyOn } from "../../model/ledger.ts";
 import { CTDB_PORT } from "../../model/scale-out.ts";
 import { passesCoordinator, VOLUME_PORT } from "../../model/volumes.ts";
 import type { FallbackRoute } from "../../network/fallback-routes.ts";

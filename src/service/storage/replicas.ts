@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import { levelOf, replicatedDisks, replicationAddresses } from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
-import { COPY_REPORTS_LEVEL, copyOn, deviceOfCopy, nodeOfCopy } from "../../model/disk-ledger.ts";
+import { COPY_REPORTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopyChange } from "../../model/disk-ledger.ts";
 import type { NodeFinding } from "../../model/findings.ts";
+import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import type { Secrets } from "../../security/secrets.ts";

@@ -9,6 +9,7 @@ import type { MonitorReport } from "../../../src/monitor/contract.ts";
 import type { Guard } from "../../../src/monitor/processes/guard.ts";
 import type { ResourceType } from "../../../src/monitor/resource-type.ts";
 import { OwnedAddresses } from "../../../src/monitor/runtime/owned-addresses.ts";
+import { ReplicaLinks } from "../../../src/monitor/runtime/replica-links.ts";
 import { ResourceRunner } from "../../../src/monitor/runtime/resource-runner.ts";
 
 /** The orders of one resource, with a type that is slow to stop. */
@@ -95,6 +96,7 @@ describe("a resource that is slow to stop", () => {
           freezeWatch: null,
           addresses: new OwnedAddresses(false, () => undefined),
           notes: { make: (_entry, call) => call(), over: () => undefined },
+          replicas: new ReplicaLinks(() => undefined),
           isOnHold: () => false,
           hasLease: () => true,
           storageVerdict: () => null,

@@ -1,7 +1,8 @@
-import { deviceOfCopy, nodeOfCopy } from "../../../model/disk-ledger.ts";
+import { deviceOfCopy } from "../../../model/disk-ledger.ts";
 import { describeContent } from "../../../model/disks.ts";
 import type { DisksOfNode, FileSystem, SeenDisk } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
+import { nodeOfCopy } from "../../../model/ledger.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import type { Work } from "../work.ts";
 

@@ -1,6 +1,6 @@
-import { copyOn } from "../../../model/disk-ledger.ts";
 import type { DiskLedger, DriverChange } from "../../../model/disk-ledger.ts";
 import { awaitsResync, DRBD_ID, hasData, isAttached, isInStep } from "../../../model/drbd.ts";
+import { copyOn } from "../../../model/ledger.ts";
 import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { runTool } from "../../../platform/run.ts";
 import { fenced } from "../../contract.ts";

@@ -1,0 +1,46 @@
+import type { NodeId } from "../../model/identifiers.ts";
+import type { ReplicaAssignment } from "../../model/replicas.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import { reachableAddress } from "../networks/routes.ts";
+import { idOfInstance } from "../state/instances.ts";
+import { instanceOn, isMemberUp, replicaSets, reportOn, runningPrimary } from "../state/replicas.ts";
+import type { ReplicaSet } from "../state/replicas.ts";
+import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
+import type { ClusterState } from "../state/state.ts";
+import { wantsAnything } from "../state/wanted.ts";
+
+/** What the members on a node need to know of the cluster. Reads only. */
+export function replicaAssignments(state: ClusterState, self: NodeId, lineage: number): ReplicaAssignment[] {
+  const { nodes, resources } = state.tables;
+  return replicaSets(state).flatMap((set) => {
+    const { role, ledger, members, readers } = set;
+    if (!members.some(({ id }) => id === self)) return [];
+    const running = runningPrimary(state, set);
+    const served = [idOfInstance(role.id, 0), ...readers].flatMap((id) => state.resourceIdsOf(id));
+    return {
+      role: role.id,
+      ledger,
+      lineage,
+      members: members.map((member) => ({
+        ...member,
+        isUp: isMemberUp(state, set, member.id),
+        address: member.id === self ? null : reachableAddress(state, self, member.id),
+      })),
+      primary: members.some(({ id, node }) => id === running?.node && node === ledger.node) ? ledger.node : null,
+      leaving: running === null ? null : whyLeaving(state, set, running.node),
+      addresses: [
+        ...(nodes.get(String(self))?.addresses ?? []),
+        ...served.flatMap((id) => clientAddressOf(resources.get(id)!) ?? []),
+      ],
+    };
+  });
+}
+
+function whyLeaving(state: ClusterState, set: ReplicaSet, node: NodeId): ReplicaAssignment["leaving"] {
+  const group = idOfInstance(set.role.id, 0);
+  const { movingTo, moveKind } = state.tables.groupRuntime.get(group)!;
+  if (movingTo !== null)
+    return moveKind === "failover" || reportOn(state, set, node)?.fitness === "unfit" ? "failover" : "switchover";
+  const isEnding = state.tables.preempted.has(instanceOn(state, set, node)?.id ?? "");
+  return isEnding || isClusterStopped(state) || nodeStops(state, node) || !wantsAnything(state, group) ? "stop" : null;
+}

@@ -1,0 +1,37 @@
+import type { ReplicaChange } from "../replica-ledger.ts";
+import { command } from "./declaration.ts";
+import { data, name, optional, text } from "./field.ts";
+
+const group = name("the role");
+
+/** The members of a replicated role are the possible owners of its server, so `resource.set` changes them. */
+export const replicaCommands = {
+  /** `muster replica promote` first works out what would be lost. */
+  "replica.choose": command({
+    names: [],
+    api: null,
+    description: "Declare the copy of one member the valid one; commits that only others have are lost",
+    fields: {
+      group,
+      node: name("that member"),
+      source: optional(text("if it has no data: the directory that it takes over, or nothing to create them", 4_096)),
+    },
+  }),
+  "replica.rebuild": command({
+    names: [{ name: "replica rebuild", doneMessage: "{node} gets a fresh copy of '{group}'." }],
+    api: "POST /groups/:group/replicas/:node/rebuild",
+    description: "Replace the data of a replica with a fresh copy from the primary",
+    fields: { group, node: name("the node of the replica") },
+  }),
+  "replica.ledger": command({
+    names: [],
+    api: null,
+    description: "Change what the log keeps for the members of a replicated role",
+    fields: {
+      id: text("of the role", 64),
+      node: name("the node that asks"),
+      lineage: data<number>("the forced start that its log descends from", { type: "integer" }),
+      change: data<ReplicaChange>("what it asks for", { type: "object" }),
+    },
+  }),
+};

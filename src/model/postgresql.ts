@@ -1,0 +1,145 @@
+import type { Command } from "./commands/index.ts";
+import { POSTGRESQL_ROOT } from "./database-templates.ts";
+import { addressResource } from "./new-role.ts";
+import { DEFAULT_ACCESS_RULES } from "./postgresql-settings.ts";
+import { propertyTable } from "./property-definition.ts";
+import type { PropertyBag } from "./property-definition.ts";
+import { quoteWord } from "./quote.ts";
+import { READS_FROM, replicaProperties } from "./replicas.ts";
+
+/** Replicated PostgreSQL (docs/how-to/postgresql.md): its resource types, and the role that its template makes. */
+
+export const POSTGRESQL_SERVER = "PostgreSQL Server";
+export const POSTGRESQL_PRIMARY = "PostgreSQL Primary";
+export const POSTGRESQL_SWITCHOVER = "PostgreSQL Switchover";
+
+export const POSTGRESQL_PORT = 5432;
+export const POSTGRESQL_VERSION_MIN = 15;
+/** A role's directory is in it by default. Debian keeps its own servers beside it, so adopting one is a rename. */
+export const REPLICAS_ROOT = "/var/lib/postgresql/muster";
+
+export const postgresqlProperties = propertyTable([
+  {
+    name: "Version",
+    type: "number",
+    default: POSTGRESQL_VERSION_MIN,
+    minimum: POSTGRESQL_VERSION_MIN,
+    maximum: 99,
+    keepDefault: true,
+    description: "The major version of PostgreSQL. Its data fit no other.",
+  },
+  {
+    name: "Programs",
+    type: "string",
+    default: "",
+    description: `The directory of the server's programs; default: ${POSTGRESQL_ROOT}/VERSION/bin.`,
+  },
+  {
+    name: "Directory",
+    type: "string",
+    default: "",
+    required: true,
+    description: "The directory of the role on each member. The data are in its subdirectory 'data'.",
+  },
+  {
+    name: "Port",
+    type: "number",
+    default: POSTGRESQL_PORT,
+    minimum: 1024,
+    maximum: 65_535,
+    description: "For clients at the addresses of the role, and for replication at those of the nodes.",
+  },
+  { name: "User", type: "string", default: "postgres", description: "The user that the server runs as." },
+  {
+    name: "Settings",
+    type: "stringList",
+    default: [],
+    live: true,
+    description: "The lines of postgresql.conf, each as NAME=VALUE. See: muster postgresql set --help",
+  },
+  {
+    name: "AccessRules",
+    type: "stringList",
+    default: DEFAULT_ACCESS_RULES,
+    live: true,
+    description: "The lines of pg_hba.conf, after those that replication needs.",
+  },
+  { name: "UserMaps", type: "stringList", default: [], live: true, description: "The lines of pg_ident.conf." },
+  ...replicaProperties,
+  {
+    name: "DataId",
+    type: "string",
+    default: "",
+    required: true,
+    description: "Marks the directories of this role. Muster changes no directory with another mark, or with none.",
+  },
+  {
+    name: "Credential",
+    type: "string",
+    default: "",
+    required: true,
+    secret: true,
+    description: "The TLS key and certificate of the servers, as PEM. Members identify each other by it.",
+  },
+]);
+
+/** @param values private properties of a PostgreSQL Server */
+export function programsOf(values: PropertyBag): string {
+  return String(values["Programs"] || `${POSTGRESQL_ROOT}/${values["Version"]}/bin`);
+}
+
+/** Holds the configuration and the socket of the server with this port, in memory. */
+export function runtimeDirectory(port: number): string {
+  return `/run/muster-postgresql/${port}`;
+}
+
+/** The command with which root on a member gets a session as the superuser. */
+export function psqlCommand({ Port: port = POSTGRESQL_PORT, User: user = "postgres" }: PropertyBag): string {
+  const socket = `${runtimeDirectory(Number(port))}/socket`;
+  return `runuser -u ${quoteWord(String(user))} -- psql -h ${socket} -p ${port} postgres`;
+}
+
+/** For clients; they add their user and database. */
+export function connectionString(address: string, port: number): string {
+  return `postgresql://${address.includes(":") ? `[${address}]` : address}:${port}/postgres?sslmode=require`;
+}
+
+export interface ReplicatedRole {
+  readonly name: string;
+  readonly properties?: PropertyBag | undefined;
+  readonly preferredOwners?: readonly string[] | undefined;
+  /** Node names. The first one gets the first copy. */
+  readonly members: readonly string[];
+  readonly address: string;
+  readonly readAddress: string | null;
+  /** The private properties of the server. */
+  readonly values: PropertyBag;
+  /** The data directory on the first member that is taken over; null = the role begins with an empty database. */
+  readonly adopt: string | null;
+}
+
+/** Giving up helps no client: a failover loses nothing, and a member that has failed is a copy less. */
+const KEEP_TRYING = { RestartPeriod: 30_000, RetryPeriodOnFailure: 30_000 };
+
+/** The commands that make the role, and another one for its read address. Both stay offline. */
+export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
+  const { name, members, preferredOwners } = role;
+  const properties = { FailoverThreshold: 20, FailoverPeriod: 1, ...role.properties };
+  const resource = (word: string, type: string) =>
+    ({ verb: "resource.create", name: `${name} ${word}`, group: name, type, properties: KEEP_TRYING }) as const;
+  const readers = `${name}-read`;
+  return [
+    { verb: "group.create", name, properties, preferredOwners, instances: "all" },
+    { ...resource("database", POSTGRESQL_SERVER), possibleOwners: members, privateProperties: role.values },
+    { ...resource("primary", POSTGRESQL_PRIMARY), primary: true },
+    { ...addressResource(name, role.address), primary: true, dependency: `[${name} primary]` },
+    { ...resource("switchover", POSTGRESQL_SWITCHOVER), primary: true, dependency: `[${name} address]` },
+    { verb: "replica.choose", group: name, node: members[0]!, source: role.adopt ?? "" },
+    ...(role.readAddress === null
+      ? []
+      : [
+          { verb: "group.create", name: readers, properties: { [READS_FROM]: name } } as const,
+          addressResource(readers, role.readAddress),
+        ]),
+  ];
+}

@@ -1,0 +1,218 @@
+import assert from "node:assert/strict";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import type { Lab, LabHost, LabOptions } from "../../../src/lab/lab.ts";
+import { parseCommandLine } from "../../../src/model/command-line.ts";
+import { POSTGRESQL_ROOT } from "../../../src/model/database-templates.ts";
+import { POSTGRESQL_PORT, REPLICAS_ROOT, runtimeDirectory } from "../../../src/model/postgresql.ts";
+import type { GroupView } from "../../../src/model/views.ts";
+import { installedVersions } from "../../../src/platform/installed-versions.ts";
+import { LabCluster } from "../../lab/support/cluster.ts";
+import { withLab } from "../../lab/support/with-lab.ts";
+import { checkSafety } from "../../support/safety.ts";
+import { until } from "../../support/until.ts";
+
+export const ROLE = "orders";
+export const ADDRESS = "10.77.0.70";
+export const READ_ADDRESS = "10.77.0.71";
+export const DIRECTORY = `${REPLICAS_ROOT}/${ROLE}`;
+export const PASSWORD = "only-for-tests";
+
+/** POSTGRESQL_PROGRAMS=DIRECTORY runs the same tests with another build, such as conda-forge's. */
+export const PROGRAMS =
+  process.env["POSTGRESQL_PROGRAMS"] ??
+  `${POSTGRESQL_ROOT}/${installedVersions(POSTGRESQL_ROOT, "bin/postgres")[0]}/bin`;
+
+const WRITER = fileURLToPath(new URL("writer.ts", import.meta.url));
+const WITNESS_PORT = 3_345;
+
+export interface SiteOptions extends Pick<LabOptions, "hasSystemd"> {
+  /** Two get a witness on the client's host. */
+  readonly nodes: number;
+}
+
+/** A lab cluster with one replicated PostgreSQL role, and a client that writes to it. */
+export class Site {
+  readonly lab: Lab;
+  readonly cluster: LabCluster;
+  readonly nodes: readonly string[];
+  /** In the order of their acknowledgements. */
+  readonly writes: { readonly number: number; readonly atMs: number }[] = [];
+  lastError = "";
+  /** Run in reverse order before the lab goes down. */
+  readonly cleanups: (() => Promise<unknown>)[] = [];
+  /** Hosts that are cut off or paused. Others are asked. */
+  readonly away = new Set<string>();
+
+  private constructor(cluster: LabCluster) {
+    this.cluster = cluster;
+    this.lab = cluster.lab;
+    this.nodes = this.lab.hosts.map(({ name }) => name);
+  }
+
+  /** The body creates the role. If it throws, the role's events and output are printed. */
+  static with({ nodes, ...options }: SiteOptions, body: (site: Site) => Promise<void>): Promise<void> {
+    return withLab({ hosts: nodes, ...options }, async (lab) => {
+      const site = new Site(await LabCluster.create(lab));
+      try {
+        // It has no gateway, by which Muster would recognize the clients' network.
+        await site.muster("network set 'Network 1' Role=both");
+        if (nodes === 2) await site.#addWitness();
+        await body(site);
+      } catch (error) {
+        for (const line of ["status", "events --lines 80", `role log ${ROLE} --lines 150`]) {
+          const { stdout, stderr } = await site.try(line).catch(() => ({ stdout: "", stderr: "" }));
+          process.stderr.write(`--- muster ${line}\n${stdout}${stderr}`);
+        }
+        throw error;
+      } finally {
+        for (const cleanUp of site.cleanups.toReversed()) await cleanUp();
+      }
+    });
+  }
+
+  async #addWitness(): Promise<void> {
+    const { client } = this.lab;
+    const serve = ["witness", "serve", "--listen", String(WITNESS_PORT), "--directory", "/run/witness"];
+    const daemon = client.spawn([...client.musterCommand, ...serve], { stdio: ["ignore", "pipe", "ignore"] });
+    const printed = await new Promise<Buffer>((resolve) => daemon.stdout!.once("data", resolve));
+    const credentials = /Fingerprint=\S+ AdmissionCode=\S+/.exec(String(printed))![0];
+    await this.muster(`witness set daemon Address=${client.addresses[0]!.ipv4}:${WITNESS_PORT} ${credentials}`);
+  }
+
+  /** The node that commands go to. */
+  get asked(): string {
+    return this.nodes.find((node) => this.lab.host(node).isOn && !this.away.has(node))!;
+  }
+
+  /** @param line without `muster`. It must succeed */
+  muster(line: string): Promise<string> {
+    return this.cluster.muster(this.asked, ...parseCommandLine(line));
+  }
+
+  try(line: string): ReturnType<LabHost["run"]> {
+    return this.cluster.try(this.asked, ...parseCommandLine(line));
+  }
+
+  /** @returns the message with which the command is refused */
+  async refused(line: string): Promise<string> {
+    return (await this.cluster.refused(this.asked, ...parseCommandLine(line))).message;
+  }
+
+  /** It must succeed. */
+  async sh(node: string, script: string): Promise<string> {
+    const { code, stdout, stderr } = await this.lab.host(node).run(["sh", "-ec", script], { timeoutMs: 120_000 });
+    assert.equal(code, 0, `${node}$ ${script}\n${stderr}`);
+    return stdout.trim();
+  }
+
+  /** The words of `role create` that choose {@link PROGRAMS}. */
+  async template(): Promise<string> {
+    const version = /\) (\d+)/.exec(await this.sh(this.asked, `${PROGRAMS}/postgres --version`))![1];
+    return `--template postgresql-${version} Programs=${PROGRAMS}`;
+  }
+
+  /** Creates the role with the primary on n1, and starts the writer. @param more words of the command */
+  async createRole(more = "", replicas = this.nodes.length - 1): Promise<void> {
+    const where = `--address ${ADDRESS} --replicas ${replicas} --preferred-owners ${this.nodes.slice(0, replicas + 1)}`;
+    await this.muster(`role create ${ROLE} ${where} ${await this.template()} ${more}`);
+    await this.startWriter();
+  }
+
+  async startWriter(): Promise<void> {
+    const table = "create table ledger (id bigint primary key); alter table ledger owner to app";
+    await this.sql(await this.primary(), `create role app login password '${PASSWORD}'; ${table}`);
+    const command = [process.execPath, WRITER, ADDRESS, String(POSTGRESQL_PORT), PASSWORD, "3", "20"];
+    const child = this.lab.client.spawn(command, { stdio: ["ignore", "pipe", "pipe"] });
+    createInterface(child.stderr!).on("line", (line) => (this.lastError = line));
+    createInterface(child.stdout!).on("line", (line) => {
+      const [number = 0, atMs = 0] = line.split(" ").map(Number);
+      this.writes.push({ number, atMs });
+    });
+    await this.untilWriting();
+  }
+
+  /** As the superuser, through the socket. @throws Error with the server's complaint */
+  async sql(node: string, query: string): Promise<string> {
+    const psql = [`${PROGRAMS}/psql`, "-XAtq", "-h", `${runtimeDirectory(POSTGRESQL_PORT)}/socket`, "-c", query];
+    const user = ["setpriv", "--reuid", "postgres", "--regid", "postgres", "--init-groups", "env", "-C", "/"];
+    const { code, stdout, stderr } = await this.lab.host(node).run([...user, ...psql], { timeoutMs: 60_000 });
+    if (code !== 0) throw new Error(`${node}: ${query}: ${stderr}`);
+    return stdout.trim();
+  }
+
+  /** As the application, from the client's host. */
+  ask(address: string, query: string): ReturnType<LabHost["run"]> {
+    const url = `postgresql://app:${PASSWORD}@${address}/postgres?sslmode=require&connect_timeout=2`;
+    return this.lab.client.run([`${PROGRAMS}/psql`, "-XAtq", url, "-c", query], { timeoutMs: 60_000 });
+  }
+
+  role(name = ROLE): Promise<GroupView> {
+    return this.cluster.group(this.asked, encodeURIComponent(name));
+  }
+
+  /** Waits until there is one, with its address. */
+  async primary({ notOn }: { readonly notOn?: string } = {}): Promise<string> {
+    const name = encodeURIComponent(`${ROLE}#primary`);
+    return (await this.cluster.untilOnline(this.asked, name, notOn === undefined ? {} : { notOn })).ownerNode!;
+  }
+
+  /** Until commits wait for exactly so many replicas, each of which is complete in the log. */
+  async untilComplete(replicas = this.nodes.length - 1): Promise<void> {
+    let seen = "";
+    const holds = async (): Promise<boolean> => {
+      seen = await this.sql(
+        await this.primary(),
+        "select count(*) from pg_stat_replication where sync_state = 'sync'",
+      ).catch(String);
+      return seen === String(replicas) && (await this.promotable()).length === replicas;
+    };
+    await until(() => `${replicas} replicas are complete (synchronous: ${seen})`, holds, { everyMs: 200 });
+  }
+
+  /** The other nodes to which the primary could move now. */
+  async promotable(): Promise<string[]> {
+    const { nodes } = await this.cluster
+      .api(this.asked)
+      .get<{ nodes: { node: string; canHost: boolean; isOwner: boolean }[] }>(`/v1/groups/${ROLE}%23primary/why`);
+    return nodes.filter(({ canHost, isOwner }) => canHost && !isOwner).map(({ node }) => node);
+  }
+
+  /** Until a write that begins after this call has been acknowledged. */
+  async untilWriting(): Promise<void> {
+    const count = this.writes.length;
+    await until(
+      () => `the client writes (${this.lastError})`,
+      () => this.writes.length > count + 10,
+    );
+  }
+
+  /** The longest time without an acknowledgement since then. */
+  longestGapMs(sinceMs: number): number {
+    const times = [sinceMs, ...this.writes.map(({ atMs }) => atMs).filter((atMs) => atMs > sinceMs), Date.now()];
+    return times.reduce((longest, atMs, index) => Math.max(longest, atMs - (times[index - 1] ?? atMs)), 0);
+  }
+
+  /** Reads every acknowledged row back through the role's address. */
+  async checkWrites(): Promise<void> {
+    const acknowledged = this.writes.map(({ number }) => number);
+    let stored = new Set<number>();
+    await until("the role returns its data", async () => {
+      const { code, stdout } = await this.ask(ADDRESS, "select id from ledger");
+      stored = new Set(stdout.split("\n").map(Number));
+      return code === 0;
+    });
+    checkSafety("lost write", () =>
+      assert.deepEqual(
+        acknowledged.filter((number) => !stored.has(number)),
+        [],
+        "acknowledged rows are lost",
+      ),
+    );
+  }
+
+  async boot(node: string): Promise<void> {
+    await this.lab.powerOn(node);
+    await this.cluster.try(node, "node", "start");
+  }
+}
