@@ -78,8 +78,9 @@ test("three nodes switch over, fail over and take their members back", async (t)
       const before = await site.primary();
       await site.lab.cut(before, { network: "net0", unplug: true });
       await site.primary({ notOn: before });
-      await site.untilComplete();
+      await site.untilWriting();
       await site.lab.heal();
+      await site.untilComplete();
     });
     await until("the read address is on a replica", isReadFromReplica);
   });
