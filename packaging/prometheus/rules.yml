@@ -159,6 +159,20 @@ groups:
         annotations:
           summary: 'The copy of disk {{ $labels.disk }} on node {{ $labels.member }} of cluster {{ $labels.cluster }} gets no writes: {{ $labels.state }}.'
           command: 'muster disk show ''{{ $labels.disk }}'''
+      - alert: MusterReplicaIncomplete
+        expr: 'max by (cluster, role, member) (muster_replica_complete) == 0 and max by (cluster, role, member) (muster_replica_synchronous) == 1'
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The copy of role {{ $labels.role }} on node {{ $labels.member }} of cluster {{ $labels.cluster }} is not complete.'
+          command: 'muster replica list ''{{ $labels.role }}'''
+      - alert: MusterReplicaLagging
+        expr: 'max by (cluster, role, member) (muster_replica_lag_seconds) > 60'
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The copy of role {{ $labels.role }} on node {{ $labels.member }} of cluster {{ $labels.cluster }} is over a minute behind.'
+          command: 'muster replica list ''{{ $labels.role }}'''
       - alert: MusterVolumeFull
         expr: 'max by (cluster, volume) (muster_volume_free_ratio) < 0.1'
         for: 10m

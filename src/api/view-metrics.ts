@@ -6,6 +6,7 @@ import type { DomainView } from "../model/domain.ts";
 import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { ReadinessView } from "../model/readiness.ts";
+import type { ReplicaSetView } from "../model/replica-views.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
 import type { UpdateRunSummary } from "../model/updates.ts";
 import type {
@@ -20,6 +21,7 @@ import type { VmView } from "../model/vm-requests.ts";
 import { VOLUME_STATES } from "../model/volumes.ts";
 import type { VolumeView } from "../model/volumes.ts";
 import type { Outages } from "../service/events/event-figures.ts";
+import { replicaFamilies } from "./replica-metrics.ts";
 import { updateFamilies } from "./update-metrics.ts";
 import { vmFamilies } from "./vm-metrics.ts";
 
@@ -30,6 +32,7 @@ export interface ViewFigures {
   readonly resources: readonly ResourceView[];
   readonly disks: readonly DiskView[];
   readonly iscsiTargets: readonly IscsiTargetView[];
+  readonly replicas: readonly ReplicaSetView[];
   readonly vms: readonly VmView[];
   readonly volumes: readonly VolumeView[];
   readonly fileServers: readonly FileServerView[];
@@ -51,6 +54,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...readinessFamilies(view, own),
     conditionFamily(view, own),
     ...copyFamilies(view, own),
+    ...replicaFamilies(view.replicas, own),
     ...iscsiFamilies(view, own),
     ...vmFamilies(view.vms, own),
     ...volumeFamilies(view, own),

@@ -22,6 +22,7 @@ import { nodeCommands } from "./commands/nodes.ts";
 import { operationCommands } from "./commands/operations.ts";
 import { placementCommands } from "./commands/placement.ts";
 import { quorumCommands } from "./commands/quorum.ts";
+import { replicaCommands } from "./commands/replicas.ts";
 import { resourceCommands, typeCommands } from "./commands/resources.ts";
 import { roleCommands } from "./commands/roles.ts";
 import { shareCommands } from "./commands/shares.ts";
@@ -50,7 +51,21 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
   ],
   [
     "Roles and storage:",
-    ["role", "resource", "vm", "disk", "volume", "share", "iscsi", "resource-type", "start-order", "affinity", "site"],
+    [
+      "role",
+      "resource",
+      "replica",
+      "postgresql",
+      "vm",
+      "disk",
+      "volume",
+      "share",
+      "iscsi",
+      "resource-type",
+      "start-order",
+      "affinity",
+      "site",
+    ],
   ],
   [
     "Cluster:",
@@ -75,6 +90,7 @@ export function createProgram(): Program {
   supportBundleCommand(program);
   roleCommands(program);
   resourceCommands(program);
+  replicaCommands(program);
   vmCommands(program);
   diskCommands(program);
   volumeCommands(program);

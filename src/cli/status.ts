@@ -7,6 +7,7 @@ import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { duration } from "../model/durations.ts";
 import { invalid } from "../model/errors.ts";
 import type { HealthLine, HealthView } from "../model/health.ts";
+import type { ReplicaSetView } from "../model/replica-views.ts";
 import { pendingLines } from "../model/restart-pending.ts";
 import type { GroupView, HoldView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
@@ -17,6 +18,7 @@ import type { CheckLevel } from "./health.ts";
 import { pluginResult } from "./nagios.ts";
 import type { PluginResult } from "./nagios.ts";
 import { data, json, list, table } from "./output.ts";
+import { membersText } from "./replica-text.ts";
 import { upgradeLines } from "./upgrade-lines.ts";
 
 /** A node that is down may still report a reason. */
@@ -50,9 +52,15 @@ export async function showStatus(options: StatusOptions): Promise<void> {
   );
   if (options.check === "nagios")
     return printForNagios(nagiosResult(cluster, nodes, groups), options.json, { cluster, nodes, groups });
-  if (options.json) json({ cluster, nodes, groups });
-  else data(statusText(cluster, nodes, groups));
+  const replicas = await replicasOf(client, groups);
+  if (options.json) json({ cluster, nodes, groups, ...(replicas.length > 0 && { replicas }) });
+  else data(statusText(cluster, nodes, groups, replicas));
   exitAsChecked(options.check, isOnHold(cluster) ? "broken" : cluster.health.level);
+}
+
+async function replicasOf(client: ClusterClient, groups: readonly GroupView[]): Promise<readonly ReplicaSetView[]> {
+  // A node of the last release does not have this query.
+  return groups.some(({ instances }) => instances.length > 0) ? client.ask("replica list").catch(() => []) : [];
 }
 
 function isOnHold({ hold }: ClusterAnswer): boolean {
@@ -145,7 +153,12 @@ function headline(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: r
   return `Cluster ${name} ${LEVEL_LABELS[health.level]}: ${counts}.`;
 }
 
-function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
+function statusText(
+  cluster: ClusterAnswer,
+  nodes: readonly AskedNode[],
+  groups: readonly GroupView[],
+  replicas: readonly ReplicaSetView[],
+): string {
   const { health } = cluster;
   const parts = [
     ...holdLines(cluster.hold),
@@ -174,6 +187,7 @@ function statusText(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups:
         ]),
       ),
     );
+  parts.push(...replicas.map(membersText));
   const outdated = nodes.flatMap(outdatedLines);
   if (outdated.length > 0) parts.push(["Updated, but not restarted:", ...outdated].join("\n"));
   const pending = groups.flatMap((group) =>

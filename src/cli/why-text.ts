@@ -4,6 +4,7 @@ import type { Explanation, NodeExplanation, ResourceExplanation } from "../model
 import type { PastView } from "../model/history.ts";
 import { explanationText } from "./commands/quorum.ts";
 import { moment, table } from "./output.ts";
+import { membersText } from "./replica-text.ts";
 
 /** The answer to "why is this role as it is?", for people. */
 export function whyText(why: Explanation): string {
@@ -20,6 +21,7 @@ export function whyText(why: Explanation): string {
       ]),
     ),
   ];
+  if (why.replicas !== undefined) parts.push(membersText(why.replicas));
   if (why.resources.length > 0) {
     parts.push(
       table(

@@ -8,6 +8,7 @@ import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { OperationView } from "../model/operations.ts";
 import type { ReadinessView } from "../model/readiness.ts";
+import type { ReplicaSetView } from "../model/replica-views.ts";
 import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates.ts";
 import type { NodeUsage, UsageView } from "../model/usage.ts";
 import type { UserView } from "../model/users.ts";
@@ -73,6 +74,8 @@ export const queries = {
   "resource list": query<readonly ResourceView[]>("/resources", "All resources"),
   "resource show": query<ResourceView>("/resources/:resource", "One resource"),
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Explain the state of a resource"),
+  "replica list": query<readonly ReplicaSetView[]>("/replicas", "All replicated roles, with their members"),
+  "replica show": query<ReplicaSetView>("/groups/:group/replicas", "The members of one replicated role"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
   "vm list": query<readonly VmView[]>("/machines", "All virtual machines"),

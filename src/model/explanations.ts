@@ -4,6 +4,7 @@ import type { ErrorBody } from "./errors.ts";
 import type { ClusterEvent } from "./events.ts";
 import type { HeartbeatView } from "./heartbeat.ts";
 import type { ObstacleCode } from "./reasons.ts";
+import type { ReplicaSetView } from "./replica-views.ts";
 import type { SettingChange } from "./restart-pending.ts";
 import { GroupState, NodeState, ResourceState } from "./states.ts";
 import type { KnownView, QuorumNodeView, QuorumWitnessView } from "./views.ts";
@@ -36,6 +37,8 @@ export interface Explanation extends WithConditions {
   readonly forMs: number;
   readonly nodes: readonly ExplainedNode[];
   readonly resources: readonly ExplainedResource[];
+  /** Only for a replicated role. */
+  readonly replicas?: ReplicaSetView;
   readonly failovers: { readonly count: number; readonly threshold: number; readonly periodHours: number };
   /** Whole sentences: events that would change the state. */
   readonly whatWouldChangeIt: readonly string[];

@@ -20,6 +20,7 @@ export interface PendingChange extends SettingChange {
 
 /** "Address 10.0.0.63 → 10.0.0.73" */
 export function changeText({ name, from, to }: SettingChange): string {
+  if (from === "" && to === "") return `${name} (changed)`;
   return `${name} ${from || "(none)"} → ${to || "(none)"}${from === to ? " (changed)" : ""}`;
 }
 

@@ -75,6 +75,7 @@ export class RpcHandlers implements Rpc {
       information: (incarnation) => informationOf(nodeName, configuration.clusterId, incarnation),
       calls: (incarnation) => incarnation.monitor.callFigures(),
       progress: (incarnation) => incarnation.subsystems.operations.progress(),
+      replicaFigures: ({ node }) => node.replicas.figures(),
       updateActivity: () => options.updateActivity(),
       types: (incarnation) => {
         incarnation.monitor.send({ kind: "loadTypes" });

@@ -70,7 +70,7 @@ test("Prometheus reads the nodes, loads the rules, and answers every question of
     for (const { title, expr } of queries) {
       const query = expr.replaceAll("$cluster", ".*").replaceAll("$__rate_interval", "1m");
       // This cluster has none of these objects, so Prometheus only has to accept the query.
-      if (/muster_(cluster_disk|disk_copy|volume|vm|nlb|update_failed|resource_condition)/.test(expr))
+      if (/muster_(cluster_disk|disk_copy|replica|volume|vm|nlb|update_failed|resource_condition)/.test(expr))
         await values(query);
       else await cluster.until(`'${title}' has data: ${query}`, async () => (await values(query)).length > 0);
     }

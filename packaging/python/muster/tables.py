@@ -22,6 +22,8 @@ QUESTIONS = {
     "resource list": "/resources",
     "resource show": "/resources/{}",
     "resource why": "/resources/{}/why",
+    "replica list": "/replicas",
+    "replica show": "/groups/{}/replicas",
     "disk list": "/disks",
     "iscsi list": "/iscsi-targets",
     "vm list": "/machines",
@@ -85,6 +87,7 @@ COMMANDS = {
     "disk format": ["POST", "/disks/{resource}/consent", ["resource"], {"format": True}],
     "disk take-over": ["POST", "/disks/{resource}/consent", ["resource"], {"takeOver": True}],
     "disk cancel": ["POST", "/disks/{resource}/consent", ["resource"], {"withdraw": True}],
+    "replica rebuild": ["POST", "/groups/{group}/replicas/{node}/rebuild", ["group", "node"], {}],
     "volume add": ["POST", "/volume-additions", [], {}],
     "volume remove": ["POST", "/volumes/{volume}/removal", ["volume"], {}],
     "operation cancel": ["POST", "/operations/{operation}/cancel", ["operation"], {}],
@@ -175,7 +178,7 @@ COMMANDS = {
 
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
-    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "volumes", "port", "user", "program", "unit", "agent", "script", "template", "settings", "ou", "domain", "fix", "force"], []],
+    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "volumes", "port", "user", "program", "unit", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
     "role reload": [["group"], []],
     "vm create": [["name", "memoryMib", "processors", "volume", "clusterDisk", "path", "sizeBytes", "image", "iso", "bridges", "uefi", "sshKeys", "userData", "networkConfig", "rbdPool", "cephUser", "cephConf", "disks", "cpuModel", "machineType", "kernel", "initrd", "kernelArguments", "preferredOwners", "start", "force"], []],
     "vm import": [["xml", "name", "path", "cpuModel", "acceptedLosses", "force"], []],

@@ -26,6 +26,7 @@ import { version } from "../../model/version.ts";
 import { probeSpace } from "../../platform/file-probe.ts";
 import { diskSpacesHere } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { replicaSetsWithFigures } from "../../service/replica-figures.ts";
 import { clusterMetricsText } from "../metrics.ts";
 import type { ClusterFigures } from "../metrics.ts";
 
@@ -46,7 +47,7 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
       // A node between two incarnations has no lease and no state; that it has none is what is to be seen.
       const lease = isLeased ? await facade.lease().catch(() => null) : null;
       const { status } = facade;
-      const view = status.phase === "active" ? viewOf(facade) : null;
+      const view = status.phase === "active" ? await viewOf(facade) : null;
       const text = clusterMetricsText({
         cluster: configuration.clusterName,
         node: nodeName,
@@ -84,7 +85,9 @@ async function diskFigures(directory: string): Promise<ClusterFigures["disk"]> {
   return probeSpace(directory).catch(() => null);
 }
 
-function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly level: HealthLevel }) | null {
+async function viewOf(
+  facade: ServiceFacade,
+): Promise<(ClusterFigures["view"] & { readonly level: HealthLevel }) | null> {
   try {
     const state = facade.state();
     const nodes = describeNodes(state);
@@ -98,6 +101,7 @@ function viewOf(facade: ServiceFacade): (ClusterFigures["view"] & { readonly lev
       interfaces: describeNetworkInterfaces(state),
       quorum: describeQuorum(state),
       disks: describeDisks(state),
+      replicas: await replicaSetsWithFigures(state, facade.rpc),
       vms: describeVms(state),
       iscsiTargets: describeIscsiTargets(state),
       volumes: describeVolumes(state),

@@ -49,6 +49,7 @@ import type { HealthLine } from "../../model/health.ts";
 import { version } from "../../model/version.ts";
 import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { replicaSetsWithFigures, replicaSetWithFigures } from "../../service/replica-figures.ts";
 import { NameSchema, ReadQuerySchema, responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
@@ -85,11 +86,17 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "readiness list": readinessAnswer,
   "role list": fromState(describeRoles),
   "role show": fromState(describeRole),
-  "role why": fromState(explainRole),
+  "role why": async (facade, name) => {
+    const why = explainRole(facade.state(), name);
+    if (why.replicas === undefined) return why;
+    return { ...why, replicas: await replicaSetWithFigures(facade.state(), facade.rpc, why.replicas.name) };
+  },
   "role usage": (facade, name) => facade.usage.ofRole(describeRole(facade.state(), name).id),
   "resource list": fromState(describeRoleResources),
   "resource show": fromState(describeRoleResource),
   "resource why": fromState(explainResource),
+  "replica list": (facade) => replicaSetsWithFigures(facade.state(), facade.rpc),
+  "replica show": (facade, name) => replicaSetWithFigures(facade.state(), facade.rpc, name),
   "disk list": (facade) => disksWithSpace(facade.state(), facade.rpc),
   "share list": fromState(describeFileServers),
   "iscsi list": fromState(describeIscsiTargets),

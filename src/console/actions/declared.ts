@@ -24,6 +24,7 @@ const LABELS: Readonly<Record<string, string>> = {
   "resource depend": "Set dependencies",
   "resource move": "Move to another role",
   "resource rollback": "Roll back files",
+  "replica rebuild": "Copy afresh",
   "disk verify": "Verify copies",
   "disk cancel": "Cancel format or takeover",
   "disk maintenance": "Start maintenance",
@@ -39,7 +40,7 @@ const LABELS: Readonly<Record<string, string>> = {
   "network unlink": "Stop cluster traffic",
 };
 
-const DESTRUCTIVE = /^(delete|remove|fail|format|take-over|use-copy|declare-off|rollback|unlink)$/;
+const DESTRUCTIVE = /^(delete|remove|fail|format|take-over|use-copy|declare-off|rollback|unlink|rebuild)$/;
 
 export interface Adaptation extends Partial<Pick<Action, "label" | "isFrequent">> {
   /** Shown with every preview. */

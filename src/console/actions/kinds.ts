@@ -16,6 +16,8 @@ export const kinds = {
   database: { title: "Key", list: "/database" },
   role: { title: "Role", list: "/roles", hasPage: true },
   resource: { title: "Resource", list: "/resources", hasPage: true },
+  replica: { title: "Replica", list: "/roles" },
+  postgresql: { title: "PostgreSQL", list: "/roles" },
   rule: { title: "Affinity rule", list: "/affinity-rules", hasPage: true },
   order: { title: "Start order", list: "/start-orders", hasPage: true },
   type: { title: "Resource type", list: "/resource-types" },

@@ -13,10 +13,13 @@ import { isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts
 import type { ResourceRecord, ResourceTypeRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { rbdImageOf } from "../../model/rbd.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
+import { replicaProperties } from "../../model/replicas.ts";
+import { clientAddressOf, replicationPartOf } from "../../model/resource-types.ts";
 import { STORAGE_FAILOVER_MS } from "../../model/storage-outage.ts";
 import { isVm } from "../../model/vms.ts";
 import { VOLUME_ACCESS } from "../../model/volumes.ts";
+import { replicaSetOf } from "../state/replicas.ts";
+import type { ReplicaSet } from "../state/replicas.ts";
 import { resourceTypes } from "../state/resolve.ts";
 import { ClusterState } from "../state/state.ts";
 import { UNREACHABLE_MS } from "../storage/mount-steps.ts";
@@ -28,8 +31,14 @@ import type { Unusable } from "./fault-reports.ts";
 export function hangNoticedMs(state: ClusterState, resource: ResourceRecord): number | null {
   // One unanswered request fails a machine.
   if (isVm(resource)) return intervalsOf(state, resource).isAliveMs + QEMU_SILENCE_MS;
+  const set = replicationPartOf(resource.type) ? replicaSetOf(state, state.tables.groups.get(resource.group)) : null;
+  if (set !== null) return timeoutOf(set, "HangTimeout");
   const limitMs = checkLimitMs(resource, typeOf(state, resource));
   return limitMs === null ? null : failedAfterMs(state, resource, limitMs);
+}
+
+export function timeoutOf({ resource }: ReplicaSet, name: "ReplicaTimeout" | "HangTimeout"): number {
+  return numberPropertyOf(replicaProperties, resource.privateProperties, name);
 }
 
 /** From the moment its node loses what it needs. */

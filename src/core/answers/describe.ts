@@ -48,6 +48,7 @@ import { describeCheckpoints } from "./checkpoints.ts";
 import { withConditions } from "./conditions.ts";
 import { nameOfLastOwner, placementBits, quarantinedUntil, rulesOf } from "./placement.ts";
 import { nowOf } from "./query-context.ts";
+import { waitsForCompleteCopy } from "./replica-health.ts";
 import { isolationReason, waitsForIsolatedNode } from "./resiliency.ts";
 import { pendingOfResource, pendingOfRole } from "./restart-pending.ts";
 import { groupAsSeen, nodeAsSeen, resourceAsSeen } from "./sight.ts";
@@ -160,6 +161,7 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
     inMaintenance(state, group, row) ??
     waitsForCopy(state, group, row) ??
     waitsForVolume(state, group) ??
+    waitsForCompleteCopy(state, group, row.reason) ??
     row.reason;
   const view: GroupView = {
     id: group.id,

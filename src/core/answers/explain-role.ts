@@ -1,11 +1,17 @@
 import type { Explanation } from "../../model/explanations.ts";
 import { describeScore, isElected, scoreOf } from "../placement/primary.ts";
+import { tenths } from "../roles/takeover-waits.ts";
 import { primaryOf } from "../state/instances.ts";
 import { isOnHold } from "../state/on-hold.ts";
+import { replicaSetOf } from "../state/replicas.ts";
+import type { ReplicaSet } from "../state/replicas.ts";
 import { findGroup } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { timeoutOf } from "./check-times.ts";
 import { explainGroup, asText } from "./explain.ts";
+import { failoverTimeOf } from "./failover-time.ts";
 import { contextOf } from "./query-context.ts";
+import { describeReplicaSet } from "./replicas.ts";
 import { describeRole } from "./roles.ts";
 
 const BY_SCORE = "The primary goes to the instance with the highest score, and never to one that declines.";
@@ -16,6 +22,30 @@ const BY_SCORE = "The primary goes to the instance with the highest score, and n
  * @throws MusterError MUSTER_GROUP_NOT_FOUND
  */
 export function explainRole(state: ClusterState, name: string): Explanation {
+  const why = explainInstances(state, name);
+  const group = findGroup(state, name);
+  const set = group.instance === undefined && !name.endsWith("#1") ? replicaSetOf(state, group) : null;
+  if (set === null) return why;
+  const replicas = describeReplicaSet(state, set);
+  if (why.known !== null || why.state !== "Online") return { ...why, replicas };
+  const time = replicas.next === null ? null : failoverTimeOf(state, primaryOf(state, group.id)!);
+  const whatWouldChangeIt = isOnHold(state, group) ? why.whatWouldChangeIt : replicaFaults(set, time?.waitMs ?? null);
+  return { ...why, replicas, whatWouldChangeIt, command: why.command ?? replicas.command };
+}
+
+/** @param takeoverMs until another replica is promoted; null = not known */
+function replicaFaults(set: ReplicaSet, takeoverMs: number | null): string[] {
+  const seconds = (name: "ReplicaTimeout" | "HangTimeout"): string => `${tenths(timeoutOf(set, name))} s (${name})`;
+  return [
+    ...(takeoverMs === null
+      ? []
+      : [`If the primary's node is lost, a replica is promoted in about ${tenths(takeoverMs)} s.`]),
+    `If a synchronous replica hangs, commits wait for ${seconds("ReplicaTimeout")}.`,
+    `A server or a disk that hangs counts as failed after ${seconds("HangTimeout")}.`,
+  ];
+}
+
+function explainInstances(state: ClusterState, name: string): Explanation {
   const view = describeRole(state, name);
   const { instances } = view;
   const { id } = findGroup(state, name);
@@ -27,10 +57,15 @@ export function explainRole(state: ClusterState, name: string): Explanation {
   const why = missing ?? all[0]!;
   const context = contextOf(state);
   const hasScores = primary !== undefined && view.known === null && isElected(context, primary);
+  const members = replicaSetOf(state, findGroup(state, name))?.members;
   const nodes = why.nodes.map((node) => {
     if (view.known !== null) return node;
     const there = instances.find((one) => one.node === node.node);
-    if (there === undefined) return node;
+    const isStranger = members?.some((member) => member.node === node.node) === false;
+    if (there === undefined)
+      return isStranger
+        ? { ...node, canHost: false, obstacle: "notPossibleOwner" as const, reason: "has no replica of it" }
+        : node;
     const score = hasScores && there.state === "Online" ? scoreOf(context, findGroup(state, there.name).id) : null;
     const what = `has ${there.name}${there.isPrimary && instances.length > 1 ? ", the primary," : ","}`;
     return {

@@ -21,6 +21,7 @@ import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, degradedDisks } from "./disks.ts";
 import { lossyLinks, trafficOnFallbacks } from "./fallbacks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
+import { degradedReplicas } from "./replica-health.ts";
 import { describeRole } from "./roles.ts";
 import { singlePointsOf } from "./storage-risks.ts";
 import { unhealthyVolumes } from "./volumes.ts";
@@ -73,13 +74,15 @@ export function brokenThings(
   nodes: readonly NodeView[],
   groups: readonly GroupView[],
 ): HealthLine[] {
+  const roles = brokenRoles(groups);
   return [
     ...brokenNodes(nodes),
-    ...brokenRoles(groups),
+    ...roles,
     ...conditionLines(state),
     ...guestsWithoutNetwork(state),
     ...failedInside(state, groups),
     ...degradedDisks(state),
+    ...degradedReplicas(state, roles),
     ...unhealthyVolumes(state),
     ...trafficOnFallbacks(state),
     ...unsavedFiles(state),

@@ -10,6 +10,7 @@ import { clusterNumber, steppedMembers } from "../state/cluster-properties.ts";
 import { hasInstances, instancesOf, primaryOf, roleOf } from "../state/instances.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { whyNotReady } from "../state/readiness.ts";
+import { replicaSetOf, sourceOf } from "../state/replicas.ts";
 import { requiresFencing } from "../state/role-claims.ts";
 import type { ClusterState } from "../state/state.ts";
 import { claimWaitOf } from "../storage/claims.ts";
@@ -22,6 +23,7 @@ import { linksOnOneCable, onlyOneNetwork } from "./one-network.ts";
 import { rehearse } from "./plan.ts";
 import { contextOf } from "./query-context.ts";
 import { readinessRisks } from "./readiness.ts";
+import { completeMembers, listCommand } from "./replica-health.ts";
 import { dependentsOf, storageText, witnessHost } from "./shared-fates.ts";
 import { acceptsRisk, storageRisks, wantedRoles } from "./storage-risks.ts";
 
@@ -65,6 +67,9 @@ export function checkLoss(state: ClusterState, loss: Loss): LossOutcome {
     const record = after.tables.groups.get(after.groupIdNamed(group) ?? "");
     // A role on hold is already known to stay where it is.
     if (record === undefined || !isServed(before) || roleOnHold(state, record)) return [];
+    // A single copy is a risk of its own.
+    const set = replicaSetOf(state, record) ?? sourceOf(state, record);
+    if (set !== null && completeMembers(state, set).length < 2) return [];
     const isPlaced = isServed(then) && ownerNode !== null && hasPrimary(after, record);
     return isPlaced ? [] : [strandedRole(after, record, loss)];
   });
@@ -211,6 +216,8 @@ function commandFor(
   if (away !== null) return `muster why ${away}`;
   const unready = first("notReady");
   if (unready !== null) return `muster node check ${unready}`;
+  const set = replicaSetOf(state, role) ?? sourceOf(state, role);
+  if (set !== null) return listCommand(set);
   const bound = state
     .resourceIdsOf(role.id)
     .map((id) => state.tables.resources.get(id)!)

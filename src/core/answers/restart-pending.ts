@@ -2,6 +2,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { PendingChange } from "../../model/restart-pending.ts";
 import { isVm } from "../../model/vms.ts";
 import { idOfInstance, primaryOf } from "../state/instances.ts";
+import { replicaSetOf, reportOn } from "../state/replicas.ts";
 import { staleValuesOf } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { keptProperties } from "./kept-properties.ts";
@@ -38,7 +39,23 @@ export function pendingOfResource(state: ClusterState, resource: ResourceRecord)
         : {}),
     }));
   });
-  return fieldOf([...new Map(changes.map((change) => [JSON.stringify(change), change])).values()]);
+  const distinct = new Map(changes.map((change) => [JSON.stringify(change), change]));
+  return fieldOf([...distinct.values(), ...pendingOfMembers(state, resource)]);
+}
+
+/** The servers of a replicated role report the names of such settings, but not their values. */
+function pendingOfMembers(state: ClusterState, resource: ResourceRecord): PendingChange[] {
+  const set = replicaSetOf(state, state.tables.groups.get(resource.group));
+  if (set?.resource.id !== resource.id) return [];
+  const all = set.members.flatMap(({ id, node }) =>
+    (reportOn(state, set, id)?.restartFor ?? []).map((name) => ({ name, node })),
+  );
+  return [...Map.groupBy(all, ({ name }) => name)].map(([name, some]) => ({
+    resource: resource.name,
+    name: `${name} on ${some.map(({ node }) => node).join(", ")}`,
+    from: "",
+    to: "",
+  }));
 }
 
 /** Pending changes of all resources of the role, including those that only its primary has. */

@@ -16,6 +16,7 @@ import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { JobAnswer, JobRequest, OperationProgress } from "../../model/operations.ts";
 import type { ProgramOrder } from "../../model/program-control.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
+import type { ReplicaFigures } from "../../model/replicas.ts";
 import type { NodeInformation, NodeTypes } from "../../model/views.ts";
 import type { VmAnswer, VmOrderName } from "../../model/vm-requests.ts";
 import type { FenceStep, FenceStepResult } from "../../storage/fence-steps.ts";
@@ -45,6 +46,8 @@ export interface Rpcs {
   calls(nothing: null): readonly CallFigures[];
   /** The progress of the node's operations, by their ids. */
   progress(): Readonly<Record<number, OperationProgress>>;
+  /** The figures of the node's members of replicated roles, by the ids of the roles. */
+  replicaFigures(): Readonly<Record<string, ReplicaFigures>>;
   /** The last line of the update task that runs on the node; null = there is none. */
   updateActivity(): string | null;
   /** Loads the resource types of the node's directory again, and registers them. */
@@ -101,6 +104,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   information: 1_000,
   calls: 1_000,
   progress: 3_000,
+  replicaFigures: 1_000,
   updateActivity: 1_000,
   types: 60_000,
   ping: 5_000,

@@ -7,6 +7,7 @@ import {
   events,
   expectedVolumesReport,
   findAlert,
+  findReplicaSet,
   lossesOf,
   newestCopyCheck,
   risksOf,
@@ -14,6 +15,7 @@ import {
   whatIf,
 } from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
+import { instanceOn } from "../../../src/core/state/replicas.ts";
 import { selectEvents } from "../../../src/history/events.ts";
 import { cutUnder, leaseParameters } from "../../../src/lease/rules/parameters.ts";
 import type { Requester } from "../../../src/model/audit.ts";
@@ -22,6 +24,7 @@ import type { ClusterEvent } from "../../../src/model/events.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationProgress } from "../../../src/model/operations.ts";
+import type { ReplicaReport } from "../../../src/model/replicas.ts";
 import { Secrets } from "../../../src/security/secrets.ts";
 import { planRestore } from "../../../src/service/admission/restore-plan.ts";
 import type { ClusterConfiguration } from "../../../src/service/directory/cluster-files.ts";
@@ -261,6 +264,22 @@ export class FacadeOfCore implements ServiceFacade {
       reason: "",
       processId: null,
     });
+  }
+
+  /** The running member of a replicated role on this node reports. */
+  reportReplica(role: string, node: number, replica: ReplicaReport): void {
+    const set = findReplicaSet(this.#state, role);
+    const { id: group, server } = instanceOn(this.#state, set, node)!;
+    const { generation } = this.#state.tables.groupRuntime.get(group)!;
+    const about = {
+      resource: server!.id,
+      generation,
+      effect: null,
+      state: "online",
+      reason: "",
+      processId: null,
+    } as const;
+    this.#step({ kind: "report", from: { node, incarnation: 1 }, ...about, status: { replica } });
   }
 
   /** All that commands change, also while the node is in no view; who has asked is remembered for refusals as well. */

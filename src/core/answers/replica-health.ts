@@ -1,0 +1,147 @@
+import type { HealthLine } from "../../model/health.ts";
+import type { GroupId } from "../../model/identifiers.ts";
+import { copyOn } from "../../model/ledger.ts";
+import type { GroupRecord, Reason } from "../../model/objects.ts";
+import { utcText } from "../../model/utc-text.ts";
+import { quote } from "../context/text.ts";
+import { isOfPrimary } from "../state/instances.ts";
+import { WAITING } from "../state/placement-indices.ts";
+import {
+  instanceOn,
+  isComplete,
+  isMemberUp,
+  replicaSetOf,
+  replicaSets,
+  reportOn,
+  runningPrimary,
+} from "../state/replicas.ts";
+import type { Member, ReplicaSet } from "../state/replicas.ts";
+import type { ClusterState } from "../state/state.ts";
+import { wantsAnything } from "../state/wanted.ts";
+
+/** The problems and risks of replicated roles. Reads only. */
+
+interface Advice {
+  readonly text: string;
+  readonly command: string;
+}
+
+export function listCommand({ role }: ReplicaSet): string {
+  return `muster replica list ${quote(role.name)}`;
+}
+
+export function completeMembers(state: ClusterState, set: ReplicaSet): Member[] {
+  return set.members.filter((member) => isComplete(state, set, member));
+}
+
+function isDown(state: ClusterState, { id }: Member): boolean {
+  return (state.tables.nodeRuntime.get(String(id))?.state ?? "Down") === "Down";
+}
+
+/** What the member's server itself reports as a lasting condition, as a clause. */
+export function conditionOn(state: ClusterState, set: ReplicaSet, { id }: Member): string | null {
+  return instanceOn(state, set, id)?.server?.conditions?.[0]?.text ?? null;
+}
+
+/** Why a member does not do its part, as a clause; null = it does, or the role is set to offline. */
+export function problemOf(state: ClusterState, set: ReplicaSet, member: Member): Advice | null {
+  const { id, node, isSynchronous } = member;
+  const [list, log] = [listCommand(set), `muster role log ${quote(set.role.name)}`];
+  if (state.sight !== null || !wantsAnything(state, set.role.id)) return null;
+  if (isDown(state, member)) return { text: `${node} is down`, command: `muster why ${node}` };
+  if (!isMemberUp(state, set, id)) {
+    if (state.tables.nodes.get(String(id))!.paused)
+      return { text: `${node} is paused or drained`, command: `muster node resume ${node}` };
+    const hasFailed = instanceOn(state, set, id)?.server?.state === "Failed";
+    return hasFailed
+      ? { text: "its server has failed", command: log }
+      : { text: "its server does not run", command: `muster why ${quote(set.role.name)}` };
+  }
+  const report = reportOn(state, set, id);
+  if (report?.activity === "copying") return { text: "it is getting a fresh copy", command: list };
+  if (report?.activity === "rewinding") return { text: "it is being rewound", command: list };
+  if (report !== null && report.fitness !== "fit") return { text: report.problem, command: log };
+  const primary = runningPrimary(state, set)?.node;
+  if (report === null || primary === id || isComplete(state, set, member)) return null;
+  if (primary === undefined) return isSynchronous ? { text: "it has no primary to follow", command: list } : null;
+  if (report.activity !== "following") return { text: "it does not follow the primary", command: log };
+  return isSynchronous ? { text: "it is catching up", command: list } : null;
+}
+
+/** For a role that has no complete copy on a node that is up; null = it has one, or one has been chosen. */
+export function awaitedCopy(state: ClusterState, set: ReplicaSet): Advice | null {
+  const { role, ledger, members } = set;
+  const complete = completeMembers(state, set);
+  const awaited = ledger.chosen === null ? complete : members.filter(({ node }) => node === ledger.chosen!.node);
+  if (state.sight !== null || !awaited.every((member) => isDown(state, member))) return null;
+  const rank = (one: Member): number => reportOn(state, set, one.id)?.position ?? (isDown(state, one) ? -2 : -1);
+  const best = members.toSorted((left, right) => rank(right) - rank(left))[0];
+  const isUseful = best !== undefined && !isDown(state, best);
+  const command = isUseful ? `muster replica promote ${quote(role.name)} ${best.node} --dry-run` : listCommand(set);
+  if (awaited.length === 0)
+    return { text: "No copy is known to have every commit. It waits until you choose one.", command };
+  const names = awaited.map(({ node }) => node).join(" or ");
+  const never = awaited.length === 1 ? `${names} never returns` : "none of them returns";
+  const text = `It waits for ${names}: no other node is known to have every commit.`;
+  return { text: `${text} If ${never}, another copy can be promoted, which may lose commits.`, command };
+}
+
+/** The reason of a primary that has no node, with what it waits for; null = that is not a complete copy. */
+export function waitsForCompleteCopy(state: ClusterState, group: GroupRecord, reason: Reason): Reason | null {
+  const set = reason.rule === WAITING && isOfPrimary(group) ? replicaSetOf(state, group) : null;
+  const awaited = set && awaitedCopy(state, set);
+  return awaited && { ...reason, text: `${reason.text} ${awaited.text}`, command: awaited.command };
+}
+
+/** For `status`. @param shown the lines about roles, which are not repeated */
+export function degradedReplicas(state: ClusterState, shown: readonly HealthLine[]): HealthLine[] {
+  return replicaSets(state).flatMap((set) => {
+    const { role, ledger, members, minimumCopies } = set;
+    if (state.sight !== null || !wantsAnything(state, role.id)) return [];
+    const lines = members.flatMap((member) => memberLine(state, set, member) ?? []);
+    const awaited = awaitedCopy(state, set);
+    const isShown = shown.some(
+      ({ text }) => text.startsWith(`Role ${role.name} `) && text.includes(awaited?.text ?? ""),
+    );
+    if (awaited !== null)
+      return isShown ? lines : [{ ...awaited, text: `Role ${role.name}: ${awaited.text}` }, ...lines];
+    if (ledger.chosen !== null || ledger.complete.length >= minimumCopies) return lines;
+    const text = `Commits of role ${role.name} wait: fewer than ${minimumCopies} copies are complete (MinimumCopies).`;
+    return [{ text, command: setMinimum(set, ledger.complete.length) }, ...lines];
+  });
+}
+
+function setMinimum({ resource }: ReplicaSet, copies: number): string {
+  return `muster resource set ${quote(resource.name)} MinimumCopies=${copies}`;
+}
+
+function memberLine(state: ClusterState, set: ReplicaSet, member: Member): HealthLine | null {
+  const problem = problemOf(state, set, member);
+  if (problem === null) return null;
+  const { node, isSynchronous } = member;
+  const isOutdated = isSynchronous && copyOn(set.ledger.complete, node) === undefined;
+  // Its condition has a line of its own, and is the better reason.
+  const isExplained = conditionOn(state, set, member) !== null && reportOn(state, set, member.id)?.fitness === "fit";
+  if (isExplained && !isOutdated) return null;
+  const untilMs = set.ledger.completeUntilWallMs[node];
+  const outdated = untilMs === undefined ? "is not complete" : `has not been complete since ${utcText(untilMs)}`;
+  const what = isOutdated && set.ledger.complete.length > 0 ? outdated : "is not healthy";
+  const text = `The copy of '${set.role.name}' on ${node} ${what}${isExplained ? "" : `: ${problem.text}`}.`;
+  return { text, command: problem.command };
+}
+
+/** Roles that run with one copy, and roles whose commits would wait after one loss. */
+export function replicaRisks(state: ClusterState): (HealthLine & { readonly group: GroupId })[] {
+  return replicaSets(state).flatMap((set) => {
+    const { role, members, minimumCopies } = set;
+    const complete = completeMembers(state, set).map(({ node }) => node);
+    if (complete.length === 0 || complete.length > minimumCopies) return [];
+    const text =
+      complete.length === 1
+        ? `Role '${role.name}' has only one complete copy. If ${complete[0]} is lost, the role waits for it, ` +
+          "and the loss of its disk loses commits."
+        : `If ${complete.join(" or ")} is lost, commits of '${role.name}' wait (MinimumCopies=${minimumCopies}).`;
+    const isReturning = members.filter(({ isSynchronous }) => isSynchronous).length > complete.length;
+    return [{ group: role.id, text, command: isReturning ? listCommand(set) : "muster replica add --help" }];
+  });
+}

@@ -1,0 +1,34 @@
+import { describeReplicaSet, findReplicaSet, idOfInstance, replicaSets } from "../core/index.ts";
+import type { ClusterState, ReplicaSet } from "../core/index.ts";
+import { connectionString, POSTGRESQL_PORT, POSTGRESQL_SERVER, psqlCommand } from "../model/postgresql.ts";
+import type { Connections, ReplicaSetView } from "../model/replica-views.ts";
+import { clientAddressOf } from "../model/resource-types.ts";
+import type { Rpc } from "./peers/rpc.ts";
+
+/** Replicated roles with what the core does not know: the figures of their members, and how clients connect. */
+export async function replicaSetWithFigures(state: ClusterState, rpc: Rpc, name: string): Promise<ReplicaSetView> {
+  const set = findReplicaSet(state, name);
+  const view = { ...describeReplicaSet(state, set), ...connectionsOf(state, set) };
+  const members = view.members.map(async (member) => {
+    const answer = member.activity === "stopped" ? null : await rpc.ask(member.node, "replicaFigures");
+    return { ...member, figures: answer?.[set.role.id] ?? null };
+  });
+  return { ...view, members: await Promise.all(members) };
+}
+
+export function replicaSetsWithFigures(state: ClusterState, rpc: Rpc): Promise<ReplicaSetView[]> {
+  const names = replicaSets(state).map(({ role }) => role.name);
+  return Promise.all(names.sort().map((name) => replicaSetWithFigures(state, rpc, name)));
+}
+
+function connectionsOf(state: ClusterState, { role, resource, readers }: ReplicaSet): { connections?: Connections } {
+  if (resource.type !== POSTGRESQL_SERVER) return {};
+  const values = resource.privateProperties;
+  const stringsOf = (group: string): string[] =>
+    state
+      .resourceIdsOf(group)
+      .flatMap((id) => clientAddressOf(state.tables.resources.get(id)!) ?? [])
+      .map((address) => connectionString(address, Number(values["Port"] ?? POSTGRESQL_PORT)));
+  const writers = stringsOf(idOfInstance(role.id, 0));
+  return { connections: { writers, readers: readers.flatMap(stringsOf), shell: psqlCommand(values) } };
+}

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { addReplicatedRole, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
+import { openSite, TOKEN } from "./site.ts";
+
+/** What administrators see of a replicated role. */
+
+async function open(members: readonly string[], values: PropertyBag = {}) {
+  const site = openSite();
+  await addReplicatedRole(site.facade, members, values);
+  const lines = async (kind: "broken" | "risks"): Promise<string> =>
+    (await site.client.ask("cluster show")).health[kind].map(({ text, command }) => `${text} > ${command}`).join("\n");
+  return { ...site, lines, run: (line: string) => site.muster(line.split(" ")) };
+}
+
+test("the list, why, status and the metrics show each member, and who would be promoted", async () => {
+  const site = await open(["n1", "n2"]);
+  assert.equal((await site.lines("broken")) + (await site.lines("risks")), "");
+  for (const line of ["replica list", `replica list ${ROLE}`, `why ${ROLE}`, "status"]) {
+    const text = await site.run(line);
+    assert.match(text, /^n1 +primary +primary +yes +0\/1000 +-$/m, line);
+    assert.match(text, /^n2 +synchronous, next +following +yes +0\/800 +2 KiB, 2 s$/m, line);
+  }
+  assert.match(await site.run("replica list"), /postgresql:\/\/192\.0\.2\.70:5432\/[^]*psql -h/);
+  assert.match(await site.run(`why ${ROLE}`), /^n3 +no +has no replica of it$/m);
+  const metrics = async (): Promise<string> =>
+    (await fetch(`${site.url}/metrics`, { headers: { authorization: `Bearer ${TOKEN}` } })).text();
+  assert.match(
+    await metrics(),
+    /^muster_replica_next{.*member="n2"} 1$[^]*^muster_replica_lag_seconds{.*"n2"} 2.048$/m,
+  );
+  delete site.facade.answers.replicaFigures;
+  assert.match(await site.run("replica list"), /^n2 .* yes +unknown +unknown$/m);
+  assert.doesNotMatch(await metrics(), /^muster_replica_(lag|position)/m);
+});
+
+test("status names each member that does not do its part", async () => {
+  const { facade, lines, run } = await open(["n1", "n2", "n3"], { AsynchronousReplicas: ["n3"] });
+  assert.equal(await lines("broken"), "");
+  reportAll(facade, { n2: { fitness: "impaired", problem: "its disk is full" }, n3: { activity: "waiting" } });
+  assert.match(await lines("broken"), /on n2 is not healthy: its disk is full.*\n.* n3 .*does not follow the primary/);
+  await changeLedger(facade, "n1", { kind: "drop", generation: 1, copies: ["n2:a"] });
+  reportAll(facade, { n2: { activity: "rewinding" }, n3: { restartFor: ["max_connections"] } });
+  assert.match(await lines("broken"), /^.* on n2 has not been complete since 1970.* UTC: it is being rewound.*$/);
+  assert.match(await lines("risks"), /^Role 'orders' has only one complete copy. If n1 .*list orders$/);
+  assert.match(await run("status"), /Restart pending: max_connections on n3/);
+  await run(`role set ${ROLE} AcceptedRisk=1`);
+  assert.equal(await lines("risks"), "");
+});
+
+test("MinimumCopies is a risk if one loss would undercut it, and a problem afterwards", async () => {
+  const { facade, lines } = await open(["n1", "n2"], { MinimumCopies: 2 });
+  assert.match(await lines("risks"), /If n1 or n2 is lost, commits of 'orders' wait/);
+  await changeLedger(facade, "n1", { kind: "drop", generation: 1, copies: ["n2:a"] });
+  assert.match(await lines("broken"), /Commits of role orders wait.*MinimumCopies=1/);
+});
+
+test("a role names the node that it waits for, and what to do if that never returns", async () => {
+  const { facade, lines } = await open(["n3", "n1"]);
+  await changeLedger(facade, "n3", { kind: "drop", generation: 1, copies: ["n1:a"] });
+  facade.loseLastNode();
+  facade.passTime(20_000);
+  const broken = await lines("broken");
+  assert.match(broken, /^Role orders .*It waits for n3: .* > muster replica promote orders n1 --dry-run$/m);
+  assert.equal(broken.match(/It waits for n3/g)?.length, 1);
+});
