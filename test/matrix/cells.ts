@@ -1,12 +1,13 @@
 import { ceph } from "./deployments/ceph.ts";
 import { drbd } from "./deployments/drbd.ts";
 import { iscsi } from "./deployments/iscsi.ts";
+import { threeReplicas, twoReplicas } from "./deployments/postgresql.ts";
 import { FAULTS } from "./faults.ts";
 import type { Fault } from "./faults.ts";
 import type { Deployment } from "./site.ts";
 import type { Victim } from "./victims.ts";
 
-export const DEPLOYMENTS: readonly Deployment[] = [drbd, iscsi, ceph];
+export const DEPLOYMENTS: readonly Deployment[] = [drbd, iscsi, ceph, threeReplicas, twoReplicas];
 
 export interface Cell {
   /** DEPLOYMENT/VICTIM/FAULT */

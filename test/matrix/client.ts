@@ -10,7 +10,7 @@ const PROGRAM = fileURLToPath(new URL("programs/client.py", import.meta.url));
 const READ_LIMIT_MS = 60_000;
 
 export interface Endpoint {
-  readonly protocol: "ledger" | "guest" | "postgresql" | "smb";
+  readonly protocol: "ledger" | "guest" | "postgresql" | "postgresql-busy" | "postgresql-reader" | "smb";
   /** Several are separated by commas. */
   readonly address: string;
 }
@@ -42,11 +42,14 @@ export class Client {
   /** Whether it has been served without a gap for this long. */
   isServedFor(ms: number): boolean {
     const nowMs = Date.now();
-    return gapsOf(this.writes, { fromMs: nowMs - ms - GAP_MS, toMs: nowMs }).length === 0;
+    const fromMs = nowMs - ms - GAP_MS;
+    const recent = this.writes.slice(this.writes.findLastIndex(({ atMs }) => atMs < fromMs) + 1);
+    return gapsOf(recent, { fromMs, toMs: nowMs }).length === 0;
   }
 
   /** Reads everything back. @returns the acknowledged numbers that are missing @throws if the role does not answer */
   async lostWrites(): Promise<number[]> {
+    if (this.#endpoint.protocol === "postgresql-reader") return [];
     const acknowledged = this.writes.map(({ number }) => number);
     let stored = new Set<number>();
     const read = async (): Promise<boolean> => {

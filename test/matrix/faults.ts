@@ -3,6 +3,7 @@ import type { CutSelection } from "../../src/lab/lab.ts";
 import { expectExit, SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { sh } from "../storage/rounds/commands.ts";
 import { GuestClient } from "../vms/support/guest-client.ts";
+import { holdDisk } from "./member-disk.ts";
 import type { Hosts, Site } from "./site.ts";
 import type { Parts } from "./victims.ts";
 
@@ -80,7 +81,11 @@ export const FAULTS: readonly Fault[] = [
         ),
     },
   },
-  { name: "disconnect", words: "loses its connections on every network", on: { replica: dropReplication } },
+  {
+    name: "disconnect",
+    words: "loses its connections on every network",
+    on: { replica: dropReplication, replication: dropReplication },
+  },
   {
     name: "rebuild",
     words: "is rebuilt",
@@ -106,7 +111,7 @@ export const FAULTS: readonly Fault[] = [
     name: "hang",
     words: "hangs",
     isPause: true,
-    on: { daemon: suspend, lun: (target) => breakLun(target, "hang"), device: hangDevice },
+    on: { daemon: suspend, lun: (target) => breakLun(target, "hang"), device: hangDevice, memberDisk: freeze },
   },
   {
     name: "errors",
@@ -121,7 +126,14 @@ export const FAULTS: readonly Fault[] = [
       },
     },
   },
-  { name: "full", words: "is full", on: { fileSystem: fill, pools: fillCeph } },
+  { name: "full", words: "is full", on: { fileSystem: fill, memberDisk: fill, pools: fillCeph } },
+  {
+    name: "empty",
+    words: "is emptied",
+    erases: true,
+    // The server may create a file meanwhile.
+    on: { dataDirectory: (target, { path }) => script(target, `rm -rf ${path}/* || rm -rf ${path}/*`) },
+  },
   { name: "sleep", words: "suspends itself", lastsMs: 30_000, on: { guest: sleepGuest } },
   { name: "no-space", words: "writes to storage that is full", lastsMs: 30_000, on: { guest: pauseGuest } },
   {
@@ -199,7 +211,7 @@ async function pauseGuest(target: Target, part: Parts["guest"]): Promise<Repair>
 }
 
 async function powerOff({ site, host }: Target): Promise<Repair> {
-  await site.lab.powerOff(host);
+  await site.powerOff(host);
   return () => site.boot(host);
 }
 
@@ -285,7 +297,13 @@ async function hangDevice(target: Target, { mapping }: Parts["device"]): Promise
   return async () => (await powerOff(target))();
 }
 
-async function fill(target: Target, { path }: Parts["fileSystem"]): Promise<Repair> {
+async function freeze({ site, host }: Target, { path }: Parts["memberDisk"]): Promise<Repair> {
+  const thaw = await holdDisk(site.lab.host(host), path, "freeze");
+  site.frozen.set(host, thaw);
+  return thaw;
+}
+
+async function fill(target: Target, { path }: Parts["fileSystem" | "memberDisk"]): Promise<Repair> {
   const { site } = target;
   await script(
     target,
@@ -296,8 +314,8 @@ async function fill(target: Target, { path }: Parts["fileSystem"]): Promise<Repa
   return () => Promise.all(site.runningNodes.map((node) => site.lab.host(node).run(["rm", "-f", `${path}/filler`])));
 }
 
-function dropReplication(target: Target, { tcpPort }: Parts["replica"]): Promise<Repair> {
-  const rules = `tcp dport ${tcpPort} drop; tcp sport ${tcpPort} drop;`;
+function dropReplication(target: Target, { tcpPort }: Parts["replica" | "replication"]): Promise<Repair> {
+  const rules = `ip saddr ${target.site.lab.client.addresses[0]!.ipv4} accept; tcp dport ${tcpPort} drop; tcp sport ${tcpPort} drop;`;
   const table = `table ip fault { chain input { type filter hook input priority 0; ${rules} }; }`;
   return script(target, `nft '${table}'`, "nft delete table ip fault || :");
 }

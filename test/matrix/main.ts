@@ -17,24 +17,26 @@ import { appendResult, PUBLISHED, readResults, resultText } from "./results.ts";
 import type { Result } from "./results.ts";
 import { runRounds } from "./runner.ts";
 import type { Round } from "./runner.ts";
+import { runSeries } from "./series.ts";
 import { runStory, STORIES } from "./stories/index.ts";
 
 /** `npm run matrix`: docs/testing.md, "The fault matrix". */
 
 const program = new Command("npm run matrix --")
-  .description("Breaks each part of three deployments, and holds Muster to what it had predicted.")
+  .description("Breaks each part of five deployments, and holds Muster to what it had predicted.")
   .argument("[patterns...]", "drbd, 'ceph/*/kill', stories, or CELL+CELL for a double fault; default: all")
   .option("--list", "print the names, and run nothing")
   .option("--resume", "keep the results in the directory, and run what is missing")
   .option("--double <minutes>", "draw pairs of the cells for this long", wholeNumber)
-  .option("--seed <number>", "for --double; default: a fresh one", wholeNumber)
+  .option("--faults <count>", "draw this many short faults, and check only the data and the recovery", wholeNumber)
+  .option("--seed <number>", "for --double and --faults; default: a fresh one", wholeNumber)
   .option("--against <commit>", "run the cells on the build of an earlier commit")
   .option("--directory <path>", "for results and logs", join(THIS_BUILD.root, ".lab-cache", "matrix"))
-  .addOption(new Option("--publish", "keep the results for `npm run docs`").conflicts(["against", "double"]))
+  .addOption(new Option("--publish", "keep the results for `npm run docs`").conflicts(["against", "double", "faults"]))
   .option("--json", "print a line of JSON for each result")
   .parse();
 const options = program.opts<
-  Partial<Record<"list" | "resume" | "publish" | "json", true> & Record<"double" | "seed", number>> & {
+  Partial<Record<"list" | "resume" | "publish" | "json", true> & Record<"double" | "faults" | "seed", number>> & {
     readonly against?: string;
     readonly directory: string;
   }
@@ -53,7 +55,7 @@ const results = [...readResults(file).values()].filter(({ name }) => names.inclu
 const missing = names.filter((name) => !results.some((result) => result.name === name));
 
 await runCells();
-if (options.double === undefined && options.against === undefined) await runStories();
+if ((options.double ?? options.faults) === undefined && options.against === undefined) await runStories();
 if (options.publish) publish();
 const failed = results.filter(({ problems }) => problems.length > 0).length;
 const tooHigh = results.filter(({ roles }) => roles.some(isOverestimated)).length;
@@ -81,10 +83,15 @@ async function runCells(): Promise<void> {
   const rounds = missing.filter((name) => !(name in STORIES)).map((name) => cellsOf(name) as [Cell, ...Cell[]]);
   const byDeployment = Map.groupBy(rounds, ([cell]) => cell.deployment);
   const seed = options.seed ?? randomInt(1, 1e9);
-  if (options.double !== undefined) console.error(`Seed ${seed}`);
+  if ((options.double ?? options.faults) !== undefined) console.error(`Seed ${seed}`);
   for (const [deployment, own] of byDeployment) {
     install(deployment.needs);
     console.error(`Building '${deployment.name}' ...`);
+    if (options.faults !== undefined) {
+      const count = Math.ceil(options.faults / byDeployment.size);
+      await runSeries(deployment, own.flat(), { seed, count, build, logsTo: options.directory, report });
+      continue;
+    }
     const drawn = options.double && pairsOf(own.flat(), seed, (options.double * 60_000) / byDeployment.size);
     await runRounds(deployment, drawn || own.values(), { build, logsTo: options.directory, report });
   }

@@ -75,7 +75,12 @@ async function runRound(site: Site, [first, ...candidates]: Round, options: RunO
   return problems;
 }
 
-async function keepLogs(site: Site, directory: string, startMs: number, seen: Observation | null): Promise<void> {
+export async function keepLogs(
+  site: Site,
+  directory: string,
+  startMs: number,
+  seen: Observation | null,
+): Promise<void> {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, "observation.json"), JSON.stringify(seen));
@@ -92,4 +97,8 @@ async function keepLogs(site: Site, directory: string, startMs: number, seen: Ob
   const events = await site.cluster.try(node, "events", "-n", "1000", "--since", since).catch(() => null);
   const times = [startMs, seen?.repairedAtMs ?? Date.now()].map((ms) => new Date(ms).toISOString());
   writeFileSync(join(directory, "events.txt"), `The fault lasted from ${times.join(" to ")}.\n${events?.stdout}`);
+  for (const { role } of site.deployment.workloads) {
+    const log = await site.cluster.try(node, "role", "log", role, "--lines", "1000").catch(() => null);
+    writeFileSync(join(directory, `${role}.log`), log?.stdout ?? "");
+  }
 }

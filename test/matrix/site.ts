@@ -6,6 +6,7 @@ import type { Build } from "../../bench/support/builds.ts";
 import type { Lab, LabHost, LabOptions } from "../../src/lab/lab.ts";
 import { parseCommandLine } from "../../src/model/command-line.ts";
 import type { HealthLine } from "../../src/model/health.ts";
+import type { Profile } from "../../src/model/heartbeat.ts";
 import type { ClusterView, GroupView, ResourceView } from "../../src/model/views.ts";
 import { LabCluster } from "../lab/support/cluster.ts";
 import { withLab } from "../lab/support/with-lab.ts";
@@ -13,6 +14,7 @@ import { ASK_MS, until } from "../storage/rounds/commands.ts";
 import { Client } from "./client.ts";
 import type { Endpoint } from "./client.ts";
 import type { Run } from "./judge.ts";
+import { holdDisk } from "./member-disk.ts";
 import { NodeApi } from "./node-api.ts";
 import type { Position, Victim } from "./victims.ts";
 
@@ -25,6 +27,8 @@ export interface Workload extends Endpoint {
   readonly bootMs?: number;
   /** For a role that runs on all nodes: the command line of its program. */
   readonly instance?: RegExp;
+  /** Muster chooses its node by the state of the replicas. */
+  readonly followsReplicas?: true;
   /** When each of its processes ran, if that can be seen without a client. */
   runs?(site: Site): readonly Run[];
 }
@@ -42,6 +46,10 @@ export interface Deployment {
   /** The role whose node is the coordinator. */
   readonly volumeRole?: string;
   readonly victims: readonly Victim[];
+  /** Default: {@link PROFILE}. */
+  readonly profile?: Profile;
+  /** A mount of each node that loses what was not flushed when the node loses power. */
+  readonly memberDisk?: string;
   /** What the operating system of a host would do at each boot. */
   prepare?(host: LabHost, site: Site): Promise<unknown>;
   /** Creates storage and roles in the new cluster. */
@@ -61,6 +69,11 @@ export function faultsAmong(lines: readonly HealthLine[]): HealthLine[] {
   return lines.filter(({ text }) => !text.includes("repeatedly renewed late"));
 }
 
+/** The role of a group, which may be one of its instances or its primary. */
+export function roleOf(group: string): string {
+  return group.replace(/#.*/, "");
+}
+
 /** A deployment that runs in a lab, with its clients. */
 export class Site {
   readonly deployment: Deployment;
@@ -78,6 +91,8 @@ export class Site {
   readonly pauses: { readonly host: string; readonly fromMs: number; toMs: number }[] = [];
   /** Disposed of before the lab goes down. */
   readonly cleanups: (() => void)[] = [];
+  /** By host: thaws its file system. A process that waits for a frozen one can be neither killed nor paused. */
+  readonly frozen = new Map<string, () => Promise<void>>();
   readonly #apis: ReadonlyMap<string, NodeApi>;
 
   private constructor(deployment: Deployment, lab: Lab, build: Build, shared: string) {
@@ -106,6 +121,7 @@ export class Site {
         await body(site);
       } finally {
         for (const cleanUp of site.cleanups) cleanUp();
+        for (const thaw of site.frozen.values()) await thaw();
       }
     }).finally(() => rmSync(shared, { recursive: true, force: true }));
   }
@@ -113,7 +129,7 @@ export class Site {
   async #setUp(): Promise<void> {
     const { deployment, lab, nodes } = this;
     await Promise.all(lab.hosts.map(async (host) => deployment.prepare?.(host, this)));
-    await this.cluster.muster("n1", "cluster", "create", "lab", "--profile", PROFILE);
+    await this.cluster.muster("n1", "cluster", "create", "lab", "--profile", deployment.profile ?? PROFILE);
     for (const [at, node] of nodes.entries()) {
       if (at > 0) await this.cluster.join("n1", node);
       await until(`${node} is up`, async () => (await this.ask<ClusterView>("/cluster"))?.nodesUp === at + 1, {
@@ -168,7 +184,8 @@ export class Site {
     const [view, roles] = [await this.ask<ClusterView>("/cluster"), (await this.ask<GroupView[]>("/groups")) ?? []];
     const nodes = [...this.runningNodes, ...this.nodes];
     const nodeOf = (role?: string): string | undefined =>
-      roles.find(({ name }) => name === role)?.ownerNode ?? undefined;
+      (roles.find(({ name }) => name === `${role}#primary`) ?? roles.find(({ name }) => name === role))?.ownerNode ??
+      undefined;
     const owner = nodeOf(this.deployment.workloads[0]!.role) ?? nodes[0]!;
     const coordinator = nodeOf(this.deployment.volumeRole) ?? owner;
     const standby = nodes.find((node) => node !== owner && node !== coordinator)!;
@@ -187,7 +204,10 @@ export class Site {
     const resources = (await this.ask<ResourceView[]>("/resources"))!;
     const put = async (name: string, node: string | null): Promise<void> => {
       const { ownerNode, failovers } = roles.find((role) => role.name === name)!;
-      if (failovers.count > 0 || resources.some(({ group, failures }) => group === name && failures.count > 0)) {
+      if (
+        failovers.count > 0 ||
+        resources.some(({ group, failures }) => roleOf(group) === name && failures.count > 0)
+      ) {
         await this.muster(`role stop '${name}'`);
         await this.muster(`role start '${name}'${node === null ? "" : ` --on ${node}`}`);
       } else if (node !== null && ownerNode !== node) await this.muster(`role move '${name}' --to ${node}`);
@@ -196,7 +216,11 @@ export class Site {
       await put(volumeRole, hosts.coordinator === hosts.owner ? hosts.standby : hosts.coordinator);
       await this.#untilHealthy();
     }
-    await Promise.all(workloads.map(({ role, instance }) => put(role, instance ? null : hosts.owner)));
+    await Promise.all(
+      workloads.map(({ role, instance, followsReplicas }) =>
+        put(role, instance || followsReplicas ? null : hosts.owner),
+      ),
+    );
     // A move that is shorter than a gap must not count as a restart in the next cell.
     const movedMs = Date.now();
     await until("all roles answer", () =>
@@ -225,6 +249,7 @@ export class Site {
   }
 
   async shutDown(host: string): Promise<void> {
+    await this.frozen.get(host)?.();
     if (this.nodes.includes(host)) {
       // As systemd does at a shutdown, which cannot be refused.
       const stop = `pid=$(pgrep -of '[s]ervice run') && kill $pid && tail --pid $pid -s 0.2 -f /dev/null`;
@@ -233,7 +258,18 @@ export class Site {
     await this.lab.powerOff(host);
   }
 
+  async powerOff(...hosts: readonly string[]): Promise<void> {
+    const { memberDisk } = this.deployment;
+    const nodes = hosts.filter((host) => this.nodes.includes(host) && this.lab.host(host).isOn);
+    const crashes = await Promise.all(
+      memberDisk === undefined ? [] : nodes.map((node) => holdDisk(this.lab.host(node), memberDisk, "crash")),
+    );
+    for (const host of hosts) await this.frozen.get(host)?.();
+    await this.lab.powerOff(...hosts).finally(() => Promise.all(crashes.map((crash) => crash())));
+  }
+
   async pause(host: string): Promise<void> {
+    await this.frozen.get(host)?.();
     this.pauses.push({ host, fromMs: Date.now(), toMs: Infinity });
     await this.lab.pause(host, this.lab.hasKernels ? {} : { machine: true, clockRuns: true });
   }

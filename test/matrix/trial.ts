@@ -11,7 +11,7 @@ import type { Cell } from "./cells.ts";
 import type { Injection, Repair } from "./faults.ts";
 import { GAP_MS, mustSurvive, outageLimitMs } from "./judge.ts";
 import type { Blow, Observation, RoleObservation, StatusSample } from "./judge.ts";
-import { faultsAmong, PROFILE, STEADY_MS } from "./site.ts";
+import { faultsAmong, PROFILE, roleOf, STEADY_MS } from "./site.ts";
 import type { Site, Workload } from "./site.ts";
 import type { Part } from "./victims.ts";
 
@@ -45,6 +45,7 @@ const NEED_WORKING_HOST: ReadonlySet<Part["kind"]> = new Set([
   "ext4",
   "heldMount",
   "replica",
+  "dataDirectory",
   "address",
   "sessions",
   "cephClient",
@@ -104,7 +105,7 @@ export class Trial {
     const { victim, fault } = cell;
     const { hosts, roles } = await site.placement();
     const host = hosts[victim.at];
-    const local = roles.filter(({ ownerNode }) => ownerNode === host).map(({ name }) => name);
+    const local = roles.filter(({ ownerNode }) => ownerNode === host).map(({ name }) => name.replace(/#primary$/, ""));
     await this.#predict(cell, host, victim.touches === "local" ? local : victim.touches);
     this.#causes.push(victim.cause ?? new RegExp(`\\b${host}\\b`));
     this.#hasErased ||= fault.erases === true;
@@ -147,7 +148,7 @@ export class Trial {
 
   async #predict({ victim, fault }: Cell, host: string, touched: readonly string[]): Promise<void> {
     const isSecond = this.#repairs.length > 0;
-    const step = victim.hypothesis?.(host);
+    const step = victim.hypothesis?.(host, (await this.#site.placement()).roles);
     this.#blows.push({
       host,
       takesVote: step !== undefined && TAKES_VOTE.has(step.what),
@@ -160,11 +161,12 @@ export class Trial {
     const named = view?.health.singlePoints?.flatMap(({ roles }) => roles) ?? [];
     for (const expected of this.#expectations) {
       const { role } = expected.workload;
-      const outage = plan?.outages?.find(({ group }) => group === role);
+      const outage = plan?.outages?.find(({ group }) => group === role || group === `${role}#primary`);
       // A restart without a wait is an outage too.
       const waitMs = outage === undefined ? 0 : outage.waitMs === 0 ? 1 : outage.waitMs;
       expected.statedMs = waitMs === null || expected.statedMs === null ? null : expected.statedMs + waitMs;
-      expected.isExcused ||= [...named, ...(victim.waiting ?? [])].includes(role) || (mayWait && waitMs === null);
+      expected.isExcused ||=
+        [...named.map(roleOf), ...(victim.waiting ?? [])].includes(role) || (mayWait && waitMs === null);
       expected.mayRestart ||= isSecond || (touched.includes(role) && !(victim.isSingle && fault.isPause));
     }
   }

@@ -1,5 +1,6 @@
 import type { Lab } from "../../src/lab/lab.ts";
 import type { Hypothesis } from "../../src/model/explanations.ts";
+import type { GroupView } from "../../src/model/views.ts";
 import { SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { MONITOR } from "../lab/support/faults.ts";
 
@@ -31,6 +32,11 @@ export interface Parts {
   readonly heldMount: { readonly path: string; readonly role: string };
   /** The host's copy of a replicated disk. HOST in `device` stands for its name. */
   readonly replica: { readonly disk: string; readonly device: string; readonly tcpPort: number };
+  /** The connections between the members of a replicated role, whose clients use the same port. */
+  readonly replication: { readonly tcpPort: number };
+  /** The file system of a member (member-disk.ts). */
+  readonly memberDisk: { readonly path: string };
+  readonly dataDirectory: { readonly path: string };
   /** The IPv4 address of a role, with its prefix length. */
   readonly address: { readonly address: string };
   readonly firewall: { readonly tcpPort: number };
@@ -58,7 +64,7 @@ export interface Victim {
   readonly at: Position;
   readonly part: Part;
   /** The closest failure that `what-if` knows; absent = it has no such part, so clients must notice nothing. */
-  readonly hypothesis?: (host: string) => Hypothesis;
+  readonly hypothesis?: (host: string, roles: readonly GroupView[]) => Hypothesis;
   /** The roles that may lose their process. "local" = those on its host. */
   readonly touches: "local" | readonly string[];
   /** It is the storage of all nodes, which the deployment has once. */

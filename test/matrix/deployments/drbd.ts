@@ -1,13 +1,10 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
-import { sh, until } from "../../storage/rounds/commands.ts";
+import { sh } from "../../storage/rounds/commands.ts";
 import { ADDRESS, createTable } from "../../storage/rounds/database.ts";
 import type { Deployment } from "../site.ts";
 import {
   cable,
   clusterDaemons,
-  daemon,
   linkToOwner,
   localStorage,
   monitor,
@@ -17,13 +14,11 @@ import {
   switchPort,
 } from "../victims.ts";
 import type { Position, Victim } from "../victims.ts";
+import { startWitness, useWitness, WITNESS_VICTIMS } from "./witness.ts";
 
 const DISK_BYTES = 256 * 1024 ** 2;
 /** Like a logical volume. Its table makes the faults of the disk. */
 const COPY = { kind: "device", mapping: "copy", table: `0 ${DISK_BYTES / 512} linear /dev/ubdb 0` } as const;
-const WITNESS_LOG = "witness.log";
-const START_WITNESS = `setsid --fork sh /run/witness < /dev/null >> /var/lib/muster/${WITNESS_LOG} 2>&1`;
-const OF_WITNESS = { hypothesis: () => ({ what: "witness", state: "lost" }) as const, touches: [], cause: /witness/ };
 
 function disk(at: Position): Victim {
   const states = { errors: /The copy on \S+ is .*its device has failed/ };
@@ -45,8 +40,7 @@ export const drbd: Deployment = {
       ...clusterDaemons(at),
       disk(at),
     ]),
-    { ...node("witness"), ...OF_WITNESS },
-    { ...daemon("witness", "daemon", "witness serve", START_WITNESS), ...OF_WITNESS },
+    ...WITNESS_VICTIMS,
     linkToOwner("standby", 0),
     {
       name: "standby-links",
@@ -97,19 +91,14 @@ export const drbd: Deployment = {
     { ...program("firewall", "", "db database"), part: { kind: "firewall", tcpPort: 5432 } },
   ],
 
-  prepare(host, { build }) {
-    const serve = `node ${build.root}/bin/muster.js witness serve --listen 3345 --directory /var/lib/muster/witness`;
-    if (host.name === "witness") return sh(host, `cat > /run/witness; ${START_WITNESS}`, { input: `exec ${serve}` });
+  prepare(host, site) {
+    if (host.name === "witness") return startWitness(host, site);
     const create = `dmsetup create ${COPY.mapping} --uuid LVM-${host.name} --table '${COPY.table}'`;
     return sh(host, `modprobe dm-mod; DM_DISABLE_UDEV=1 ${create}`);
   },
 
   async setUp(site) {
-    const witness = site.lab.host("witness");
-    const credentials = (): string | undefined =>
-      /Fingerprint=\S+ AdmissionCode=\S+/.exec(readFileSync(join(witness.stateDirectory, WITNESS_LOG), "utf8"))?.[0];
-    await until("the witness listens", () => credentials() !== undefined);
-    await site.muster(`witness set daemon Address=${witness.addresses[0]!.ipv4}:3345 ${credentials()}`);
+    await useWitness(site);
     const copies = site.nodes.map((name) => `--copy ${name}:LVM-${name}`);
     await site.muster(`disk create data ${copies.join(" ")}`);
     await site.muster(`role create db --template postgresql --disk data --address ${ADDRESS}`);

@@ -9,6 +9,7 @@ import itertools
 import socket
 import struct
 import sys
+import threading
 import time
 
 command, protocol, addresses, password = sys.argv[1:]
@@ -16,7 +17,9 @@ PAUSE_S = 0.25
 CONNECT_LIMIT_S = 0.5
 SILENCE_LIMIT_S = 3 if command == "write" else 30
 # A server that keeps its old clients but accepts no new one does not serve.
-WRITES_PER_CONNECTION = 12
+CONNECTION_S = 3
+# Replication can lose only the commits that are under way at a fault.
+SESSIONS, WRITE_PAUSE_S = (4, 0.025) if protocol == "postgresql-busy" else (1, PAUSE_S)
 # Addresses are used in turn, but one that has failed is avoided for this long.
 AVOID_S = 20
 turns = dict.fromkeys(addresses.split(","), 0)
@@ -98,7 +101,15 @@ class Postgresql(Stream):
         return self.exchange(b"Q", query % number)[0]
 
     def read(self):
-        return self.exchange(b"Q", b"select id from ledger\0")
+        return self.exchange(b"Q", b"select coalesce(string_agg(id::text, ' '), '') from ledger\0")
+
+
+class PostgresqlReader(Postgresql):
+    """It stores nothing, and any member may answer it."""
+
+    def write(self, number):
+        self.exchange(b"Q", b"select max(id) from ledger\0")
+        return "unknown"
 
 
 class Smb:
@@ -130,27 +141,44 @@ class Smb:
         self.client.getSMBServer().close_session()
 
 
-Session = {"ledger": Ledger, "guest": Guest, "postgresql": Postgresql, "smb": Smb}[protocol]
+Session = {
+    "ledger": Ledger,
+    "guest": Guest,
+    "postgresql": Postgresql,
+    "postgresql-busy": Postgresql,
+    "postgresql-reader": PostgresqlReader,
+    "smb": Smb,
+}[protocol]
 
 if command == "read":
     print(*Session().read())
     sys.exit()
 
 numbers = itertools.count(1)
-while True:
-    address = min(turns, key=turns.get)
-    turns[address] = time.monotonic()
-    try:
-        session = Session()
+printing = threading.Lock()
+
+
+def keep_writing():
+    global address
+    while True:
+        address = min(turns, key=turns.get)
+        turns[address] = time.monotonic()
         try:
-            for number in itertools.islice(numbers, WRITES_PER_CONNECTION):
-                server = session.write(number)
-                print(number, round(time.time() * 1000), server, flush=True)
-                time.sleep(PAUSE_S)
-        finally:
-            session.close()
-    except Exception as error:
-        turns[address] += AVOID_S
-        # A number that was not acknowledged may be stored or not.
-        print(repr(error), file=sys.stderr, flush=True)
-        time.sleep(PAUSE_S)
+            session = Session()
+            try:
+                for number in itertools.islice(numbers, round(CONNECTION_S / WRITE_PAUSE_S)):
+                    server = session.write(number)
+                    with printing:
+                        print(number, round(time.time() * 1000), server, flush=True)
+                    time.sleep(WRITE_PAUSE_S)
+            finally:
+                session.close()
+        except Exception as error:
+            turns[address] += AVOID_S
+            # A number that was not acknowledged may be stored or not.
+            print(repr(error), file=sys.stderr, flush=True)
+            time.sleep(PAUSE_S)
+
+
+for _ in range(SESSIONS):
+    threading.Thread(target=keep_writing).start()
