@@ -7,6 +7,7 @@ import { join } from "node:path";
 const PACKAGES: Readonly<Record<string, string>> = {
   // Modules of Python have no program; they are found from the directories of programs.
   "../lib/python3/dist-packages/dracclient": "python3-dracclient",
+  "../lib/python3/dist-packages/etcd": "python3-etcd",
   "../lib/python3/dist-packages/impacket": "python3-impacket",
   "../lib/python3/dist-packages/winrm": "python3-winrm",
   "../lib/x86_64-linux-gnu/qemu/block-rbd.so": "qemu-block-extra",
@@ -24,6 +25,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "dbus-daemon": "dbus",
   crm_attribute: "pacemaker-cli-utils",
   dhcpd: "isc-dhcp-server",
+  etcd: "etcd-server",
   fence_dummy: "fence-agents",
   fuser: "psmisc",
   "ganesha.nfsd": "nfs-ganesha nfs-ganesha-vfs",
