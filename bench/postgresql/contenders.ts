@@ -90,15 +90,17 @@ function patroniConfiguration(lab: Lab, host: LabHost): object {
 
 function bootPatroni(lab: Lab, host: LabHost): Promise<unknown> {
   const url = (one: LabHost, port: number): string => `http://${addressOf(one)}:${port}`;
-  const etcd =
-    `etcd --name ${host.name} --data-dir etcd --initial-cluster ${lab.hosts.map((one) => `${one.name}=${url(one, 2380)}`)}
+  const etcd = `etcd --name ${host.name} --data-dir etcd
+    --initial-cluster ${lab.hosts.map((one) => `${one.name}=${url(one, 2380)}`)}
     --listen-peer-urls ${url(host, 2380)} --initial-advertise-peer-urls ${url(host, 2380)}
     --listen-client-urls ${url(host, 2379)} --advertise-client-urls ${url(host, 2379)}`.replaceAll("\n", " ");
   const script = `cd ${STORAGE}; cat > patroni.yml
-    [ -e key ] || openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${host.name} -keyout key -out certificate
+    [ -e key ] || openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \\
+      -subj /CN=${host.name} -keyout key -out certificate
     chown postgres . key; rm -f data/postmaster.pid
     setsid --fork ${etcd} < /dev/null >> etcd.log 2>&1
-    setsid --fork setpriv --reuid postgres --regid postgres --init-groups --reset-env patroni patroni.yml < /dev/null >> patroni.log 2>&1`;
+    setsid --fork setpriv --reuid postgres --regid postgres --init-groups --reset-env \\
+      patroni patroni.yml < /dev/null >> patroni.log 2>&1`;
   return sh(host, script, { input: JSON.stringify(patroniConfiguration(lab, host)) });
 }
 

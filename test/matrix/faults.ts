@@ -315,7 +315,8 @@ async function fill(target: Target, { path }: Parts["fileSystem" | "memberDisk"]
 }
 
 function dropReplication(target: Target, { tcpPort }: Parts["replica" | "replication"]): Promise<Repair> {
-  const rules = `ip saddr ${target.site.lab.client.addresses[0]!.ipv4} accept; tcp dport ${tcpPort} drop; tcp sport ${tcpPort} drop;`;
+  const client = target.site.lab.client.addresses[0]!.ipv4;
+  const rules = `ip saddr ${client} accept; tcp dport ${tcpPort} drop; tcp sport ${tcpPort} drop;`;
   const table = `table ip fault { chain input { type filter hook input priority 0; ${rules} }; }`;
   return script(target, `nft '${table}'`, "nft delete table ip fault || :");
 }

@@ -96,7 +96,8 @@ async function createRole(site: Site, more = ""): Promise<void> {
 
 const DESCRIPTION =
   `\`${ROLE}\` is replicated PostgreSQL, to which four sessions write. The owner has the primary, and the standby a ` +
-  "synchronous replica. Each member has an ext4 that loses unflushed data with the power. The clients use the first of two networks.";
+  "synchronous replica. Each member has an ext4 that loses unflushed data with the power. " +
+  "The clients use the first of two networks.";
 
 export const threeReplicas: Deployment = {
   ...COMMON,
