@@ -14,6 +14,8 @@ const CREATE_USER =
   `DO $$ BEGIN IF to_regrole('${REPLICATION_USER}') IS NULL THEN CREATE ROLE ${REPLICATION_USER}; END IF; ` +
   `ALTER ROLE ${REPLICATION_USER} SUPERUSER REPLICATION LOGIN PASSWORD NULL; END $$`;
 
+const UNUSED = "# The servers of a replicated role do not read this file. See: muster postgresql --help";
+
 /**
  * The directory of one member. Every change is made by a process of the server's user: root would follow a link that
  * this user has planted, and a disk that hangs would block a thread of the monitor.
@@ -119,7 +121,7 @@ export class Directory {
     const fresh = `${this.data}.new`;
     await this.#mark("creating");
     if ((await entriesOf(this.data)).length === 0) {
-      const options = "--locale=C.UTF-8 --data-checksums --auth=reject --no-instructions";
+      const options = "--locale=C.UTF-8 --data-checksums --auth-local=peer --auth-host=scram-sha-256";
       if (source === "") await this.#shell(`rm -rf -- "$1"; initdb ${options} -D "$1"`, [fresh]);
       else if ((await lstat(source)).dev !== (await lstat(this.#path)).dev)
         throw new Error(`${source} is not on the file system of ${this.#path}`);
@@ -128,6 +130,7 @@ export class Directory {
     }
     const single = `postgres --single -D "$1" -c config_file="$2" -c synchronous_standby_names= -c archive_mode=off`;
     const script = `cd "$1"; rm -f standby.signal; : > postgresql.auto.conf
+      for file in pg_hba.conf pg_ident.conf postgresql.conf; do [ ! -f $file ] || sed -i '1i ${UNUSED}' $file; done
       echo "CREATE DATABASE postgres TEMPLATE template0" | ${single} template1
       printf '%s\\n' "$3" | ${single} -c exit_on_error=on postgres`;
     await this.#shell(script, [this.data, configuration, CREATE_USER]);

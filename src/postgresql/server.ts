@@ -109,7 +109,7 @@ export class Server {
     this.write({ addresses, standbyNames: namesOf(BLOCKED, [], 0), upstream: null, matched, diskBytes: size });
     allowAbsentAddresses(addresses);
     const args = ["-D", directory.data, "-c", `config_file=${this.files.main}`, "-c", `hot_standby=${!isForPromotion}`];
-    const complaint = this.watchLog(/FATAL|PANIC|was terminated by/);
+    const complaints = [/PANIC/, /was terminated by/, /FATAL/].map((pattern) => this.watchLog(pattern));
     const child = this.#context.spawn(join(directory.programs, "postgres"), args, { ...directory.place, main: true });
     [this.#process, this.#isStopping, this.startedAtMs] = [child, false, monotonicMs()];
     this.starts++;
@@ -117,7 +117,7 @@ export class Server {
     void child.exited.then(({ code, signal }) => {
       this.#process = null;
       this.control.close();
-      const line = complaint();
+      const line = complaints.map((find) => find()).find((one) => one !== null) ?? null;
       if (!this.#isStopping)
         this.#onExit(`its server ${describeExit(code, signal)}${line === null ? "" : `: ${line}`}`);
     });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
+import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Lab, LabHost, LabOptions } from "../../../src/lab/lab.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
@@ -8,6 +9,7 @@ import { POSTGRESQL_PORT, REPLICAS_ROOT, runtimeDirectory } from "../../../src/m
 import type { GroupView } from "../../../src/model/views.ts";
 import { installedVersions } from "../../../src/platform/installed-versions.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
+import { installUnit } from "../../lab/support/units.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { until } from "../../support/until.ts";
@@ -53,6 +55,7 @@ export class Site {
   /** The body creates the role. If it throws, the role's events and output are printed. */
   static with({ nodes, ...options }: SiteOptions, body: (site: Site) => Promise<void>): Promise<void> {
     return withLab({ hosts: nodes, ...options }, async (lab) => {
+      if (options.hasSystemd === true) for (const host of lab.hosts) installUnit(host);
       const site = new Site(await LabCluster.create(lab));
       try {
         // It has no gateway, by which Muster would recognize the clients' network.
@@ -209,6 +212,42 @@ export class Site {
         "acknowledged rows are lost",
       ),
     );
+  }
+
+  /** Runs a fault, waits until the client writes again, reports its longest wait, and reads all its rows back. */
+  async step(t: TestContext, title: string, body: () => Promise<void>): Promise<void> {
+    const sinceMs = Date.now();
+    await body();
+    await this.untilWriting();
+    t.diagnostic(`${title}: longest wait ${this.longestGapMs(sinceMs)} ms, of ${Date.now() - sinceMs} ms`);
+    await this.checkWrites();
+  }
+
+  /** It changes with every promotion. */
+  async timeline(): Promise<number> {
+    const file = await this.sql(await this.primary(), "select pg_walfile_name(pg_current_wal_lsn())");
+    return Number.parseInt(file.slice(0, 8), 16);
+  }
+
+  /** Sets properties of the role's server. */
+  async set(pairs: string): Promise<void> {
+    await this.muster(`resource set '${ROLE} database' ${pairs}`);
+  }
+
+  /** The lines that the member on a node has written about its own steps. */
+  async steps(node: string): Promise<string[]> {
+    const lines = await this.sh(node, "cat /var/lib/muster/output/*.log | sort");
+    return lines.split("\n").flatMap((line) => /\[muster\] (.*)/.exec(line)?.[1] ?? []);
+  }
+
+  /** Until the role shows a condition with this text. */
+  async untilCondition(pattern: RegExp): Promise<void> {
+    let texts: string[] = [];
+    const holds = async (): Promise<boolean> => {
+      texts = ((await this.role()).conditions ?? []).map(({ text }) => text);
+      return texts.some((text) => pattern.test(text));
+    };
+    await until(() => `a condition matches ${pattern}: ${texts.join(" ")}`, holds, { everyMs: 200 });
   }
 
   async boot(node: string): Promise<void> {

@@ -50,7 +50,7 @@ export async function createReplicatedRole(work: Work, input: Input): Promise<Pr
   work.step(
     role.adopt === null ? `Create a database in ${data} on ${primary}` : `Move ${role.adopt} to ${data} on ${primary}`,
   );
-  work.step(`Copy it to ${replicas.join(", ")}`);
+  work.step(`Make ${replicas.join(", ")} ${replicas.length === 1 ? "its replica" : "its replicas"}`);
   if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
   const recovery = `muster role delete ${quoteWord(name)} --force`;
   await work.recordOperation({ title: `Create the role '${name}'`, subject: name, recovery });
