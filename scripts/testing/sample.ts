@@ -57,6 +57,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
   machines: { files: ["confinement", "hostile-guests", "opened-files", "vms"] },
+  "replicated PostgreSQL": { files: ["failover", "traps"] },
   metrics: null,
   console: { files: ["documentation", "errands", "pages"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },

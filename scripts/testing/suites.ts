@@ -176,7 +176,7 @@ export const QUICK: readonly Suite[] = [
     name: "unit: decisions",
     covers: "core, quorum, log, lease, load balancing; the log of the previous release",
     command: oneProcess(
-      "test/unit/{quorum,core,log,lease,nlb,model}/*.test.ts",
+      "test/unit/{quorum,core,log,lease,nlb,model,postgresql}/*.test.ts",
       "test/{conformance,matrix,recorded}/*.test.ts",
     ),
     ...UNIT,
@@ -442,6 +442,13 @@ export const SUITES: readonly Suite[] = [
     covers: "the console examples of the README and the tutorials, on real clusters",
     command: nodeTest(1, "test/tutorials/*.test.ts"),
     needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "curl", "python3", "mkfs.ext4", "pg_createcluster"],
+    isBuilt: true,
+  },
+  {
+    name: "replicated PostgreSQL",
+    covers: "real servers on lab hosts: failovers, the traps of replication, full and hung disks, administration",
+    command: nodeTest(1, "test/postgresql/*.test.ts"),
+    needs: [...HOST_PROGRAMS, "pg_createcluster", "mkfs.ext4", "systemctl", "dbus-daemon"],
     isBuilt: true,
   },
   {
