@@ -67,6 +67,13 @@ export class Directory {
     return readControl(this.programs, this.data);
   }
 
+  /** Whether whole data have been removed by something else. */
+  async hasVanished(): Promise<boolean> {
+    const { copy } = this;
+    const entries = await entriesOf(this.data).catch(() => null);
+    return copy !== null && copy === this.copy && entries?.includes("PG_VERSION") === false;
+  }
+
   /** In bytes, as far as the server's user may use them. */
   async space(): Promise<{ readonly size: number; readonly free: number }> {
     const { bsize, blocks, bavail } = await statfs(this.#path);

@@ -208,6 +208,8 @@ export class Member implements Parts {
       return await this.#settings.keep(session, isPrimary);
     } catch (error) {
       if (!isServerError(error)) return false;
+      // The server would refuse new clients for up to a minute, and confirm commits that it stores in deleted files.
+      if ((await this.directory.hasVanished()) && this.server.isRunning) this.#fail("its data have been removed");
       this.#silence = new RunningTime(monotonicMs());
       // Class 57: it is starting or stopping. Class 55: a slot is in use.
       this.#refusal = /^(57|55)/.test(String((error as { code?: string }).code)) ? null : reasonOf(error);
