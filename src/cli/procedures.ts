@@ -70,15 +70,20 @@ function define(command: Program, name: ProcedureName, adaptation: Adaptation): 
   const { replaces = [] } = adaptation;
   const positional = argumentsOf(declaration);
   for (const [at, field] of positional.entries()) {
-    const { placeholder = at === 0 ? "name" : field, isOptional, description } = fields[field]!;
-    command.argument(isOptional ? `[${placeholder}]` : `<${placeholder}>`, description);
+    const { placeholder = at === 0 ? "name" : field, isOptional, isRepeated, description } = fields[field]!;
+    const shown = isRepeated === true ? `${placeholder}...` : placeholder;
+    command.argument(isOptional ? `[${shown}]` : `<${shown}>`, description);
   }
   const readOptions = defineOptions(command, name, replaces);
   adaptation.define?.(command);
   command.action(async () => {
     const given = command.opts<Options>();
+    const argumentAt = (at: number): unknown =>
+      fields[positional[at]!]!.isRepeated === true && at < command.args.length
+        ? command.args.slice(at)
+        : command.args[at];
     const values = positional.flatMap((field, at) =>
-      replaces.includes(field) ? [] : [[field, valueOf(command.args[at], fields[field]!, field)] as const],
+      replaces.includes(field) ? [] : [[field, valueOf(argumentAt(at), fields[field]!, field)] as const],
     );
     const input: Readonly<Record<string, unknown>> = {
       ...Object.fromEntries(values),

@@ -7,6 +7,7 @@ import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanati
 import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { OperationView } from "../model/operations.ts";
+import type { PostgresqlView } from "../model/postgresql.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { ReplicaSetView } from "../model/replica-views.ts";
 import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates.ts";
@@ -76,6 +77,7 @@ export const queries = {
   "resource why": query<ResourceExplanation>("/resources/:resource/why", "Explain the state of a resource"),
   "replica list": query<readonly ReplicaSetView[]>("/replicas", "All replicated roles, with their members"),
   "replica show": query<ReplicaSetView>("/groups/:group/replicas", "The members of one replicated role"),
+  "postgresql show": query<PostgresqlView>("/groups/:group/postgresql", "The configuration of a PostgreSQL role"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
   "vm list": query<readonly VmView[]>("/machines", "All virtual machines"),

@@ -197,5 +197,6 @@ export { whyNotSaved } from "./roles/migration-obstacles.ts";
 export { replicaAssignments } from "./answers/replica-assignments.ts";
 export { describeReplicaSet } from "./answers/replicas.ts";
 export { findMember, findReplicaSet } from "./commands/replicas.ts";
-export { hasReplicatedPrimary, replicaSetOf, replicaSets } from "./state/replicas.ts";
+export { hasReplicatedPrimary, instanceOn, isComplete, isMemberUp } from "./state/replicas.ts";
+export { replicaSetOf, replicaSets, reportOn, whereDataStay } from "./state/replicas.ts";
 export type { ReplicaSet } from "./state/replicas.ts";

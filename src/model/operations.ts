@@ -7,6 +7,8 @@ const diskOperationKinds = {
   "disk.verify": { isCancellable: true },
   /** A file system is checked before it is mounted. */
   "disk.check": { isCancellable: false },
+  /** A member of a replicated role gets a fresh copy. */
+  "replica.copy": { isCancellable: false },
 } as const;
 
 export const operationKinds = {

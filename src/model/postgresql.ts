@@ -6,6 +6,7 @@ import { propertyTable } from "./property-definition.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { quoteWord } from "./quote.ts";
 import { READS_FROM, replicaProperties } from "./replicas.ts";
+import type { PendingChange } from "./restart-pending.ts";
 
 /** Replicated PostgreSQL (docs/how-to/postgresql.md): its resource types, and the role that its template makes. */
 
@@ -142,4 +143,19 @@ export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
           addressResource(readers, role.readAddress),
         ]),
   ];
+}
+
+/** What `muster postgresql show` has. */
+export interface PostgresqlView {
+  /** Of the role. */
+  readonly name: string;
+  readonly version: number;
+  /** Each as NAME=VALUE. */
+  readonly settings: readonly string[];
+  /** In the order in which they are tried. */
+  readonly accessRules: readonly string[];
+  readonly userMaps: readonly string[];
+  readonly restartPending: readonly PendingChange[];
+  /** The certificate of the servers as PEM, for clients with sslmode=verify-ca; null = it cannot be read. */
+  readonly certificate: string | null;
 }

@@ -1,8 +1,18 @@
-import { describeReplicaSet, findReplicaSet, idOfInstance, replicaSets } from "../core/index.ts";
+import { describeReplicaSet, findReplicaSet, idOfInstance, pendingOfRole, replicaSets } from "../core/index.ts";
 import type { ClusterState, ReplicaSet } from "../core/index.ts";
-import { connectionString, POSTGRESQL_PORT, POSTGRESQL_SERVER, psqlCommand } from "../model/postgresql.ts";
+import { invalid } from "../model/errors.ts";
+import {
+  connectionString,
+  POSTGRESQL_PORT,
+  POSTGRESQL_SERVER,
+  postgresqlProperties,
+  psqlCommand,
+} from "../model/postgresql.ts";
+import type { PostgresqlView } from "../model/postgresql.ts";
+import { propertyOf } from "../model/properties.ts";
 import type { Connections, ReplicaSetView } from "../model/replica-views.ts";
 import { clientAddressOf } from "../model/resource-types.ts";
+import type { Secrets } from "../security/secrets.ts";
 import type { Rpc } from "./peers/rpc.ts";
 
 /** Replicated roles with what the core does not know: the figures of their members, and how clients connect. */
@@ -31,4 +41,28 @@ function connectionsOf(state: ClusterState, { role, resource, readers }: Replica
       .map((address) => connectionString(address, Number(values["Port"] ?? POSTGRESQL_PORT)));
   const writers = stringsOf(idOfInstance(role.id, 0));
   return { connections: { writers, readers: readers.flatMap(stringsOf), shell: psqlCommand(values) } };
+}
+
+/** @throws MusterError if the role is not one of replicated PostgreSQL */
+export function configurationOf(state: ClusterState, name: string): Omit<PostgresqlView, "certificate"> {
+  const { role, resource } = findReplicaSet(state, name);
+  if (resource.type !== POSTGRESQL_SERVER) throw invalid("group", `role '${role.name}' has no ${POSTGRESQL_SERVER}`);
+  const valueOf = (property: (typeof postgresqlProperties)[number]["name"]) =>
+    propertyOf(postgresqlProperties, resource.privateProperties, property);
+  return {
+    name: role.name,
+    version: Number(valueOf("Version")),
+    settings: valueOf("Settings") as readonly string[],
+    accessRules: valueOf("AccessRules") as readonly string[],
+    userMaps: valueOf("UserMaps") as readonly string[],
+    restartPending: pendingOfRole(state, role).restartPending ?? [],
+  };
+}
+
+/** Of the credential, only the certificate leaves the node. */
+export function describePostgresql(state: ClusterState, secrets: Secrets, name: string): PostgresqlView {
+  const configuration = configurationOf(state, name);
+  const credential = secrets.read(String(findReplicaSet(state, name).resource.privateProperties["Credential"]));
+  const certificate = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(credential)?.[0] ?? null;
+  return { ...configuration, certificate };
 }

@@ -2,6 +2,7 @@ import { diskHandlers } from "./disks/index.ts";
 import { domainHandlers } from "./domain.ts";
 import type { Handlers } from "./handlers.ts";
 import { iscsiHandlers } from "./iscsi.ts";
+import { replicaHandlers } from "./postgresql/index.ts";
 import { roleHandlers } from "./roles.ts";
 import { shareHandlers } from "./shares.ts";
 import { tokenHandlers } from "./tokens.ts";
@@ -11,6 +12,7 @@ import { volumeHandlers } from "./volumes.ts";
 /** The code of every procedure in model/procedures. The compiler reports one that is missing. */
 export const handlers: Handlers = {
   ...roleHandlers,
+  ...replicaHandlers,
   ...vmHandlers,
   ...diskHandlers,
   ...shareHandlers,

@@ -1,3 +1,4 @@
+import { replicaSets } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
@@ -12,6 +13,11 @@ export async function reloadRole(work: Work, { group }: InputOf<"role reload">):
   const { name, restartPending } = await work.reader.ask("role show", group);
   const refuse = (what: string, verb: string): MusterError =>
     new MusterError("MUSTER_NOT_AS_ASKED", { what, next: `Next: muster role ${verb} ${quoteWord(name)}` });
+  if (replicaSets(work.state).some(({ role }) => role.name === name))
+    throw new MusterError("MUSTER_NOT_AS_ASKED", {
+      what: `Role '${name}' has no files to reload: muster postgresql set, allow and disallow apply each change.`,
+      next: `Next: muster postgresql show ${quoteWord(name)}`,
+    });
   const able = resourcesOfRole(work.state, name).filter((one) => reloadOf(one.type, one.privateProperties) !== null);
   if (able.length === 0)
     throw refuse(

@@ -49,7 +49,7 @@ import type { HealthLine } from "../../model/health.ts";
 import { version } from "../../model/version.ts";
 import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { replicaSetsWithFigures, replicaSetWithFigures } from "../../service/replica-figures.ts";
+import { describePostgresql, replicaSetsWithFigures, replicaSetWithFigures } from "../../service/replica-figures.ts";
 import { NameSchema, ReadQuerySchema, responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
@@ -97,6 +97,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "resource why": fromState(explainResource),
   "replica list": (facade) => replicaSetsWithFigures(facade.state(), facade.rpc),
   "replica show": (facade, name) => replicaSetWithFigures(facade.state(), facade.rpc, name),
+  "postgresql show": (facade, name) => describePostgresql(facade.state(), facade.secrets, name),
   "disk list": (facade) => disksWithSpace(facade.state(), facade.rpc),
   "share list": fromState(describeFileServers),
   "iscsi list": fromState(describeIscsiTargets),

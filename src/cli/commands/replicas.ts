@@ -1,10 +1,13 @@
 import type { Command as Program } from "commander";
+import type { PostgresqlView } from "../../model/postgresql.ts";
 import type { ReplicaSetView } from "../../model/replica-views.ts";
+import { pendingLines } from "../../model/restart-pending.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { nextLine } from "../list-show.ts";
+import { procedureCommands } from "../procedures.ts";
 import { membersText } from "../replica-text.ts";
 
 const NONE = "No role has replicas. See: muster role create --help";
@@ -23,7 +26,33 @@ export function replicaCommands(program: Program): void {
         () => (role === undefined ? sets.map(({ name }) => name) : sets[0]!.members.map(({ node }) => node)),
       );
     });
+  procedureCommands(replica);
   declaredCommands(replica);
+  const postgresql = program.command("postgresql").description("settings and access rules of replicated PostgreSQL");
+  asking(
+    postgresql.command("show").argument("<role>").description("show the settings, the rules and the certificate"),
+  ).action(async (role: string, options: CommonOptions) => {
+    const view = await (await connect(options)).ask("postgresql show", role);
+    print(
+      options,
+      view,
+      () => configurationText(view),
+      () => [view.name],
+    );
+  });
+}
+
+function configurationText(view: PostgresqlView): string {
+  const part = (title: string, lines: readonly string[]): string =>
+    [title, ...(lines.length === 0 ? ["(none)"] : lines).map((line) => `  ${line}`)].join("\n");
+  return [
+    `Role '${view.name}' runs PostgreSQL ${view.version}.`,
+    part("Settings:", view.settings),
+    part("Access rules:", view.accessRules),
+    ...(view.userMaps.length === 0 ? [] : [part("User maps:", view.userMaps)]),
+    ...pendingLines(view.restartPending),
+    ...(view.certificate === null ? [] : [`For clients with sslmode=verify-ca, as sslrootcert:\n${view.certificate}`]),
+  ].join("\n\n");
 }
 
 function setText(set: ReplicaSetView): string {

@@ -9,6 +9,7 @@ import { domainForms } from "./domain.ts";
 import { roleForms } from "./new-role.ts";
 import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
+import { replicaForms } from "./replicas.ts";
 import { closeSessions, serverForms } from "./servers.ts";
 import { diskForms, volumeForms } from "./storage.ts";
 import { exportVmAction, vmForms } from "./vms.ts";
@@ -50,6 +51,7 @@ const declared = [...namedCommands.values()]
 /** Only procedures whose forms offer choices, or need other labels, are listed here. */
 const FORMS: ProcedureForms = {
   ...roleForms,
+  ...replicaForms,
   ...vmForms,
   ...diskForms,
   ...serverForms,

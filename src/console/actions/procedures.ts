@@ -61,7 +61,9 @@ export function procedureAction(name: ProcedureName, form: ProcedureForm = {}): 
       const { api, given, isDryRun } = request;
       const input = {
         ...(subject !== undefined && { [subject]: request.subject }),
-        ...Object.fromEntries(entered.map(([field, one]) => [field, valueOf(given, field, one)])),
+        ...Object.fromEntries(
+          entered.map(([field, one]) => [field, valueOf(given, field, one, positional.includes(field))]),
+        ),
         ...(await form.fields?.(request)),
       };
       const outcome: ProcedureOutcome = await sendProcedure(api.call, name, input as never, { dryRun: isDryRun });
@@ -89,20 +91,20 @@ async function inputFor(api: Api, name: string, field: Field, position: number):
     const written = position < 0 ? "option" : "argument";
     return { ...input, control: position < 0 ? "lines" : "file", written, shownAs: "FILE" };
   }
-  if (field.isRepeated === true) return { ...input, control: "names", written: "repeated" };
+  if (field.isRepeated === true && position < 0) return { ...input, control: "names", written: "repeated" };
   if (position < 0) return input;
   const argument = { ...input, control: "text", options: undefined, written: "argument" } as const;
   return position === 0 ? { ...argument, label: "Name", hint: undefined } : argument;
 }
 
-function valueOf(given: Filled["given"], name: string, field: Field): unknown {
+function valueOf(given: Filled["given"], name: string, field: Field, isArgument: boolean): unknown {
   const option = optionName(name, field);
   const text = given[option];
   if (field.isNegated === true) return !text;
   if (text === undefined) return undefined;
   if (field.written === "flag") return text !== "";
   return readTexts(
-    field.isRepeated === true && field.written !== "file" ? namesOf(text) : [text],
+    field.isRepeated === true && field.written !== "file" && !isArgument ? namesOf(text) : [text],
     field,
     `--${option}`,
   );

@@ -14,18 +14,21 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { passesCoordinator } from "../../model/volumes.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { belongsOn } from "../networks/role-adapters.ts";
+import { reachableAddress } from "../networks/routes.ts";
 import { protectedResources, tenths } from "../roles/takeover-waits.ts";
 import { bridgesOf } from "../state/bridges.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
-import { instancesOf, roleOf } from "../state/instances.ts";
+import { idOfInstance, instancesOf, isOfPrimary, roleOf } from "../state/instances.ts";
 import { compareText } from "../state/order.ts";
+import { replicaSetOf, replicaSets, runningPrimary } from "../state/replicas.ts";
+import type { ReplicaSet } from "../state/replicas.ts";
 import { ClusterState } from "../state/state.ts";
 import type { SharedVolume } from "../state/volumes.ts";
 import { sharedVolumes, usersOfVolume } from "../state/volumes.ts";
 import { CLOSING_MS, UNREACHABLE_MS } from "../storage/mount-steps.ts";
-import { deviceHangNoticedMs, hangNoticedMs, lossNoticedMs } from "./check-times.ts";
+import { deviceHangNoticedMs, hangNoticedMs, lossNoticedMs, timeoutOf } from "./check-times.ts";
 import { groupRow, nodeName } from "./describe.ts";
 import { failoverTimeOf } from "./failover-time.ts";
 import type { Unusable } from "./fault-reports.ts";
@@ -33,6 +36,7 @@ import { trafficAfter, unusableAfter } from "./fault-reports.ts";
 import type { Fault, StorageAccess } from "./faults.ts";
 import { isLostForAll } from "./faults.ts";
 import { contextOf } from "./query-context.ts";
+import { completeMembers } from "./replica-health.ts";
 import { directUsersOf, storageClientsByRole, storageText, volumeClientsOf } from "./shared-fates.ts";
 import { claimRank, claimTimeOf } from "./tie-break.ts";
 
@@ -129,6 +133,7 @@ function interruptionsOf(rehearsed: Survived, serving: readonly GroupId[]): Inte
     ...paused.map((group) => ({ group, waitMs: change.viewMs, why: "it pauses until the witness has voted" })),
     ...storageWaits(rehearsed),
     ...replicatedDisks(before).flatMap((disk) => replicationWait(rehearsed, change, disk) ?? []),
+    ...replicaSets(before).flatMap((set) => commitWait(rehearsed, change, set) ?? []),
     ...sharedVolumes(before).flatMap((volume) => volumeWaits(rehearsed, change, volume)),
     ...cutOffFromClients(rehearsed),
   ];
@@ -142,6 +147,8 @@ function restartOf(
   unusable: readonly Unusable[],
 ): Interruption | null {
   const record = before.tables.groups.get(group)!;
+  // Clients use the addresses of the primary and of the readers, which are groups of their own.
+  if (!isOfPrimary(record) && replicaSetOf(before, record) !== null) return null;
   const [from, { owner: to, reason }] = [groupRow(before, group).owner!, groupRow(after, group)];
   if (to === null || lost.includes(to) || onlineResources(after, group) < onlineResources(before, group)) {
     const instances = instancesOf(after, roleOf(record));
@@ -224,6 +231,32 @@ function replicationWait(
   const how = traffic === "moves" ? "on another network" : "with one copy";
   const why = `its writes wait until disk '${name}' continues ${how}`;
   return { group, waitMs: Math.max(DRBD_LOSS_MS, gone.length > 0 ? viewMs : 0), why };
+}
+
+/** A primary acknowledges nothing until the log has struck a complete replica that does not answer. */
+function commitWait(
+  { before, after, fault }: Survived,
+  { lost, viewMs }: ViewChange,
+  set: ReplicaSet,
+): Interruption | null {
+  const [group, primary] = [idOfInstance(set.role.id, 0), runningPrimary(before, set)?.node];
+  if (primary === undefined) return null;
+  const complete = completeMembers(before, set);
+  const left = complete.filter(({ id }) => !lost.includes(id));
+  if (left.length < complete.length && left.length > 0 && left.length < set.minimumCopies)
+    return { group, waitMs: null, why: `its commits wait for ${set.minimumCopies} complete copies (MinimumCopies)` };
+  const [replica] = complete.filter(({ id }) => {
+    if (id === primary) return false;
+    const isRerouted = reachableAddress(before, primary, id) !== reachableAddress(after, primary, id);
+    const hangs =
+      fault.failing !== null &&
+      groupRow(before, fault.failing.group).owner === id &&
+      roleOf(before.tables.groups.get(fault.failing.group)!) === set.role.id;
+    return lost.includes(id) || isRerouted || hangs;
+  });
+  if (replica === undefined || lost.includes(primary)) return null;
+  const waitMs = lost.includes(replica.id) ? viewMs : timeoutOf(set, "ReplicaTimeout");
+  return { group, waitMs, why: `its commits wait until the replica on ${replica.node} is dropped` };
 }
 
 function volumeWaits(

@@ -128,6 +128,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
     const notes = reactions.map((reaction) => reaction(context));
     follow(context);
     followMembers(context);
-    return notes.includes(null) ? null : (notes[0] ?? null);
+    // The roles that are deleted with it have no note of their own.
+    return notes.includes(null) && verb !== "group.delete" ? null : (notes[0] ?? null);
   };
 }

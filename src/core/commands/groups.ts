@@ -15,6 +15,7 @@ import { isRunning } from "../state/group-state.ts";
 import { checkInstances, primaryOf } from "../state/instances.ts";
 import { GROUPS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
+import { replicaSetOf, whereDataStay } from "../state/replicas.ts";
 import { checkName, checkNodes, findGroup, mergeProperties, withProperty } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { groupWantedOnline, wantsAnything } from "../state/wanted.ts";
@@ -71,6 +72,7 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
       `'${group.name}' is the core group, with the cluster's own address. To delete it anyway, first run: ` +
         `muster role set ${quote(group.name)} GroupType=9999`,
     );
+  const replicas = replicaSetOf(state, group);
   for (const resource of resources) state.tables.resources.remove(resource.id);
   const set = state.setIdOf(group.id);
   state.tables.groups.remove(group.id);
@@ -84,6 +86,7 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
     for (const disk of ofPrimary.filter(({ name }) => disks.includes(name))) forgetResource(context, primary!, disk);
     forgetGroup(context, group, resources, set);
     logChanged(context, group.name, `Role '${group.name}' was deleted.`);
+    if (replicas !== null) return whereDataStay(replicas);
     return disks.length === 0 ? null : `Returned to ${AVAILABLE_STORAGE}, with the data on it: ${quoted(disks)}.`;
   };
 }

@@ -117,7 +117,10 @@ function clearInterruption(state: ClusterState, operation: OperationRecord): voi
 function cancelOperation(configuring: Configuring, command: CommandOf<"operation.cancel">): Reaction {
   const operation = findOperation(configuring.state, command.operation);
   if (operation.status !== "running") throw invalid("operation", `it is not running: it has ${operation.status}`);
-  const why = operation.procedure === undefined ? "the disk needs it" : "its steps cannot be undone";
+  const why =
+    operation.procedure === undefined
+      ? `the ${operation.kind === "replica.copy" ? "replica" : "disk"} needs it`
+      : "its steps cannot be undone";
   if (!isCancellable(operation)) throw invalid("operation", `it cannot be cancelled, because ${why}`);
   if (operation.kind === "vm.migrate") return (context) => cancelMigration(context, operation);
   if (operation.procedure !== undefined) {

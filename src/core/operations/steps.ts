@@ -7,6 +7,7 @@ import type { DiskOperation, DiskOperationKind, OperationOutcome, OperationRecor
 import { quoteWord } from "../../model/quote.ts";
 import { isNodeUp, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { activeMigration, migrationOfOperation, migrationRecordOf } from "../state/migrations.ts";
+import { replicaSetOf, replicaSets, reportOn } from "../state/replicas.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { procedureDuties } from "./procedures.ts";
@@ -64,6 +65,19 @@ const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
       return row.state === "Online" ? finish("succeeded", "The disk is online.") : finish("failed", row.reason.text);
     },
   },
+  "replica.copy": {
+    title: (server, node) => `Copy the data of '${server}' to ${node}`,
+    next(state, { node }, resource) {
+      const set = replicaSetOf(state, state.tables.groups.get(resource.group));
+      const member = set?.members.find((one) => one.node === node);
+      if (set === null || member === undefined) return finish("cancelled", "The replica was removed.");
+      const activity = reportOn(state, set, member.id)?.activity;
+      if (activity === "copying") return WORK;
+      if (activity === "following" || activity === "primary") return finish("succeeded", "The replica has the data.");
+      // A copy that has failed is repeated.
+      return { kind: "wait", why: isNodeUp(state, node) ? "the replica does not follow yet" : `${node} is down` };
+    },
+  },
 };
 
 export function operationTitle(kind: DiskOperationKind, resource: string, node: string): string {
@@ -116,7 +130,13 @@ export function operationDuties(state: ClusterState): Command[] {
       .filter((node) => !running.some((one) => one.kind === "disk.sync" && one.resource === id && one.node === node))
       .map((node): Command => ({ verb: "operation.begin", kind: "disk.sync", resource: id, node })),
   );
-  return [...finished, ...begun, ...migrationDuties(state), ...procedureDuties(state, allOperations(state))];
+  const copied = replicaSets(state).flatMap((set) =>
+    set.members
+      .filter(({ id }) => reportOn(state, set, id)?.activity === "copying")
+      .filter(({ node }) => !running.some((one) => one.resource === set.resource.id && one.node === node))
+      .map(({ node }): Command => ({ verb: "operation.begin", kind: "replica.copy", resource: set.resource.id, node })),
+  );
+  return [...finished, ...begun, ...copied, ...migrationDuties(state), ...procedureDuties(state, allOperations(state))];
 }
 
 /** The core asks for these records itself, but a request can be lost with the orderer. */

@@ -60,6 +60,11 @@ export function replicaSets(state: ClusterState): ReplicaSet[] {
   return rows.keys().flatMap((id) => replicaSetOf(state, groups.get(id)) ?? []);
 }
 
+/** For members that are removed, as a sentence. */
+export function whereDataStay({ resource, members }: ReplicaSet, nodes = members.map(({ node }) => node)): string {
+  return `The data stay in ${resource.privateProperties["Directory"]} on ${nodes.join(", ")}, until you delete them.`;
+}
+
 /** The role whose readers this group serves; null = it has no ReadsFrom. */
 export function sourceOf(state: ClusterState, group: GroupRecord): ReplicaSet | null {
   const name = group.properties[READS_FROM];

@@ -3,6 +3,7 @@ import type { ProcedureOutcome } from "./declaration.ts";
 import { diskProcedures } from "./disks.ts";
 import { domainProcedures } from "./domain.ts";
 import { iscsiProcedures } from "./iscsi.ts";
+import { replicaProcedures } from "./replicas.ts";
 import { roleProcedures } from "./roles.ts";
 import { shareProcedures } from "./shares.ts";
 import { tokenProcedures } from "./tokens.ts";
@@ -12,6 +13,7 @@ import { volumeProcedures } from "./volumes.ts";
 /** Every procedure, by its name on the command line. */
 export const procedures = {
   ...roleProcedures,
+  ...replicaProcedures,
   ...vmProcedures,
   ...diskProcedures,
   ...shareProcedures,

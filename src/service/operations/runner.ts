@@ -51,7 +51,10 @@ export class OperationRunner {
       if (!own.some((one) => one.id === id) && this.#verifications.delete(id)) abort.abort();
     for (const operation of own) {
       if (operation.kind === "disk.verify" && !this.#verifications.has(operation.id)) this.#verify(state, operation);
-      this.sample(operation.id, fractionOf(state, operation), nowMs);
+      const role = state.tables.resources.get(operation.resource)?.group ?? "";
+      const fraction =
+        operation.kind === "replica.copy" ? node.replicas.figures()[role]?.fraction : fractionOf(state, operation);
+      this.sample(operation.id, fraction ?? null, nowMs);
     }
     if (this.#commandsWaiting > 0) return;
     const duties = [...this.#newChecks(state, own), ...(node.replica.isOrderer ? operationDuties(state) : [])];

@@ -1,4 +1,5 @@
 import { domainRows } from "./domain-rows.ts";
+import { replicaRows } from "./replica-rows.ts";
 import { file } from "./rows.ts";
 import type { Row, Rows } from "./rows.ts";
 import { serverRows } from "./server-rows.ts";
@@ -347,4 +348,12 @@ const roleRows: Rows = {
   ],
 };
 
-export const rows: Rows = { ...roleRows, ...vmRows, ...diskRows, ...serverRows, ...volumeRows, ...domainRows };
+export const rows: Rows = {
+  ...roleRows,
+  ...replicaRows,
+  ...vmRows,
+  ...diskRows,
+  ...serverRows,
+  ...volumeRows,
+  ...domainRows,
+};

@@ -3,12 +3,13 @@ import { createApi } from "../../../src/api/server.ts";
 import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
-import { describeVolumes } from "../../../src/core/index.ts";
+import { describeVolumes, replicaSets } from "../../../src/core/index.ts";
 import type { VmOrder, VmSnapshot } from "../../../src/model/vm-requests.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { confirmChanges } from "../api/servers.ts";
 import { capturePrinted } from "../cli/in-process.ts";
 import { Forms } from "../console/forms.ts";
+import { reportAll } from "./replicated-role.ts";
 
 /** The real API and core in this process, with three simulated nodes that have disks, Ceph and QEMU. */
 
@@ -69,6 +70,8 @@ function reactAtOnce(facade: FacadeOfCore, calls: string[]): void {
     if (/^(share|iscsi)\.|^resource.set$/.test(command.verb)) await confirmChanges(facade);
     // A repair changes the disk, and leaves the configuration as it was.
     if (command.verb === "disk.consent" && command.repair === "safe") calls.push(`repair of ${command.resource}`);
+    if (command.verb === "resource.set" && replicaSets(facade.state()).length > 0) reportAll(facade);
+    if (command.verb === "replica.choose") facade.passTime(20_000);
     if (FOLLOWED.test(command.verb)) facade.followVolumes();
     return outcome;
   };

@@ -1,4 +1,5 @@
 import { isFileServer } from "../../../model/file-servers.ts";
+import { POSTGRESQL_SERVER } from "../../../model/postgresql.ts";
 import type { GroupView, ResourceView } from "../../../model/views.ts";
 import { VIRTUAL_MACHINE } from "../../../model/vms.ts";
 import { pathOf } from "../../actions/kinds.ts";
@@ -18,6 +19,7 @@ import { SettingsOfParts } from "../../parts/SettingsOfParts.tsx";
 import { Usage } from "../../parts/Usage.tsx";
 import { essentialsOf } from "./essentials.tsx";
 import { Placement, Status, useWhy, Where } from "./Placement.tsx";
+import { Replicas } from "./Replicas.tsx";
 import { ResourceTree } from "./ResourceTree.tsx";
 
 async function read(name: string) {
@@ -70,6 +72,7 @@ function Overview({ role, resources }: { readonly role: GroupView; readonly reso
     <>
       <Status why={why} />
       <RestartPending changes={role.restartPending} role={name} />
+      {resources.some(({ type }) => type === POSTGRESQL_SERVER) && <Replicas role={name} />}
       <div class="columns">
         <Card title="Configuration" tools={edit}>
           <Facts

@@ -1,0 +1,26 @@
+import { nodeNames } from "./inputs.ts";
+import type { ProcedureForm, ProcedureForms } from "./procedures.ts";
+
+/** The forms of replicated roles. They are opened on the page of the role. */
+
+const inputs: ProcedureForm["inputs"] = async (all, { api }) => {
+  const options = await nodeNames(api);
+  return all.map((one) =>
+    one.name === "node"
+      ? { ...one, control: "select", options }
+      : one.name === "role"
+        ? { ...one, label: "Role" }
+        : one,
+  );
+};
+
+export const replicaForms: ProcedureForms = {
+  "replica add": { inputs },
+  "replica set": { inputs, label: "Change", isSlow: false },
+  // The role stays, and so does its page.
+  "replica remove": { inputs, show: ({ next = [] }) => ({ isGone: false, lines: next }) },
+  "replica promote": { inputs, isDestructive: true, isSlow: false },
+  "postgresql set": { label: "Change a setting" },
+  "postgresql allow": { label: "Add a rule" },
+  "postgresql disallow": { label: "Remove a rule" },
+};

@@ -1,0 +1,65 @@
+import { flag, name, optional } from "../commands/field.ts";
+import { procedure } from "./declaration.ts";
+import { line, repeated, shownAs } from "./field.ts";
+
+const group = shownAs("role", name("the role"));
+const node = name("the node of the replica");
+const asynchronous = optional(flag("no commit waits for it, and it is never promoted automatically"));
+const rule = line("a line of pg_hba.conf, in quotes");
+
+export const replicaProcedures = {
+  "replica add": procedure({
+    api: "POST /groups/:group/replicas/:node",
+    description: "Keep a further copy of a replicated role on a node",
+    fields: { group, node, asynchronous },
+  }),
+  "replica set": procedure({
+    api: "PATCH /groups/:group/replicas/:node",
+    description: "Make a replica synchronous or asynchronous",
+    fields: { group, node, synchronous: optional(flag("commits wait for it, so it can be promoted")), asynchronous },
+  }),
+  "replica remove": procedure({
+    api: "DELETE /groups/:group/replicas/:node",
+    description: "Stop keeping a copy on a node. Its files stay",
+    fields: { group, node },
+  }),
+  "replica promote": procedure({
+    api: "POST /groups/:group/replicas/:node/promotion",
+    description: "Promote a copy that may lack commits, when no complete one is left",
+    waits: true,
+    fields: {
+      group,
+      node,
+      force: optional(flag("accept the loss; without it, the command only states what would be lost")),
+      empty: optional(flag("begin with an empty database, because no member has data")),
+    },
+    help: "For a switchover, which loses nothing, use: muster role move ROLE --to NODE",
+  }),
+  "postgresql set": procedure({
+    api: "POST /groups/:group/postgresql/settings",
+    description: "Change settings of postgresql.conf on all members",
+    arguments: ["group", "settings"],
+    fields: {
+      group,
+      settings: optional(repeated(line("each as NAME=VALUE"))),
+      reset: optional(repeated(line("a setting that gets its default again"))),
+      restart: optional(flag("restart the members that need it, one at a time, with a switchover")),
+    },
+    help: `Examples:
+  muster postgresql set orders work_mem=64MB search_path=app,public
+  muster postgresql set orders max_connections=300 --restart`,
+  }),
+  "postgresql allow": procedure({
+    api: "POST /groups/:group/postgresql/rules",
+    description: "Add a rule to pg_hba.conf on all members",
+    arguments: ["group", "rule"],
+    fields: { group, rule, first: optional(flag("before the other rules; the first one that matches decides")) },
+    help: "Example:\n  muster postgresql allow orders 'hostssl shop app 10.1.0.0/16 scram-sha-256'",
+  }),
+  "postgresql disallow": procedure({
+    api: "POST /groups/:group/postgresql/rule-removals",
+    description: "Remove a rule from pg_hba.conf on all members",
+    arguments: ["group", "rule"],
+    fields: { group, rule },
+  }),
+};

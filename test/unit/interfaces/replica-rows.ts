@@ -1,0 +1,78 @@
+import { addReplicatedRole, ROLE } from "./replicated-role.ts";
+import type { Rows } from "./rows.ts";
+import type { Site } from "./site.ts";
+
+/** The rows of procedure-rows.ts for replicated roles. */
+
+const before = ({ facade }: Site) => addReplicatedRole(facade, ["n1", "n2"]);
+
+async function withLostPrimary({ facade }: Site): Promise<void> {
+  await addReplicatedRole(facade, ["n3", "n1"], { AsynchronousReplicas: ["n1"] });
+  facade.loseLastNode();
+}
+
+/** @param flag an option without a value */
+const onNode = (node: string, flag?: string) => ({
+  before,
+  line: `${ROLE} ${node} ${flag === undefined ? "" : `--${flag}`}`,
+  form: [ROLE, { node, ...(flag !== undefined && { [flag]: "yes" }) }] as const,
+  input: { group: ROLE, node, ...(flag !== undefined && { [flag]: true }) },
+});
+
+const added = (node: string) => ({ ...onNode(node), form: [null, { role: ROLE, node }] as const });
+
+const withSetting = (pair: string) => ({
+  before,
+  line: `${ROLE} ${pair}`,
+  form: [ROLE, { settings: pair }] as const,
+  input: { group: ROLE, settings: [pair] },
+});
+
+const withRule = (rule: string) => ({
+  before,
+  line: `${ROLE} '${rule}'`,
+  form: [ROLE, { rule }] as const,
+  input: { group: ROLE, rule },
+});
+
+export const replicaRows: Rows = {
+  "replica add": [
+    added("n3"),
+    { ...added("n2"), error: /already has a copy/ },
+    {
+      ...added("n3"),
+      async before(site) {
+        await before(site);
+        site.facade.answers.examine = () => ({ before: null, after: "it has PostgreSQL 16" });
+      },
+      error: /n3 cannot keep a copy: it has PostgreSQL 16/,
+    },
+  ],
+  "replica set": [
+    { ...onNode("n2", "asynchronous"), warning: /Only the copy on n1/ },
+    { ...onNode("n1", "asynchronous"), error: /n1 has the primary's copy/ },
+  ],
+  "replica remove": [
+    { ...onNode("n2"), warning: /cannot fail over/ },
+    { ...onNode("n1"), error: /n1 has the primary's copy/ },
+  ],
+  "replica promote": [
+    { ...onNode("n1", "force"), before: withLostPrimary, warning: /are lost[^]*n3 has every commit, but n3 is down/ },
+    { ...onNode("n1"), before: withLostPrimary, error: /It is asynchronous.*1970.*Positions: n1 0\/800, n3 unknown/ },
+    { ...onNode("n3", "force"), before: withLostPrimary, error: /n3 cannot be promoted: n3 is down/ },
+    { ...onNode("n1", "empty"), before: withLostPrimary, error: /n1 has some/ },
+    { ...onNode("n2", "force"), error: /The copy on n1 has every commit/ },
+  ],
+  "postgresql set": [
+    withSetting("search_path=app,public"),
+    { ...withSetting("fsync=off"), error: /could lose commits/ },
+  ],
+  "postgresql allow": [
+    withRule("host a,b all 10.1.0.0/16 scram-sha-256"),
+    { ...withRule("host all all 10.1.0.1 trust"), error: /prefix length/ },
+  ],
+  "postgresql disallow": [
+    withRule("local all  all peer"),
+    { ...withRule("local all all trust"), error: /no such rule/ },
+  ],
+};
