@@ -30,6 +30,8 @@ export const CTDB_LIMIT_MS = 10_000;
 export const QEMU_SILENCE_MS = 120_000;
 /** Measured on slow machines: a coordinator mounts the disk and starts its server, and the nodes reconnect. */
 export const VOLUME_START_MS = 10_000;
+/** Measured: a replica that has replayed its log is promoted, and the others follow it. */
+export const PROMOTION_MS = 400;
 
 export interface PollIntervals {
   readonly looksAliveMs: number;

@@ -1,4 +1,5 @@
 import type { Explanation } from "../../model/explanations.ts";
+import { PROMOTION_MS } from "../../model/fault-times.ts";
 import { describeScore, isElected, scoreOf } from "../placement/primary.ts";
 import { tenths } from "../roles/takeover-waits.ts";
 import { primaryOf } from "../state/instances.ts";
@@ -39,7 +40,7 @@ function replicaFaults(set: ReplicaSet, takeoverMs: number | null): string[] {
   return [
     ...(takeoverMs === null
       ? []
-      : [`If the primary's node is lost, a replica is promoted in about ${tenths(takeoverMs)} s.`]),
+      : [`If the primary's node is lost, a replica is promoted in about ${tenths(takeoverMs + PROMOTION_MS)} s.`]),
     `If a synchronous replica hangs, commits wait for ${seconds("ReplicaTimeout")}.`,
     `A server or a disk that hangs counts as failed after ${seconds("HangTimeout")}.`,
   ];

@@ -5,6 +5,7 @@ import {
   GATEWAY_PROBE,
   LINK_TIMEOUT_MS,
   PATH_SWITCH_MS,
+  PROMOTION_MS,
   REROUTE_MS,
   VOLUME_START_MS,
 } from "../../model/fault-times.ts";
@@ -129,7 +130,9 @@ function interruptionsOf(rehearsed: Survived, serving: readonly GroupId[]): Inte
   const unusable = Map.groupBy(unusableAfter(before, fault), ({ resource }) => resource.group);
   const paused = claimMs === 0 ? [] : serving;
   return [
-    ...serving.flatMap((group) => restartOf(rehearsed, change, group, unusable.get(group) ?? []) ?? []),
+    ...serving
+      .flatMap((group) => restartOf(rehearsed, change, group, unusable.get(group) ?? []) ?? [])
+      .map((one) => withPromotion(before, one)),
     ...paused.map((group) => ({ group, waitMs: change.viewMs, why: "it pauses until the witness has voted" })),
     ...storageWaits(rehearsed),
     ...replicatedDisks(before).flatMap((disk) => replicationWait(rehearsed, change, disk) ?? []),
@@ -137,6 +140,11 @@ function interruptionsOf(rehearsed: Survived, serving: readonly GroupId[]): Inte
     ...sharedVolumes(before).flatMap((volume) => volumeWaits(rehearsed, change, volume)),
     ...cutOffFromClients(rehearsed),
   ];
+}
+
+function withPromotion(state: ClusterState, one: Interruption): Interruption {
+  const isReplicated = replicaSetOf(state, state.tables.groups.get(one.group)) !== null;
+  return isReplicated && one.waitMs !== null ? { ...one, waitMs: one.waitMs + PROMOTION_MS } : one;
 }
 
 /** null = the group keeps running. */

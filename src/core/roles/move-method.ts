@@ -2,6 +2,8 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { MigrationKind } from "../../model/migrations.ts";
 import type { GroupRecord } from "../../model/objects.ts";
 import { isRunning } from "../state/group-state.ts";
+import { isOfPrimary } from "../state/instances.ts";
+import { replicaSetOf } from "../state/replicas.ts";
 import type { ClusterState } from "../state/state.ts";
 import { vmOf } from "../state/vms.ts";
 import { whyNotMigrated } from "./migration-obstacles.ts";
@@ -32,6 +34,7 @@ export function howItMoves(
 ): MoveMethod | null {
   const rowOf = (id: string) => state.tables.resourceRuntime.get(id);
   if (!state.someResourceOf(group.id, (id) => rowOf(id) !== undefined && isRunning(rowOf(id)!))) return null;
+  if (isOfPrimary(group) && replicaSetOf(state, group) !== null) return { ...guestless, text: SWITCHOVER };
   const vm = vmOf(state, group.id);
   if (vm === undefined || rowOf(vm.id)?.state !== "Online") return guestless;
   const notLive = asked === "live" ? whyNotMigrated(state, vm, "live", target) : null;
@@ -48,6 +51,8 @@ const guestless: MoveMethod = {
   why: null,
   text: "It is stopped and started again. Its clients lose their connections, and wait until it is online.",
 };
+
+const SWITCHOVER = "It switches over to a replica. Its clients lose their connections, but no commit.";
 
 const GUEST_TEXTS: Readonly<Record<MigrationKind, readonly [how: string, noticed: string]>> = {
   live: ["It migrates live", "Its clients notice a short pause, and keep their connections."],

@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { findReplicaSet } from "../../../src/core/index.ts";
+import type { Hypothesis } from "../../../src/model/explanations.ts";
+import { PROMOTION_MS } from "../../../src/model/fault-times.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
-import { addReplicatedRole, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
+import { addReplicatedRole, CERTIFICATE, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
 import { openSite, TOKEN } from "./site.ts";
 
 /** What administrators see of a replicated role. */
+
+const WAITS = { tokenMs: 500, detectionMs: 1_100, leaseMs: 1_300, freezeMs: 2_200, permitMs: 7_200 };
 
 async function open(members: readonly string[], values: PropertyBag = {}) {
   const site = openSite();
@@ -64,4 +69,51 @@ test("a role names the node that it waits for, and what to do if that never retu
   const broken = await lines("broken");
   assert.match(broken, /^Role orders .*It waits for n3: .* > muster replica promote orders n1 --dry-run$/m);
   assert.equal(broken.match(/It waits for n3/g)?.length, 1);
+});
+
+test("what-if derives from the limits how long commits stop", async () => {
+  const down = (node: string): Hypothesis => ({ what: "nodeDown", node });
+  const fails = (resource: string): Hypothesis => ({ what: "resourceFails", resource });
+  const cases: readonly (readonly [PropertyBag, Hypothesis, readonly (number | null)[]])[] = [
+    [{}, down("n1"), [WAITS.leaseMs + PROMOTION_MS]],
+    [{}, down("n2"), [WAITS.detectionMs]],
+    [{ AsynchronousReplicas: ["n2"] }, down("n2"), []],
+    [{ MinimumCopies: 3 }, down("n2"), [null]],
+    [{ HangTimeout: 9_000 }, fails("orders database"), [9_000 + PROMOTION_MS]],
+    [{ ReplicaTimeout: 700 }, fails("orders database#2"), [700]],
+  ];
+  for (const [values, step, expected] of cases) {
+    const { facade } = await open(["n1", "n2", "n3"], values);
+    Object.assign(facade.state(), { failoverWaits: WAITS });
+    const { outages = [] } = await facade.whatIf([step]);
+    assert.deepEqual(
+      outages.map(({ waitMs }) => waitMs),
+      expected,
+      JSON.stringify([values, step]),
+    );
+  }
+});
+
+test("a change that a server refuses is undone", async () => {
+  const { facade, client, muster } = await open(["n1", "n2"]);
+  const send = facade.command.bind(facade);
+  facade.command = async (...given) => {
+    const outcome = await send(...given);
+    reportAll(facade, { n2: { refused: "it is odd" } });
+    return outcome;
+  };
+  await assert.rejects(muster(["postgresql", "set", ROLE, "work_mem=1MB"]), /the server on n2 refuses .*it is odd/);
+  const { settings, certificate } = await client.ask("postgresql show", ROLE);
+  assert.deepEqual([settings, certificate], [[], CERTIFICATE.trim()]);
+  await assert.rejects(muster(["role", "reload", ROLE]), /muster postgresql set/);
+});
+
+test("--empty begins again when no member has data", async () => {
+  const { facade, run } = await open(["n1", "n2"]);
+  const lost = { copy: null, fitness: "unfit", problem: "it has no data", activity: "waiting" } as const;
+  reportAll(facade, { n1: lost, n2: lost });
+  await assert.rejects(run(`replica promote ${ROLE} n2 --force`), /it has no data.*--empty/);
+  await assert.rejects(run(`replica promote ${ROLE} n2 --empty`), /would begin with an empty database/);
+  await run(`replica promote ${ROLE} n2 --empty --force --no-wait`);
+  assert.deepEqual(findReplicaSet(facade.state(), ROLE).ledger.chosen, { node: "n2", source: "" });
 });
