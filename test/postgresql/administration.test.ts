@@ -25,14 +25,6 @@ async function assertOnAll(site: Site, setting: string, value: string): Promise<
     assert.equal(await site.sql(node, `show ${setting}`), value, node);
 }
 
-async function untilFollowing(site: Site, node: string): Promise<void> {
-  await until(`${node} follows`, async () =>
-    (await copies(site)).members.some(
-      (one) => one.node === node && one.activity === "following" && one.figures?.position,
-    ),
-  );
-}
-
 async function changeSettings(site: Site): Promise<void> {
   await run(site, `postgresql set ${ROLE} search_path=app,public work_mem=8MB`);
   await assertOnAll(site, "search_path", "app,public");
@@ -41,6 +33,9 @@ async function changeSettings(site: Site): Promise<void> {
   assert.match(await run(site, "status"), /Restart pending: max_connections on n1, n2, n3/);
   await run(site, `postgresql set ${ROLE} --restart`);
   await assertOnAll(site, "max_connections", "150");
+}
+
+async function lowerSetting(site: Site): Promise<void> {
   await run(site, `postgresql set ${ROLE} max_connections=60 --restart`);
   await assertOnAll(site, "max_connections", "60");
   const { settings, restartPending } = await configuration(site);
@@ -87,30 +82,26 @@ async function changeMembers(site: Site): Promise<string> {
 
 async function promoteAfterLoss(site: Site, last: string): Promise<void> {
   const { primary, next } = await copies(site);
-  await run(site, `replica remove ${ROLE} ${next}`);
-  await untilFollowing(site, last);
   assert.match(await site.refused(`replica promote ${ROLE} ${last} --force`), /has every commit/);
-  await site.checkWrites();
   await run(site, `node drain ${last}`);
   await site.sql(primary!, "create table lost ()");
-  await site.lab.powerOff(primary!);
-  await site.cluster.untilUp(site.asked, 2);
-  await run(site, `node resume ${last}`);
+  await site.lab.powerOff(primary!, next!);
+  for (const line of ["node stop", "node start --force-quorum", `node resume ${last}`]) await run(site, line);
+  const advice = new RegExp(`No copy is known to have every commit[^]*replica promote ${ROLE} ${last}`);
+  await until("status names the command", async () => advice.test((await site.try("status")).stdout));
   await until("its server runs", async () => (await copies(site)).members.some(({ figures }) => figures?.position));
-  assert.match(
-    (await site.try("status")).stdout,
-    new RegExp(`It waits for ${primary}[^]*replica promote ${ROLE} ${last}`),
-  );
   assert.match(await site.refused(`replica promote ${ROLE} ${last}`), /lacks are lost.*Positions: /);
   await run(site, `replica promote ${ROLE} ${last} --force`);
   assert.equal(await site.sql(last, "select pg_is_in_recovery(), to_regclass('lost')"), "f|");
   await site.untilWriting();
-  await site.boot(primary!);
+  site.away.add(primary!);
+  await site.lab.powerOn(primary!);
+  await site.cluster.muster(primary!, "node", "start", "--prevent-quorum");
   await site.untilComplete(1);
   await site.sh(primary!, `test -f ${DIRECTORY}/data.abandoned-*/PG_VERSION`);
 }
 
-test("settings, rules and members change while clients write, and a lost primary is replaced by hand", async (t) => {
+test("settings, rules and members change while clients write, and an asynchronous replica is promoted by hand", async (t) => {
   await Site.with({ nodes: 3 }, async (site) => {
     const step = async <Result>(body: (site: Site) => Promise<Result>): Promise<Result> => {
       const sinceMs = Date.now();
@@ -123,6 +114,7 @@ test("settings, rules and members change while clients write, and a lost primary
     await site.createRole();
     await site.untilComplete();
     await step(changeSettings);
+    await step(lowerSetting);
     await step(changeRules);
     await promoteAfterLoss(site, await step(changeMembers));
     assert.match(await run(site, `role delete ${ROLE} --force`), new RegExp(`The data stay in ${DIRECTORY}`));

@@ -4,6 +4,7 @@ import { findProperty } from "../../model/commands/property-syntax.ts";
 import { FILE_SERVER, isFileServer, SCALE_OUT_FILE_SERVER } from "../../model/file-servers.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
 import type { RolePart } from "../../model/new-role.ts";
+import { POSTGRESQL_SERVER } from "../../model/postgresql.ts";
 import { groupProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/property-definition.ts";
 import { applyTemplate } from "../../model/role-templates.ts";
@@ -43,6 +44,19 @@ const TEMPLATES: Readonly<Record<string, Runs>> = {
 
 const kindOf = ({ values }: Request): string => values["template"] ?? "service";
 
+const isPostgresql = (kind: string): boolean => kind.startsWith("postgresql");
+const isReplicated = (request: Request): boolean =>
+  isPostgresql(kindOf(request)) && Boolean(request.values["replicas"]);
+const REPLICATED: Runs = { label: "PostgreSQL", type: POSTGRESQL_SERVER, sets: ["Version", "DataId", "Credential"] };
+
+function replicaInputs(): Input[] {
+  return [
+    input("replicas", "Optional. Copies on the own disks of further nodes, instead of a cluster disk."),
+    input("read-address", "With replicas: it follows a current replica.", { group: MORE }),
+    input("adopt", "With replicas: the data directory of a stopped server on this node.", { group: MORE }),
+  ];
+}
+
 function runsOf(kind: string): Runs {
   const [, name = kind, version] = /^(.*)-(\d+)$/.exec(kind) ?? [];
   const { label, ...rest } = KINDS[kind] ?? TEMPLATES[name] ?? { label: name };
@@ -50,7 +64,8 @@ function runsOf(kind: string): Runs {
 }
 
 async function tableOf(request: Request): Promise<PropertyTable> {
-  const { type = kindOf(request) === "agent" ? request.values["agent"] : undefined, sets } = runsOf(kindOf(request));
+  const runs = isReplicated(request) ? REPLICATED : runsOf(kindOf(request));
+  const { type = kindOf(request) === "agent" ? request.values["agent"] : undefined, sets } = runs;
   if (type === undefined || type === "") return [];
   const { privateProperties } = await request.api.ask("type show", type);
   // The command line takes such a name for a property of the role.
@@ -90,7 +105,7 @@ async function partInputs(api: Api, kind: string): Promise<Input[]> {
     case "script":
       return [input("script", "Its full path, on every node.", { ...required, field: "ScriptFilepath" })];
     default:
-      return [];
+      return isPostgresql(kind) ? replicaInputs() : [];
   }
 }
 
@@ -107,14 +122,14 @@ async function inputs(request: Request): Promise<Input[]> {
   const place = [
     input("address", "Clients connect to it, and it moves with the role.", {
       label: "IP address",
-      isRequired: kind === "file-server" || kind === "iscsi-target",
+      isRequired: kind === "file-server" || kind === "iscsi-target" || isReplicated(request),
     }),
     input("disk", `${diskHint} For another place, write NAME:/path.`, {
       label: "Cluster disk",
       control: "names",
       written: "repeated",
       options: disks,
-      isRequired: isTemplate,
+      isRequired: isTemplate && !isReplicated(request),
       group: isTemplate || disks.length > 0 ? undefined : MORE,
     }),
   ];
@@ -151,6 +166,7 @@ async function inputs(request: Request): Promise<Input[]> {
 async function settingsOf(request: Request): Promise<RolePart["privateProperties"]> {
   const { name = "", address, disk, volume, unit = "", port } = request.values;
   const kind = kindOf(request);
+  if (isReplicated(request)) return {};
   if (kind === "program") return { CurrentDirectory: "/" };
   if (kind in KINDS) return (kind === "service" && !port && serviceTemplateOf(unit)?.settings) || {};
   const role = { name, address: address || null, disks: namesOf(disk).map(readRoleDisk), volumes: namesOf(volume) };

@@ -17,7 +17,7 @@ const SUBJECTS: Partial<Record<Kind, string>> = {
 
 /** Choices after which a form has other fields. */
 const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
-  "role create": ["program", "agent", "script", "file-server"].map((template) => ({ template })),
+  "role create": ["program", "agent", "script", "file-server", "postgresql"].map((template) => ({ template })),
   "disk create": [{ storage: "rbd" }],
   "vm create": [{ storage: "path" }, { storage: "cluster-disk" }],
   "share add": [{ protocol: "nfs" }],
