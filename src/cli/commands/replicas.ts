@@ -5,9 +5,7 @@ import { pendingLines } from "../../model/restart-pending.ts";
 import { asking, print } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
-import { declaredCommands } from "../declared.ts";
 import { nextLine } from "../list-show.ts";
-import { procedureCommands } from "../procedures.ts";
 import { membersText } from "../replica-text.ts";
 
 const NONE = "No role has replicas. See: muster role create --help";
@@ -26,8 +24,6 @@ export function replicaCommands(program: Program): void {
         () => (role === undefined ? sets.map(({ name }) => name) : sets[0]!.members.map(({ node }) => node)),
       );
     });
-  procedureCommands(replica);
-  declaredCommands(replica);
   const postgresql = program.command("postgresql").description("settings and access rules of replicated PostgreSQL");
   asking(
     postgresql.command("show").argument("<role>").description("show the settings, the rules and the certificate"),

@@ -24,7 +24,6 @@ const LABELS: Readonly<Record<string, string>> = {
   "resource depend": "Set dependencies",
   "resource move": "Move to another role",
   "resource rollback": "Roll back files",
-  "replica rebuild": "Copy afresh",
   "disk verify": "Verify copies",
   "disk cancel": "Cancel format or takeover",
   "disk maintenance": "Start maintenance",
@@ -40,7 +39,7 @@ const LABELS: Readonly<Record<string, string>> = {
   "network unlink": "Stop cluster traffic",
 };
 
-const DESTRUCTIVE = /^(delete|remove|fail|format|take-over|use-copy|declare-off|rollback|unlink|rebuild)$/;
+const DESTRUCTIVE = /^(delete|remove|fail|format|take-over|use-copy|declare-off|rollback|unlink)$/;
 
 export interface Adaptation extends Partial<Pick<Action, "label" | "isFrequent">> {
   /** Shown with every preview. */

@@ -18,8 +18,8 @@ export const replicaCommands = {
     },
   }),
   "replica.rebuild": command({
-    names: [{ name: "replica rebuild", doneMessage: "{node} gets a fresh copy of '{group}'." }],
-    api: "POST /groups/:group/replicas/:node/rebuild",
+    names: [],
+    api: null,
     description: "Replace the data of a replica with a fresh copy from the primary",
     fields: { group, node: name("the node of the replica") },
   }),

@@ -23,6 +23,11 @@ export const replicaProcedures = {
     description: "Stop keeping a copy on a node. Its files stay",
     fields: { group, node },
   }),
+  "replica rebuild": procedure({
+    api: "POST /groups/:group/replicas/:node/rebuild",
+    description: "Replace the data of a replica with a fresh copy from the primary",
+    fields: { group, node },
+  }),
   "replica promote": procedure({
     api: "POST /groups/:group/replicas/:node/promotion",
     description: "Promote a copy that may lack commits, when no complete one is left",

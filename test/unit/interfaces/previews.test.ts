@@ -2,12 +2,14 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { nodesOf } from "../../../src/client/where.ts";
 import { describeRoles } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { Plan } from "../../../src/model/explanations.ts";
 import type { ProcedureOutcome } from "../../../src/model/procedures/declaration.ts";
 import { serverRole } from "../api/servers.ts";
+import { addReplicatedRole } from "./replicated-role.ts";
 import { directory, file } from "./rows.ts";
 import { openSite } from "./site.ts";
 
@@ -32,6 +34,8 @@ const SHARE = [
   "share add docs --write alice",
 ];
 const LUN = ["iscsi target add first", "iscsi disk add lun --target first --size 10M"];
+
+const ALONE = ["replica set orders n1 --asynchronous", "replica remove orders n2"];
 
 type Case = readonly [before: readonly string[], args: string];
 
@@ -58,6 +62,13 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     [DISK, "data"],
     [[...DISK, "role create app --disk data -- /srv/app"], "data"],
   ],
+  "replica promote": [[ALONE, "orders n1 --force"]],
+  "replica rebuild": [[[], "orders n1"]],
+  "replica remove": [
+    [[], "orders n2"],
+    [[], "orders n3"],
+  ],
+  "postgresql set": [[[], "orders work_mem=1MB"]],
   "volume remove": [
     [VOLUME, "data"],
     [USED_VOLUME, "data"],
@@ -107,11 +118,15 @@ async function compare(name: string, [before, args]: Case, isDegraded: boolean):
   const muster = (line: string): Promise<string> => site.muster(parseCommandLine(line));
   const server = name.startsWith("share") ? "file-server" : name.startsWith("iscsi") ? "iscsi-target" : null;
   if (server !== null) for (const one of serverRole("server", server, "192.0.2.61")) await site.facade.command(one);
+  if (/^(replica|postgresql) /.test(name)) await addReplicatedRole(site.facade, ["n3", "n1", "n2"]);
   for (const line of before) await muster(line);
   if (isDegraded) site.facade.loseLastNode();
   const roles = (): Record<string, string> =>
     Object.fromEntries(
-      describeRoles(site.facade.state()).map(({ name: role, state, ownerNode }) => [role, placeOf(state, ownerNode)]),
+      describeRoles(site.facade.state()).map((role) => [
+        role.name,
+        placeOf(role.state, nodesOf(role).toSorted().join(", ") || null),
+      ]),
     );
   const [summary, expected] = [site.summary(), roles()];
   const refusalOf = (error: unknown): MusterError => MusterError.from(error);

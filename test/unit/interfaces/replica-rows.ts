@@ -56,6 +56,10 @@ export const replicaRows: Rows = {
     { ...onNode("n2"), warning: /cannot fail over/ },
     { ...onNode("n1"), error: /n1 has the primary's copy/ },
   ],
+  "replica rebuild": [
+    { ...onNode("n2"), warning: /cannot fail over/ },
+    { ...onNode("n1"), error: /n1 is the primary/ },
+  ],
   "replica promote": [
     { ...onNode("n1", "force"), before: withLostPrimary, warning: /are lost[^]*n3 has every commit, but n3 is down/ },
     { ...onNode("n1"), before: withLostPrimary, error: /It is asynchronous.*1970.*Positions: n1 0\/800, n3 unknown/ },

@@ -2,12 +2,13 @@ import type { replicaProcedures } from "../../../model/procedures/replicas.ts";
 import type { Handlers } from "../handlers.ts";
 import { allowRule, disallowRule, setSettings } from "./configuration.ts";
 import { promoteReplica } from "./promote.ts";
-import { addReplica, removeReplica, setReplica } from "./replicas.ts";
+import { addReplica, rebuildReplica, removeReplica, setReplica } from "./replicas.ts";
 
 export const replicaHandlers: Handlers<keyof typeof replicaProcedures> = {
   "replica add": addReplica,
   "replica set": setReplica,
   "replica remove": removeReplica,
+  "replica rebuild": rebuildReplica,
   "replica promote": promoteReplica,
   "postgresql set": setSettings,
   "postgresql allow": allowRule,

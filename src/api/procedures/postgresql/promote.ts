@@ -9,7 +9,7 @@ import type { MemberView, ReplicaSetView } from "../../../model/replica-views.ts
 import { utcText } from "../../../model/utc-text.ts";
 import { replicaSetWithFigures } from "../../../service/replica-figures.ts";
 import type { Work } from "../work.ts";
-import { setMembers, withPart } from "./replicas.ts";
+import { membersCommand, setMembers, withPart } from "./replicas.ts";
 
 /** `replica promote`: the only command that gives up acknowledged commits. */
 export async function promoteReplica(work: Work, input: InputOf<"replica promote">): Promise<ProcedureOutcome> {
@@ -33,13 +33,17 @@ export async function promoteReplica(work: Work, input: InputOf<"replica promote
   const next = [
     `Members with other commits keep their data in ${set.resource.privateProperties["Directory"]}/data.abandoned-TIME.`,
   ];
-  if (work.dryRun) return work.outcome(name, { next });
+  const choose = { verb: "replica.choose", group: name, node, ...(empty && { source: "" }) } as const;
+  if (work.dryRun) {
+    const first = isSynchronous ? [] : [membersCommand(work, name, withPart(node, true))];
+    return work.outcome(name, { plan: await work.rehearse([...first, choose]), next });
+  }
   if (!isSynchronous) {
     await setMembers(work, name, withPart(node, true));
     work.undo(() => setMembers(work, name, withPart(node, false)), `The replica on ${node} is synchronous now.`);
     refuseNeedlessLoss(work.state, name, node);
   }
-  await work.command({ verb: "replica.choose", group: name, node, ...(empty && { source: "" }) });
+  await work.command(choose);
   work.keep();
   const { unconfirmed } = await work.confirmation(
     name,

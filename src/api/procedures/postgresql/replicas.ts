@@ -1,5 +1,6 @@
 import { describeNode, describeReplicaSet, findMember, findReplicaSet, whereDataStay } from "../../../core/index.ts";
 import type { ReplicaSet } from "../../../core/index.ts";
+import type { Command } from "../../../model/commands/index.ts";
 import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -8,19 +9,23 @@ import { quoteWord } from "../../../model/quote.ts";
 import type { Work } from "../work.ts";
 import { whyNoCopyOn } from "./members.ts";
 
-/** `replica add`, `set` and `remove`. The core checks the members that result. */
+/** `replica add`, `set`, `rebuild` and `remove`. The core checks the members that result. */
 
 type Members = readonly { readonly node: string; readonly isSynchronous: boolean }[];
 
 /** @param change of the members as they are now, which may be later than the checks */
-export function setMembers(work: Work, group: string, change: (members: Members) => Members) {
+export function membersCommand(work: Work, group: string, change: (members: Members) => Members): Command {
   const set = findReplicaSet(work.state, group);
   const members = change(set.members);
   const AsynchronousReplicas = members.filter(({ isSynchronous }) => !isSynchronous).map(({ node }) => node);
   const possibleOwners = members.map(({ node }) => node);
   // The nodes need no examination: a new member has had one, and a repair must work while they are failing.
   const about = { resource: set.resource.name, force: true };
-  return work.command({ verb: "resource.set", ...about, possibleOwners, privateProperties: { AsynchronousReplicas } });
+  return { verb: "resource.set", ...about, possibleOwners, privateProperties: { AsynchronousReplicas } };
+}
+
+export function setMembers(work: Work, group: string, change: (members: Members) => Members) {
+  return work.command(membersCommand(work, group, change));
 }
 
 export function withPart(node: string, isSynchronous: boolean): (members: Members) => Members {
@@ -61,6 +66,18 @@ export async function removeReplica(work: Work, input: InputOf<"replica remove">
   const { plan } = await setMembers(work, name, (members) => members.filter((one) => one.node !== node));
   const next = [whereDataStay(set, [node])];
   return work.outcome(name, plan ? { plan, next } : { message: `${node} is no longer a member of '${name}'.`, next });
+}
+
+export async function rebuildReplica(work: Work, input: InputOf<"replica rebuild">): Promise<ProcedureOutcome> {
+  const set = findReplicaSet(work.state, input.group);
+  const { name } = set.role;
+  const { node } = findMember(work.state, set, input.node);
+  warnOfRedundancy(work, set, node);
+  const { plan } = await work.command({ verb: "replica.rebuild", group: name, node });
+  return work.outcome(
+    name,
+    plan ? { plan } : { message: `${node} gets a fresh copy of '${name}'.`, next: toFollow(set) },
+  );
 }
 
 function warnOfRedundancy(work: Work, set: ReplicaSet, leaving: string): void {
