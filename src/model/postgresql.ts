@@ -128,13 +128,15 @@ export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
   const properties = { FailoverThreshold: 20, FailoverPeriod: 1, ...role.properties };
   const resource = (word: string, type: string) =>
     ({ verb: "resource.create", name: `${name} ${word}`, group: name, type, properties: KEEP_TRYING }) as const;
+  // They need only the server, so nodes that are no members need no monitor to check them.
+  const ofPrimary = { primary: true, properties: { ...KEEP_TRYING, CheckReadiness: 0 } };
   const readers = `${name}-read`;
   return [
     { verb: "group.create", name, properties, preferredOwners, instances: "all" },
     { ...resource("database", POSTGRESQL_SERVER), possibleOwners: members, privateProperties: role.values },
-    { ...resource("primary", POSTGRESQL_PRIMARY), primary: true },
+    { ...resource("primary", POSTGRESQL_PRIMARY), ...ofPrimary },
     { ...addressResource(name, role.address), primary: true, dependency: `[${name} primary]` },
-    { ...resource("switchover", POSTGRESQL_SWITCHOVER), primary: true, dependency: `[${name} address]` },
+    { ...resource("switchover", POSTGRESQL_SWITCHOVER), ...ofPrimary, dependency: `[${name} address]` },
     { verb: "replica.choose", group: name, node: members[0]!, source: role.adopt ?? "" },
     ...(role.readAddress === null
       ? []

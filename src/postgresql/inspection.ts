@@ -114,7 +114,6 @@ export async function whySettingsFail(programs: string, settings: ReadonlyMap<st
     await writeFile(join(directory, "postgresql.conf"), settingLines(settings));
     // Otherwise its first complaint is that this file is missing.
     await writeFile(join(directory, "postgresql.auto.conf"), "");
-    await writeFile(join(directory, "postgresql.auto.conf"), "");
     const { code, errors } = await runTool(join(programs, "postgres"), ["-C", "port", "-D", directory], TOOL_LIMIT_MS);
     if (code !== 0) return /LOG: +(.*?)( in file "| \d{4}-\d\d-\d\d |$)/.exec(errors)?.[1] ?? errors;
   } finally {

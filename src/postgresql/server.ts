@@ -136,8 +136,7 @@ export class Server {
     const before = this.#context.lastOutputLine(own);
     return () => {
       const line = this.#context.lastOutputLine(own);
-      // Only the end of the output is kept, so an old line loses its beginning before it goes.
-      return line === null || before?.endsWith(line) === true ? null : line.replace(/^.*?\b[A-Z]{3,}: +/, "");
+      return line === null || line === before ? null : line.replace(/^.*?\b[A-Z]{3,}: +/, "");
     };
   }
 

@@ -85,7 +85,9 @@ export class RoleOutput {
   /** The last non-empty line that the processes wrote and that begins so, at most 200 characters; null = none. */
   lastLine(prefix: string | RegExp = ""): string | null {
     this.#readAll();
-    return lastLineOf(this.#tail.toString("utf8"), prefix);
+    // The oldest line has lost its beginning, and would pass for another one.
+    const isCut = prefix !== "" && this.#tail.length === TAIL_BYTES;
+    return lastLineOf(this.#tail.toString("utf8", isCut ? this.#tail.indexOf("\n") + 1 : 0), prefix);
   }
 
   /** To be called when all processes are gone. Resolves when all is in the file, or the disk takes too long. */

@@ -22,6 +22,20 @@ test("the reason of a QEMU error survives a long option before it", () => {
   assert.equal(lastLineOf(`${line}\nIs another process using the image?\n`, ERROR_LINE), reason);
 });
 
+test("a search of the recent output finds whole lines only", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "muster-output-"));
+  const output = new RoleOutput(directory, "r1", "n1");
+  t.after(() => output.close().then(() => rmSync(directory, { recursive: true })));
+  const line = `12:00 ${"x".repeat(300)} is gone\n`;
+  writeSync(output.descriptorFor(null), line);
+  const found = new Set<string | null>();
+  for (let count = 0; count < 100; count++) {
+    found.add(output.lastLine(/is gone/));
+    writeSync(output.descriptorFor(null), `${"y".repeat(99)}\n`);
+  }
+  assert.deepEqual([...found], [lastLineOf(line), null]);
+});
+
 describe("lines with a time", () => {
   const AT = Date.UTC(2026, 4, 4, 2, 13);
   const before = { atMs: 5, node: "old" };
