@@ -120,7 +120,7 @@ class Run {
 }
 
 function client(program: string, address: string): string {
-  return `env PGSSLMODE=require PGCONNECT_TIMEOUT=2 ${PROGRAMS}/${program} -h ${address} -U postgres`;
+  return `env PGDATABASE=postgres PGSSLMODE=require PGCONNECT_TIMEOUT=2 ${PROGRAMS}/${program} -h ${address} -U postgres`;
 }
 
 function mountStorage(host: LabHost, disk: string): Promise<unknown> {
