@@ -82,6 +82,8 @@ class Run {
     const times = this.#writes.slice(first).map(({ atMs }) => atMs);
     // It exits by itself when it loses its server.
     await lab.kill(lab.client.name, "pgbench").catch(() => undefined);
+    // Patroni's old primary has taken the lock back after a healed cut, which left a member that never rejoined.
+    if (fault === "link cut") await lab.powerOff(victim.name);
     await lab.heal();
     if (!victim.isOn) {
       await lab.powerOn(victim.name);
