@@ -18,7 +18,7 @@ export const replicaForms: ProcedureForms = {
   "replica add": { inputs },
   "replica set": { inputs, label: "Change", isSlow: false },
   // The role stays, and so does its page.
-  "replica remove": { inputs, show: ({ next = [] }) => ({ isGone: false, lines: next }) },
+  "replica remove": { inputs, show: () => ({ isGone: false }) },
   "replica rebuild": { inputs, isDestructive: true, isSlow: false },
   "replica promote": { inputs, isDestructive: true, isSlow: false },
   "postgresql set": { label: "Change a setting" },

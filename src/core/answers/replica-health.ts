@@ -4,6 +4,7 @@ import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { quote } from "../context/text.ts";
+import { hasRunning } from "../state/group-state.ts";
 import { isOfPrimary } from "../state/instances.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import {
@@ -32,6 +33,13 @@ export function listCommand({ role }: ReplicaSet): string {
 
 export function completeMembers(state: ClusterState, set: ReplicaSet): Member[] {
   return set.members.filter((member) => isComplete(state, set, member));
+}
+
+/** An instance gets its first node before its role has members, and waits there if that is none of them. */
+export function isSpareInstance(state: ClusterState, id: GroupId): boolean {
+  const set = replicaSetOf(state, state.tables.groups.get(id));
+  const owner = state.tables.groupRuntime.get(id)?.owner;
+  return set !== null && !set.members.some((member) => member.id === owner) && !hasRunning(state, id);
 }
 
 function isDown(state: ClusterState, { id }: Member): boolean {

@@ -29,6 +29,8 @@ test("the list, why, status and the metrics show each member, and who would be p
   }
   assert.match(await site.run("replica list"), /postgresql:\/\/192\.0\.2\.70:5432\/[^]*psql -h/);
   assert.match(await site.run(`why ${ROLE}`), /^n3 +no +has no replica of it$/m);
+  const { state, nodes } = await site.client.ask("resource show", "orders database");
+  assert.deepEqual([state, nodes, (await site.client.ask("node show", "n3")).groups], ["Online", ["n1", "n2"], []]);
   const metrics = async (): Promise<string> =>
     (await fetch(`${site.url}/metrics`, { headers: { authorization: `Bearer ${TOKEN}` } })).text();
   assert.match(
