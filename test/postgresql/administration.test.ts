@@ -66,7 +66,7 @@ async function changeMembers(site: Site): Promise<string> {
   await site.sh(next!, `test -f ${DIRECTORY}/data/PG_VERSION; rm -r ${DIRECTORY}`);
   // The copy begins with a checkpoint, so it lasts until that can be written.
   await site.lab.kill(primary!, /postgres: .*checkpointer/, "SIGSTOP");
-  await run(site, `replica add ${ROLE} ${next}`);
+  await run(site, `replica add ${ROLE} ${next} --asynchronous`);
   const hasCopy = (status: string) => async () =>
     (await ask<OperationView[]>(site, "operation list")).findLast(
       ({ kind, node }) => kind === "replica.copy" && node === next,
@@ -74,6 +74,11 @@ async function changeMembers(site: Site): Promise<string> {
   await until("the copy is an operation", hasCopy("running"));
   await site.lab.kill(primary!, /postgres: .*checkpointer/, "SIGCONT");
   await until("that has succeeded", hasCopy("succeeded"));
+  await run(site, `replica set ${ROLE} ${next} --synchronous`);
+  await site.untilComplete();
+  await site.sh(next!, `touch ${DIRECTORY}/data/old`);
+  await run(site, `replica rebuild ${ROLE} ${next}`);
+  await until("it has other data", async () => (await site.sh(next!, `find ${DIRECTORY}/data/old || true`)) === "");
   await site.untilComplete();
   await run(site, `replica set ${ROLE} ${next} --asynchronous`);
   await site.untilComplete(1);
@@ -101,7 +106,7 @@ async function promoteAfterLoss(site: Site, last: string): Promise<void> {
   await site.sh(primary!, `test -f ${DIRECTORY}/data.abandoned-*/PG_VERSION`);
 }
 
-test("settings, rules and members change while clients write, and an asynchronous replica is promoted by hand", async (t) => {
+test("settings, rules and members change under a writer, and an asynchronous replica is promoted", async (t) => {
   await Site.with({ nodes: 3 }, async (site) => {
     const step = async <Result>(body: (site: Site) => Promise<Result>): Promise<Result> => {
       const sinceMs = Date.now();

@@ -93,7 +93,10 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
     faultDomain: pathOf(state, node.id),
     quarantinedUntil: quarantinedUntil(state, node.id),
     addresses: node.addresses ?? [],
-    groups: namesOf(state, state.groupIdsOwnedBy(node.id).filter((id) => !isSpareInstance(state, id))),
+    groups: namesOf(
+      state,
+      state.groupIdsOwnedBy(node.id).filter((id) => !isSpareInstance(state, id)),
+    ),
     reason: viewOfReason(state, reasonOfNode(state, row)),
     properties: {
       ...hideSecrets(nodeProperties, effectiveProperties(nodeProperties, node.properties)),

@@ -180,7 +180,9 @@ function withCopies(state: ClusterState, view: ResourceView): ResourceView {
   const copies = further.map((id) =>
     describeResource(state, idOfInstance(view.id, state.tables.groups.get(id)!.instance!.number)),
   );
-  const placed = [view, ...copies].filter(({ id, ownerNode }) => ownerNode !== null && !isSpareInstance(state, state.tables.resources.get(id)!.group)).map((one) => withRestart(state, one));
+  const placed = [view, ...copies]
+    .filter(({ id, ownerNode }) => ownerNode !== null && !isSpareInstance(state, state.tables.resources.get(id)!.group))
+    .map((one) => withRestart(state, one));
   const isUnknownOne = ({ state: one }: ResourceView): boolean => one === "StateUnknown";
   const shown =
     placed.find(isUnknownOne) ??
