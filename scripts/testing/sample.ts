@@ -30,6 +30,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "simulation of updates": { seeds: 30 },
   "simulation of machines": { seeds: 60 },
   "simulation of load balancing": { seeds: 1_000 },
+  "simulation of replicas": { seeds: 500 },
   // A model's result depends only on its own file. CI checks those that keep two owners apart.
   models: { command: ["node", "test/models/check.ts", "lease", "hold", "claim", "migration"] },
   // Ceph takes longer to install and start than any other program.

@@ -128,8 +128,8 @@ const MATRIX_SAMPLE = ["owner/power-off", "coordinator/pause", "bridge/recreate"
 const SIMULATION = "test/simulation";
 
 /** @returns a command that runs so many seeds of each simulator */
-function simulations(cluster: number, lease: number, nlb: number): string[] {
-  const seeds = { main: cluster, "lease/main": lease, "nlb/main": nlb };
+function simulations(cluster: number, lease: number, nlb: number, replicas: number): string[] {
+  const seeds = { main: cluster, "lease/main": lease, "nlb/main": nlb, "replicas/main": replicas };
   const commands = Object.entries(seeds).map(([file, count]) => `node ${SIMULATION}/${file}.ts --seeds ${count}`);
   return ["sh", "-ec", commands.join("; ")];
 }
@@ -217,9 +217,9 @@ export const QUICK: readonly Suite[] = [
   },
   {
     name: "short simulations",
-    covers: "some seeds of whole clusters, of the lease and of load balancing",
-    command: simulations(20, 50, 200),
-    quickCommand: simulations(8, 20, 80),
+    covers: "some seeds of whole clusters, of the lease, of load balancing and of replicas",
+    command: simulations(20, 50, 200, 200),
+    quickCommand: simulations(8, 20, 80, 80),
     processorSecondsMax: 300,
     isComputing: true,
   },
@@ -262,7 +262,7 @@ export const SUITES: readonly Suite[] = [
     processorSecondsMax: 300,
     isComputing: true,
   },
-  // These three use one core, so they come first, while the other lanes leave no more than that.
+  // These four use one core, so they come first, while the other lanes leave no more than that.
   {
     name: "simulation of the lease",
     covers: "1000 seeds, and deliberate bugs that must be found",
@@ -274,6 +274,13 @@ export const SUITES: readonly Suite[] = [
     name: "simulation of load balancing",
     covers: "5000 seeds, and deliberate bugs that must be found",
     command: ["node", `${SIMULATION}/nlb/main.ts`, "--seeds", "5000", "--bugs", "1500"],
+    processorSecondsMax: 2_000,
+    isComputing: true,
+  },
+  {
+    name: "simulation of replicas",
+    covers: "5000 seeds, and deliberate bugs that must be found",
+    command: ["node", `${SIMULATION}/replicas/main.ts`, "--seeds", "5000", "--bugs", "5000"],
     processorSecondsMax: 2_000,
     isComputing: true,
   },

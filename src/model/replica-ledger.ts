@@ -95,7 +95,9 @@ function take(
   const refusal = isChosen ? null : whyNotComplete(ledger, copy);
   if (refusal !== null) return refusal;
   const generation = Math.max(ledger.generation + 1, atLeast);
-  const taken = { ...ledger, version: ledger.version + 1, generation, start, node, chosen: null };
+  // Otherwise the request would erase its data whenever it next becomes a replica.
+  const rebuilds = ledger.rebuilds.filter((one) => one !== node);
+  const taken = { ...ledger, version: ledger.version + 1, generation, start, node, chosen: null, rebuilds };
   return isChosen ? withMembers({ ...taken, complete: [copy] }, members, 0) : taken;
 }
 

@@ -149,18 +149,18 @@ export class Upstream {
     const [reading, session] = [this.#reading, this.#session];
     if (!reading?.slots.some(({ name, position }) => self && name === slotOf(self) && position !== null)) return null;
     const { timeline } = reading;
-    if (isStreaming) return { timeline, kinship: "fits", isBehind: false, canRewind: true };
+    if (isStreaming) return { timeline, kinship: "fits", ownTimeline: timeline, canRewind: true };
     try {
       const replaying = own === null ? null : { timeline: await this.#ownTimeline(), position: own.replayed };
       const isMute = server.isRunning && (isFresh || monotonicMs() - server.startedAtMs > ANSWER_WAIT_MS);
       const compared = replaying && kinshipOf(replaying, timeline, await this.#historyOf(session!, timeline));
       const complaint: Kinship | null = this.#logged?.fork() ? "diverged" : this.#logged?.gap() ? "gap" : null;
       const kinship = compared === "diverged" ? compared : (complaint ?? compared ?? (isMute ? "unknown" : null));
-      const isBehind = own?.isReplayDone === true && replaying!.timeline < timeline;
+      const ownTimeline = own?.isReplayDone === true ? replaying!.timeline : null;
       return {
         timeline,
         kinship,
-        isBehind,
+        ownTimeline,
         canRewind: server.isRunning || (await this.#canRewind(session!, timeline)),
       };
     } catch (error) {

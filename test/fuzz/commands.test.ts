@@ -8,6 +8,7 @@ import { KEY_PHASES } from "../../src/model/keys.ts";
 import { commonProperties } from "../../src/model/properties.ts";
 import * as fc from "../support/fast-check.ts";
 import { Driver } from "../unit/core/driver.ts";
+import { ordersRole } from "../unit/core/replicated.ts";
 
 /**
  * Whatever comes as a command: it is carried out, or refused with a reason and nothing is changed. Never does the
@@ -335,6 +336,17 @@ const RESTORED = [
     },
   },
 ];
+/** A replicated role whose first member has taken its copy. */
+const REPLICATED = [
+  ...ordersRole(["node1", "node2"], { readAddress: "10.0.0.71" }),
+  {
+    verb: "replica.ledger",
+    id: "orders",
+    node: "node1",
+    lineage: 0,
+    change: { kind: "take", start: 1, copy: "node1:a", atLeast: 2 },
+  },
+];
 
 /** Valid commands for the verbs that need a certain state, or several fields that fit each other. */
 const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
@@ -428,6 +440,9 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
     },
     { verb: "disk.verify", resource: "restored" },
   ]),
+  "replica.ledger": fc.constant([...REPLICATED, { verb: "group.online", group: "orders" }]),
+  "replica.rebuild": fc.constant([...REPLICATED, { verb: "replica.rebuild", group: "orders", node: "node2" }]),
+  "alert.sent": fc.constant([{ verb: "alert.sent", alert: "ops", event: "1.1.1" }]),
   "share.add": fc.constant(FILE_SERVER),
   "share.user-add": fc.constant(FILE_SERVER),
   "share.set": name.map((comment) => [...FILE_SERVER, { verb: "share.set", ...FILES, comment }]),
@@ -520,8 +535,9 @@ test(`${RUNS} commands of every kind, one after the other on clusters that they 
     fc.property(fc.array(move, { minLength: 1, maxLength: 12 }), (moves) => {
       const driver = begin();
       for (const one of moves.flat()) {
-        checkOne(driver, one);
-        const { verb } = one as { verb: string };
+        const { verb, id } = one as { verb: string; id?: unknown };
+        // The id of a role depends on when it was created.
+        checkOne(driver, id === "orders" ? { ...one, id: driver.state.groupIdNamed(id) } : one);
         if (driver.lastOutcome?.error === null) carriedOut.set(verb, (carriedOut.get(verb) ?? 0) + 1);
       }
     }),

@@ -52,6 +52,7 @@ test("the command runs every simulator and counts the seeds", LONG, () => {
     machines: one,
     lease: one,
     nlb: one,
+    replicas: one,
   });
 });
 

@@ -21,6 +21,8 @@ export interface Simulation<Bug extends string> {
   readonly bugs: readonly Bug[];
   /** Kinds of clusters that `--shape` can ask for. Without it, each seed draws its own. */
   readonly shapes?: readonly string[];
+  /** What must have been counted after a thousand seeds, or else the faults do not reach it. */
+  readonly expected?: readonly string[];
   run(seed: number, bug: Bug | null, isTraced?: boolean, shape?: string): SeedResult;
 }
 
@@ -81,7 +83,7 @@ function find<Bug extends string>({ name, run }: Simulation<Bug>, bug: Bug, most
 }
 
 function simulate<Bug extends string>(
-  { name, file, run }: Simulation<Bug>,
+  { name, file, run, expected = [] }: Simulation<Bug>,
   from: number,
   count: number,
   bug: Bug | null,
@@ -109,5 +111,7 @@ function simulate<Bug extends string>(
     `${name}: ${count} seeds, ${failed} failed, ${(virtualMs / HOUR_MS).toFixed(1)} simulated hours, ` +
       `${((performance.now() - startedMs) / 1_000).toFixed(1)} s\n`,
   );
-  if (failed > 0) process.exitCode = 1;
+  const missing = count < 1_000 ? [] : expected.filter((what) => !counts.has(what));
+  if (missing.length > 0) process.stderr.write(`${name}: never: ${missing.join(", ")}\n`);
+  if (failed > 0 || missing.length > 0) process.exitCode = 1;
 }

@@ -1,6 +1,7 @@
 import { simulate } from "./kinds.ts";
 import { runLeaseSeed } from "./lease/run.ts";
 import { runNlbSeed } from "./nlb/run.ts";
+import { runReplicaSeed } from "./replicas/run.ts";
 
 /** Every simulator that the hunt runs. A new simulator adds one entry here. */
 
@@ -43,5 +44,9 @@ export const SIMULATORS: Readonly<Record<string, Simulator>> = {
   nlb: {
     run: (seed) => runNlbSeed(seed).error,
     replay: (seed) => `node test/simulation/nlb/main.ts --seed ${seed} --trace`,
+  },
+  replicas: {
+    run: (seed) => runReplicaSeed(seed).error,
+    replay: (seed) => `node test/simulation/replicas/main.ts --seed ${seed} --trace`,
   },
 };

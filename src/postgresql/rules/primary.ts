@@ -227,6 +227,8 @@ function withoutVoidAddition(memory: PrimaryMemory, running: Running): PrimaryMe
   const { addition } = memory;
   if (addition === null) return memory;
   if (addition.version !== running.ledger.version) return { ...memory, addition: null };
+  // MinimumCopies was raised, so no probe will find the waiting off.
+  if (addition.phase === "off" && memory.setting.length > 0) return { ...memory, addition: null };
   const hasFault = addition.copies.some((copy) => faultOfCopy(memory, running, copy) !== null);
   if (!hasFault || addition.phase === "recording") return memory;
   return { ...withProbations(memory, running, addition.copies), addition: null };
@@ -242,19 +244,48 @@ function drop(memory: PrimaryMemory, running: Running): PrimaryStep | null {
   return [withProbations(memory, running, copies), { kind: "record", change }];
 }
 
-function configure(memory: PrimaryMemory, { others, minimumCopies, nowMs }: Running): PrimaryStep | null {
-  const { addition, verified } = memory;
+function configure(memory: PrimaryMemory, running: Running): PrimaryStep | null {
+  const isWritten = (setting: Setting): boolean => JSON.stringify(setting) === JSON.stringify(memory.setting);
+  const wanted = wantedSetting(memory, running);
+  if (isWritten(wanted)) return null;
+  const setting = isSafeChange(memory, running, wanted) ? wanted : bridge(memory.setting, wanted);
+  if (isWritten(setting)) return [memory, { kind: "wait", isBusy: true }];
+  const isWaitingProven = memory.isWaitingProven && setting.length > 0;
+  return [
+    { ...memory, setting, isWaitingProven, writesUntilMs: running.nowMs + WRITES_MS },
+    { kind: "configure", setting },
+  ];
+}
+
+function wantedSetting({ addition, verified }: PrimaryMemory, { others, minimumCopies }: Running): Setting {
   // A standby that is ahead of the promotion cannot follow, but would confirm every commit below its own position.
   const listed = others.map((copy) => (verified.includes(copy) ? copy : null));
   const joining = addition === null || addition.phase === "off" ? [] : addition.copies.toReversed();
-  const names = [...joining, ...listed, ...(addition?.phase === "on" ? BLOCKED : [])];
-  const setting = [...names, ...Array.from({ length: Math.max(0, minimumCopies - 1 - names.length) }, () => null)];
-  if (JSON.stringify(setting) === JSON.stringify(memory.setting)) return null;
-  const isWaitingProven = memory.isWaitingProven && setting.length > 0;
-  return [
-    { ...memory, setting, isWaitingProven, writesUntilMs: nowMs + WRITES_MS },
-    { kind: "configure", setting },
-  ];
+  return padded([...joining, ...listed, ...(addition?.phase === "on" ? BLOCKED : [])], minimumCopies - 1);
+}
+
+/** At the front, so that the priority of each sender shows that it has read the new length. */
+function padded(setting: Setting, length: number): Setting {
+  return [...Array.from({ length: Math.max(0, length - setting.length) }, () => null), ...setting];
+}
+
+/**
+ * A sender takes the number of standbys from the setting that it has read, but counts every sender that has found itself
+ * in its own. Between (a, b) and (c, a, b), a and c could release a commit without b. So both settings must be long
+ * enough for the names of both. A setting of one name is safe anyway: a sender always counts itself.
+ */
+function isSafeChange(memory: PrimaryMemory, running: Running, wanted: Setting): boolean {
+  if (wanted.length <= 1) return true;
+  const names = new Set([...memory.setting, ...wanted, ...running.others].filter((copy) => copy !== null));
+  const isLongEnough = (setting: Setting): boolean =>
+    setting.length >= names.size || setting.length <= 1 || setting.every((copy) => copy === null);
+  return isLongEnough(memory.setting) && isLongEnough(wanted) && haveAllReloaded(memory, running);
+}
+
+/** It has no new name and is no shorter, so it is safe after any setting. Commits wait while it holds. */
+function bridge(setting: Setting, wanted: Setting): Setting {
+  const kept = setting.map((copy) => (wanted.includes(copy) ? copy : null));
+  return padded(kept, wanted.length);
 }
 
 function isSynchronous({ members }: Running, copy: string): boolean {

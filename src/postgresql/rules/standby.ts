@@ -40,8 +40,8 @@ export interface StandbySituation {
     readonly timeline: number;
     /** null = not known yet. */
     readonly kinship: Kinship | null;
-    /** Its server has replayed all of its own log, on an earlier timeline. Only then is "fits" final. */
-    readonly isBehind: boolean;
+    /** The timeline on which its own log ends; null = its server still replays that, so "fits" is not final. */
+    readonly ownTimeline: number | null;
     /** It has written a checkpoint on its timeline, without which pg_rewind finds nothing to do. */
     readonly canRewind: boolean;
   } | null;
@@ -97,7 +97,7 @@ export function stepStandby(memory: StandbyMemory, seen: StandbySituation): Stan
   if (following !== null || (kinship !== "fits" && kinship !== "unknown")) return [rest, WAIT];
   if (!ledger.abandoned.includes(node)) return [rest, { kind: "follow" }];
   const change = { kind: "rebuild", generation: ledger.generation } as const;
-  return [rest, kinship === "fits" && situation.primary!.isBehind ? { kind: "record", change } : WAIT];
+  return [rest, kinship === "fits" && (situation.primary!.ownTimeline ?? Infinity) < ledger.generation ? { kind: "record", change } : WAIT];
 }
 
 /** To be called with the answer to a `record`. */
@@ -106,8 +106,9 @@ export function noteStandbyRecorded(
   change: ReplicaChange,
   refusal: string | null,
 ): StandbyMemory {
-  if (memory.rebuild === null || change.kind !== "rebuild") return memory;
-  return { ...memory, rebuild: refusal === null ? { ...memory.rebuild, isRecorded: true } : null };
+  // Without an answer it asks again: the entry may have used up an administrator's request.
+  if (memory.rebuild === null || change.kind !== "rebuild" || refusal !== null) return memory;
+  return { ...memory, rebuild: { ...memory.rebuild, isRecorded: true } };
 }
 
 /** The server stops first, then the log strikes the copy, and only then its data change. */
@@ -129,6 +130,8 @@ function stepRebuild(memory: StandbyMemory, situation: StandbySituation): Standb
 
 function methodFor({ rewoundFor }: StandbyMemory, { ledger, node, data, primary }: StandbySituation) {
   if (data !== "whole" || primary!.kinship === "gap" || ledger.rebuilds.includes(node)) return "copy";
+  // A forced start or a restore may have given the same number to another timeline.
+  if (ledger.abandoned.includes(node) && primary!.ownTimeline === ledger.generation) return "copy";
   if (primary!.kinship !== "diverged") return null;
   return rewoundFor === ledger.generation ? "copy" : "rewind";
 }

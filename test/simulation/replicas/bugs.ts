@@ -1,0 +1,107 @@
+import { registerHooks } from "node:module";
+import { REAL_RULES } from "./rules.ts";
+import type { Rules } from "./rules.ts";
+
+/**
+ * Deliberate bugs: each is a patched copy of the sources, and counts as found only when it loses an acknowledged commit.
+ * The first twelve weaken one step of the protocol each. Where a second guard would hide one, that is removed too.
+ */
+
+const SOURCES = {
+  ledger: "../../../src/model/replica-ledger.ts",
+  primary: "../../../src/postgresql/rules/primary.ts",
+  standby: "../../../src/postgresql/rules/standby.ts",
+} as const;
+type Source = keyof typeof SOURCES;
+
+type Patch = readonly [before: string, after: string];
+type Weakening = Partial<Record<Source, readonly Patch[]>> & Pick<Rules, "keepsId" | "followsOldest">;
+
+const WEAKENINGS = {
+  "take by an incomplete copy": { ledger: [["isChosen ? null : whyNotComplete(ledger, copy)", "null"]] },
+  "empty setting at promotion": { primary: [['"promote", setting: BLOCKED', '"promote", setting: []']] },
+  "drop with the setting first": {
+    primary: [
+      ["drop(memory, running) ??", ""],
+      [
+        "configure(memory, running) ??",
+        `configure(memory, { ...running, others: running.others.filter((one) => !faultOfCopy(memory, running, one)) }) ??
+        drop(memory, running) ??`,
+      ],
+    ],
+  },
+  // Second guard: a primary resigns when the answer shows it a newer generation.
+  "drop by an old generation": {
+    ledger: [
+      ["if (change.generation !== ledger.generation ||", 'if ((change.kind !== "drop" && change.generation !== ledger.generation) ||'],
+      ["if (ledger.node !== node) return", 'if (change.kind !== "drop" && ledger.node !== node) return'],
+    ],
+    primary: [["if (ledger.node !== nodeOfCopy(own) ||", 'if (before.phase !== "open") if (ledger.node !== nodeOfCopy(own) ||']],
+  },
+  "add with the log first": {
+    primary: [
+      [
+        "const phase = memory.isWaitingProven",
+        `return [memory, { kind: "record", change: { kind: "add", generation, version: running.ledger.version, copies } }];
+        const phase = memory.isWaitingProven`,
+      ],
+    ],
+  },
+  "add without a barrier": { primary: [["!haveFlushed(running, copies, barrier)", "false"]] },
+  // Second guard, here and below: the id in the name of a copy changes with its data.
+  "add with a barrier from before the version": {
+    primary: [
+      ["if (addition.version !== running.ledger.version)", 'if (addition.phase === "recording" && addition.version !== running.ledger.version)'],
+      ["const { copies, version, phase, barrier } = addition;", "const { copies, phase, barrier } = addition, { version } = running.ledger;"],
+      ['{ ...addition, phase: "recording" }', '{ ...addition, version, phase: "recording" }'],
+    ],
+    keepsId: true,
+  },
+  "add without the version": { ledger: [["whyOutdated(ledger, change.version) ??", ""]] },
+  "a standby on another timeline counts": { primary: [["(verified.includes(copy) ? copy : null)", "copy"]] },
+  "rewind of a complete copy": {
+    ledger: [["strike(ledger, (copy) => nodeOfCopy(copy) === node, wallMs)", "strike(ledger, () => false, wallMs)"]],
+    keepsId: true,
+  },
+  "rewind without a log entry": {
+    standby: [["if (!isRecorded) return", "if (!isRecorded && ledger.complete.some((copy) => copy.startsWith(node))) return"]],
+    keepsId: true,
+  },
+  // Further guards: the id, and the generation in the name under which a standby connects.
+  "following an older generation": {
+    standby: [["seen.primary?.timeline === ledger.generation", "seen.primary !== null"]],
+    keepsId: true,
+    followsOldest: true,
+  },
+  "add without a probe": { primary: [["memory.isWaitingProven ? ", "true ? "]] },
+  "add before the senders have reloaded": { primary: [['phase === "reload" && !haveAllReloaded(memory, running)', "false"]] },
+  "names and their number change at once": { primary: [["isSafeChange(memory, running, wanted) ?", "true ?"]] },
+} as const satisfies Record<string, Weakening>;
+
+export type Bug = keyof typeof WEAKENINGS;
+export const BUGS = Object.keys(WEAKENINGS) as Bug[];
+
+function patched(text: string, patches: readonly Patch[]): string {
+  return patches.reduce((source, [before, after]) => {
+    if (source.split(before).length !== 2) throw new Error(`the source must have this exactly once: ${before}`);
+    return source.replace(before, () => after);
+  }, text);
+}
+
+export async function weakenedRules(bug: Bug): Promise<Rules> {
+  const weakening: Weakening = WEAKENINGS[bug];
+  const rules = { ...weakening, ...REAL_RULES };
+  for (const source of Object.keys(SOURCES) as Source[]) {
+    const patches = weakening[source];
+    if (patches === undefined) continue;
+    const url = new URL(`${SOURCES[source]}?bug=${BUGS.indexOf(bug)}`, import.meta.url).href;
+    const hooks = registerHooks({
+      load(one, context, next) {
+        const loaded = next(one, context);
+        return one === url ? { ...loaded, source: patched(String(loaded.source), patches) } : loaded;
+      },
+    });
+    rules[source] = await import(url).finally(() => hooks.deregister());
+  }
+  return rules;
+}

@@ -1,0 +1,16 @@
+import * as ledger from "../../../src/model/replica-ledger.ts";
+import * as primary from "../../../src/postgresql/rules/primary.ts";
+import * as standby from "../../../src/postgresql/rules/standby.ts";
+
+/** The code under test. bugs.ts makes weakened copies of it. */
+export interface Rules {
+  readonly ledger: typeof ledger;
+  readonly primary: typeof primary;
+  readonly standby: typeof standby;
+  /** A copy keeps its name when it is rewound or copied. */
+  readonly keepsId?: true;
+  /** A standby is sent to the oldest primary that still waits for it. */
+  readonly followsOldest?: true;
+}
+
+export const REAL_RULES: Rules = { ledger, primary, standby };
