@@ -270,9 +270,9 @@ function padded(setting: Setting, length: number): Setting {
 }
 
 /**
- * A sender takes the number of standbys from the setting that it has read, but counts every sender that has found itself
- * in its own. Between (a, b) and (c, a, b), a and c could release a commit without b. So both settings must be long
- * enough for the names of both. A setting of one name is safe anyway: a sender always counts itself.
+ * A sender takes the number of standbys from the setting that it has read, but counts every sender that has found
+ * itself in its own. Between (a, b) and (c, a, b), a and c could release a commit without b. So both settings must be
+ * long enough for the names of both. A setting of one name is safe anyway: a sender always counts itself.
  */
 function isSafeChange(memory: PrimaryMemory, running: Running, wanted: Setting): boolean {
   if (wanted.length <= 1) return true;

@@ -40,7 +40,7 @@ export interface StandbySituation {
     readonly timeline: number;
     /** null = not known yet. */
     readonly kinship: Kinship | null;
-    /** The timeline on which its own log ends; null = its server still replays that, so "fits" is not final. */
+    /** The last timeline in its own log; null = its server still replays that, so "fits" is not final. */
     readonly ownTimeline: number | null;
     /** It has written a checkpoint on its timeline, without which pg_rewind finds nothing to do. */
     readonly canRewind: boolean;
@@ -97,7 +97,12 @@ export function stepStandby(memory: StandbyMemory, seen: StandbySituation): Stan
   if (following !== null || (kinship !== "fits" && kinship !== "unknown")) return [rest, WAIT];
   if (!ledger.abandoned.includes(node)) return [rest, { kind: "follow" }];
   const change = { kind: "rebuild", generation: ledger.generation } as const;
-  return [rest, kinship === "fits" && (situation.primary!.ownTimeline ?? Infinity) < ledger.generation ? { kind: "record", change } : WAIT];
+  return [
+    rest,
+    kinship === "fits" && (situation.primary!.ownTimeline ?? Infinity) < ledger.generation
+      ? { kind: "record", change }
+      : WAIT,
+  ];
 }
 
 /** To be called with the answer to a `record`. */

@@ -4,10 +4,10 @@ import type { Assignment, World } from "./world.ts";
 
 /** Stands in for the core, the clients and the administrator. It promotes any member at any time, until it is calm. */
 export class Adversary {
-  readonly #world: World;
+  readonly #world: World<Member>;
   #starts = 0;
 
-  constructor(world: World) {
+  constructor(world: World<Member>) {
     this.#world = world;
   }
 
@@ -62,7 +62,8 @@ export class Adversary {
     },
     pause: (member, forMs) => void (member.pausedUntilMs = this.#world.nowMs + forMs),
     "left out": (member, forMs) => void (member.leftOutUntilMs = this.#world.nowMs + 4 * forMs),
-    cut: (member, forMs) => void member.cutUntilMs.set(this.#world.random.pick(this.#world.members), this.#world.nowMs + forMs),
+    cut: (member, forMs) =>
+      void member.cutUntilMs.set(this.#world.random.pick(this.#world.members), this.#world.nowMs + forMs),
     "slow disk": (member, forMs) => {
       member.diskMs = this.#world.random.integer(20, TIMEOUT_MS);
       this.#world.scheduler.after(forMs, () => (member.diskMs = 0));
@@ -135,8 +136,7 @@ export class Adversary {
 
   #supervise(): void {
     const world = this.#world;
-    for (const member of world.members)
-      if (world.isCalm || world.random.chance(0.5)) member.assign(world.assignment);
+    for (const member of world.members) if (world.isCalm || world.random.chance(0.5)) member.assign(world.assignment);
     const { members, order } = world.assignment;
     if (members.some(({ node, isUp }) => world.member(node)!.isPresent !== isUp))
       world.publish({ members: members.map((one) => ({ ...one, isUp: world.member(one.node)!.isPresent })) });

@@ -3,8 +3,9 @@ import { REAL_RULES } from "./rules.ts";
 import type { Rules } from "./rules.ts";
 
 /**
- * Deliberate bugs: each is a patched copy of the sources, and counts as found only when it loses an acknowledged commit.
- * The first twelve weaken one step of the protocol each. Where a second guard would hide one, that is removed too.
+ * Deliberate bugs: each is a patched copy of the sources, and counts as found only when it loses an acknowledged
+ * commit. The first twelve weaken one step of the protocol each. Where a second guard would hide one, that is removed
+ * too.
  */
 
 const SOURCES = {
@@ -25,7 +26,7 @@ const WEAKENINGS = {
       ["drop(memory, running) ??", ""],
       [
         "configure(memory, running) ??",
-        `configure(memory, { ...running, others: running.others.filter((one) => !faultOfCopy(memory, running, one)) }) ??
+        `configure(memory, { ...running, others: running.others.filter((it) => !faultOfCopy(memory, running, it)) }) ??
         drop(memory, running) ??`,
       ],
     ],
@@ -33,16 +34,22 @@ const WEAKENINGS = {
   // Second guard: a primary resigns when the answer shows it a newer generation.
   "drop by an old generation": {
     ledger: [
-      ["if (change.generation !== ledger.generation ||", 'if ((change.kind !== "drop" && change.generation !== ledger.generation) ||'],
+      [
+        "if (change.generation !== ledger.generation ||",
+        'if ((change.kind !== "drop" && change.generation !== ledger.generation) ||',
+      ],
       ["if (ledger.node !== node) return", 'if (change.kind !== "drop" && ledger.node !== node) return'],
     ],
-    primary: [["if (ledger.node !== nodeOfCopy(own) ||", 'if (before.phase !== "open") if (ledger.node !== nodeOfCopy(own) ||']],
+    primary: [
+      ["if (ledger.node !== nodeOfCopy(own) ||", 'if (before.phase !== "open") if (ledger.node !== nodeOfCopy(own) ||'],
+    ],
   },
   "add with the log first": {
     primary: [
       [
         "const phase = memory.isWaitingProven",
-        `return [memory, { kind: "record", change: { kind: "add", generation, version: running.ledger.version, copies } }];
+        `const { version } = running.ledger;
+        return [memory, { kind: "record", change: { kind: "add", generation, version, copies } }];
         const phase = memory.isWaitingProven`,
       ],
     ],
@@ -51,8 +58,14 @@ const WEAKENINGS = {
   // Second guard, here and below: the id in the name of a copy changes with its data.
   "add with a barrier from before the version": {
     primary: [
-      ["if (addition.version !== running.ledger.version)", 'if (addition.phase === "recording" && addition.version !== running.ledger.version)'],
-      ["const { copies, version, phase, barrier } = addition;", "const { copies, phase, barrier } = addition, { version } = running.ledger;"],
+      [
+        "if (addition.version !== running.ledger.version)",
+        'if (addition.phase === "recording" && addition.version !== running.ledger.version)',
+      ],
+      [
+        "const { copies, version, phase, barrier } = addition;",
+        "const { copies, phase, barrier } = addition, { version } = running.ledger;",
+      ],
       ['{ ...addition, phase: "recording" }', '{ ...addition, version, phase: "recording" }'],
     ],
     keepsId: true,
@@ -64,7 +77,9 @@ const WEAKENINGS = {
     keepsId: true,
   },
   "rewind without a log entry": {
-    standby: [["if (!isRecorded) return", "if (!isRecorded && ledger.complete.some((copy) => copy.startsWith(node))) return"]],
+    standby: [
+      ["if (!isRecorded) return", "if (!isRecorded && ledger.complete.some((copy) => copy.startsWith(node))) return"],
+    ],
     keepsId: true,
   },
   // Further guards: the id, and the generation in the name under which a standby connects.
@@ -74,7 +89,9 @@ const WEAKENINGS = {
     followsOldest: true,
   },
   "add without a probe": { primary: [["memory.isWaitingProven ? ", "true ? "]] },
-  "add before the senders have reloaded": { primary: [['phase === "reload" && !haveAllReloaded(memory, running)', "false"]] },
+  "add before the senders have reloaded": {
+    primary: [['phase === "reload" && !haveAllReloaded(memory, running)', "false"]],
+  },
   "names and their number change at once": { primary: [["isSafeChange(memory, running, wanted) ?", "true ?"]] },
 } as const satisfies Record<string, Weakening>;
 

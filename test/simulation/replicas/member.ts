@@ -29,7 +29,7 @@ const RECEIVER_LIMIT_MS = 300;
 const FIRST_RECORD: WalRecord = { timeline: 1 };
 
 export class Member {
-  readonly #world: World;
+  readonly #world: World<Member>;
   readonly node: string;
   data: "none" | "whole" | "broken" = "none";
   /** Its name in the ledger. */
@@ -55,7 +55,7 @@ export class Member {
   #memory: StandbyMemory;
   #following: { readonly text: string; readonly server: Server } | null = null;
 
-  constructor(world: World, node: string) {
+  constructor(world: World<Member>, node: string) {
     [this.#world, this.node, this.assignment] = [world, node, world.assignment];
     this.copy = `${node}:${world.newId()}`;
     this.#memory = world.rules.standby.NEW_STANDBY;
@@ -154,7 +154,10 @@ export class Member {
     const backMs = world.delay("log", ANSWER_LIMIT_MS);
     this.#lateMs = 0;
     if (this.isPresent && (world.isCalm || world.random.chance(0.97)))
-      world.scheduler.after(thereMs, () => (answer = { refusal: world.apply(this, change), assignment: world.assignment }));
+      world.scheduler.after(
+        thereMs,
+        () => (answer = { refusal: world.apply(this, change), assignment: world.assignment }),
+      );
     yield Math.min(thereMs + backMs, ANSWER_LIMIT_MS);
     if (answer === undefined || !this.isPresent || thereMs + backMs > ANSWER_LIMIT_MS) {
       world.note(this, "no answer", change);
@@ -257,7 +260,9 @@ export class Member {
       if (timeline > 0 && timeline < generation && this.reaches(other) && other.server!.lists(this.copy))
         [member, generation] = [other, timeline];
     }
-    return member === undefined || member === this ? null : { member, generation, text: `${generation} ${member.node}` };
+    return member === undefined || member === this
+      ? null
+      : { member, generation, text: `${generation} ${member.node}` };
   }
 
   #compare(target: Target | null): StandbySituation["primary"] {
@@ -335,7 +340,10 @@ export class Member {
   #overwrite(data: Member["data"], wal: WalRecord[]): void {
     const world = this.#world;
     world.require(this.server === null, `the data of ${this.node} change under its server`);
-    world.require(!world.assignment.ledger.complete.includes(this.copy), `the complete copy ${this.copy} is overwritten`);
+    world.require(
+      !world.assignment.ledger.complete.includes(this.copy),
+      `the complete copy ${this.copy} is overwritten`,
+    );
     this.replaceData(data, wal, world.rules.keepsId === true);
   }
 

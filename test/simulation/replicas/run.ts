@@ -13,7 +13,7 @@ const LATE_MS = 1_500;
 
 /** Weakened rules fail only by a lost commit. */
 export function runReplicaSeed(seed: number, rules: Rules = REAL_RULES, isTraced = false): SeedResult {
-  const world = new World(seed, rules, isTraced);
+  const world = new World<Member>(seed, rules, isTraced);
   world.isStrict = rules === REAL_RULES;
   for (const { node } of world.assignment.members) world.members.push(new Member(world, node));
   world.note(null, "seeds", world.assignment);
@@ -27,7 +27,7 @@ export function runReplicaSeed(seed: number, rules: Rules = REAL_RULES, isTraced
   return { error, trace: world.trace.toString(), virtualMs: world.nowMs, counts: world.counts };
 }
 
-function run(world: World): void {
+function run(world: World<Member>): void {
   const runFor = (forMs: number): void => {
     for (const untilMs = world.nowMs + forMs; world.nowMs < untilMs; world.check()) world.scheduler.runNext();
   };
@@ -49,7 +49,7 @@ function run(world: World): void {
   recover();
 }
 
-function whyNotRecovered(world: World): string | null {
+function whyNotRecovered(world: World<Member>): string | null {
   const { ledger, members } = world.assignment;
   const primary = world.member(ledger.node);
   if (primary?.promotion?.memory.phase !== "open") return "no primary is open";

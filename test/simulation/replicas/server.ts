@@ -1,14 +1,20 @@
 import { BLOCKED } from "../../../src/postgresql/rules/primary.ts";
 import type { Sender, Setting } from "../../../src/postgresql/rules/primary.ts";
 import type { Fork } from "../../../src/postgresql/rules/standby.ts";
-import type { Member } from "./member.ts";
-import type { World } from "./world.ts";
+import type { Observed, World } from "./world.ts";
 
 /** A PostgreSQL server from its start to its exit, with the behavior that can lose commits or stop them. */
 
+export interface Host extends Observed {
+  server: Server | null;
+  readonly diskMs: number;
+  reaches(other: Host): boolean;
+  isCutFrom(other: Host): boolean;
+}
+
 /** `primary_conninfo`. The copy and the generation are the name under which the standby connects. */
 export interface Upstream {
-  readonly member: Member;
+  readonly member: Host;
   readonly copy: string;
   readonly generation: number;
 }
@@ -33,7 +39,7 @@ const STATUS_MS = 10_000;
 
 export class Server {
   readonly #world: World;
-  readonly member: Member;
+  readonly member: Host;
   /** 0 = it is a standby. */
   timeline = 0;
   isStopping = false;
@@ -56,7 +62,7 @@ export class Server {
   readonly #replayedAtMs: number;
   readonly #replayedAtFirst: number;
 
-  constructor(world: World, member: Member) {
+  constructor(world: World, member: Host) {
     [this.#world, this.member] = [world, member];
     this.#answersAtMs = world.nowMs + world.delay("step", 800);
     this.#replayedAtMs = this.#answersAtMs + world.delay("replay", 1_500);
@@ -124,7 +130,8 @@ export class Server {
 
   exit(): void {
     if (this.receiver !== null) this.#hangUp(this.receiver);
-    for (const link of this.#senders) link.standby.#after(this.#world.delay("network", 1_000), () => link.standby.#hangUp(link));
+    for (const link of this.#senders)
+      link.standby.#after(this.#world.delay("network", 1_000), () => link.standby.#hangUp(link));
     this.member.server = null;
   }
 
@@ -141,7 +148,8 @@ export class Server {
     this.#isConnecting = true;
     this.#after(delayMs, () => {
       this.#isConnecting = false;
-      if (this.upstream !== null && this.receiver === null && !this.#connect(this.upstream)) this.#connectSoon(RETRY_MS);
+      if (this.upstream !== null && this.receiver === null && !this.#connect(this.upstream))
+        this.#connectSoon(RETRY_MS);
     });
   }
 
@@ -150,7 +158,8 @@ export class Server {
     const primary = upstream.member.server;
     if (primary === null || !this.isReplayDone || !member.reaches(upstream.member)) return false;
     // Its slot admits one sender.
-    if (primary.timeline < this.replayed.timeline || primary.#senders.some((one) => one.standby.member === member)) return false;
+    if (primary.timeline < this.replayed.timeline || primary.#senders.some((one) => one.standby.member === member))
+      return false;
     const isAhead = upstream.member.wal[member.wal.length - 1] !== member.wal.at(-1);
     if (!isAhead && member.wal.length < primary.oldest) {
       this.complaint = "gap";
@@ -169,7 +178,12 @@ export class Server {
 
   /** `pg_stat_replication`. */
   get senders(): Sender[] {
-    return this.#senders.map((link) => ({ copy: this.#nameOf(link), priority: link.priority, flushed: link.flushed, isStreaming: true }));
+    return this.#senders.map((link) => ({
+      copy: this.#nameOf(link),
+      priority: link.priority,
+      flushed: link.flushed,
+      isStreaming: true,
+    }));
   }
 
   lists(copy: string): boolean {
@@ -205,7 +219,7 @@ export class Server {
   }
 
   /** Terminates the sender that has the slot of this member. */
-  freeSlot(member: Member): void {
+  freeSlot(member: Host): void {
     for (const link of this.#senders) if (link.standby.member === member) this.#close(link);
   }
 
@@ -240,7 +254,11 @@ export class Server {
     this.#transmit(link, standby, this.#world.nowMs, () => {
       if (standby.receiver !== link) return;
       const { wal } = standby.member;
-      if (link.isAhead) standby.#after(this.#world.delay("replay", 900), () => standby.receiver === link && (standby.complaint = "diverged"));
+      if (link.isAhead)
+        standby.#after(
+          this.#world.delay("replay", 900),
+          () => standby.receiver === link && (standby.complaint = "diverged"),
+        );
       else while (wal.length < end) wal.push(source[wal.length]!);
       if (standby.upstream === null) this.#world.note(standby.member, "confirmed after unfollow");
       const flushed = wal.length;
@@ -263,8 +281,8 @@ export class Server {
   }
 
   /**
-   * SyncRepReleaseWaiters: the sender takes the number of standbys from its own copy of the setting, but their priorities
-   * from shared memory, where each sender has put what it has read. Nothing else releases a commit.
+   * SyncRepReleaseWaiters: the sender takes the number of standbys from its own copy of the setting, but their
+   * priorities from shared memory, where each sender has put what it has read. Nothing else releases a commit.
    */
   #answered(link: Link): void {
     if (link.priority === 0 || this.waiting.length === 0) return;

@@ -4,7 +4,6 @@ import type { Fork } from "../../../src/postgresql/rules/standby.ts";
 import { Random } from "../random.ts";
 import { Scheduler } from "../scheduler.ts";
 import { Trace } from "../trace.ts";
-import type { Member } from "./member.ts";
 import type { Rules } from "./rules.ts";
 
 /** Time, the network, the cluster's log, and what must hold. */
@@ -31,11 +30,21 @@ export interface Assignment {
 
 export class Violation extends Error {}
 
-
 /** How often each kind of delay is long. Each seed draws its own, so that some are harsh in one respect only. */
 type Delay = "network" | "log" | "reload" | "checkpointer" | "step" | "replay";
 
-export class World {
+/** What the checks and the log need of a member. */
+export interface Observed {
+  readonly node: string;
+  readonly copy: string;
+  readonly wal: WalRecord[];
+  readonly erased: ReadonlySet<WalRecord>;
+  readonly server: { readonly timeline: number } | null;
+  after(delayMs: number, run: () => void): void;
+  assign(assignment: Assignment): void;
+}
+
+export class World<Member extends Observed = Observed> {
   readonly rules: Rules;
   readonly random: Random;
   readonly scheduler = new Scheduler();
@@ -64,7 +73,14 @@ export class World {
     const random = new Random(seed);
     [this.rules, this.random, this.isTraced, this.trace] = [rules, random, isTraced, new Trace(isTraced)];
     const draw = (): number => random.pick([0, 0.03, 0.15, 0.5]);
-    this.#slowness = { network: draw() / 3, log: draw(), reload: draw(), checkpointer: draw(), step: draw() / 3, replay: 2 * draw() };
+    this.#slowness = {
+      network: draw() / 3,
+      log: draw(),
+      reload: draw(),
+      checkpointer: draw(),
+      step: draw() / 3,
+      replay: 2 * draw(),
+    };
     this.#aim = draw() / 2;
     const count = random.pick([2, 3, 3, 4, 5]);
     const members = Array.from({ length: count }, (_, index) => {
@@ -116,7 +132,10 @@ export class World {
     const from = { node: member.node, lineage: 0 };
     const ledger = this.rules.ledger.changeReplicaLedger(before, from, change, { members, wallMs: 0 });
     const isRefused = typeof ledger === "string";
-    this.note(member, `${change.kind} ${isRefused ? "refused" : "recorded"}`, [change, isRefused ? ledger : ledger.complete]);
+    this.note(member, `${change.kind} ${isRefused ? "refused" : "recorded"}`, [
+      change,
+      isRefused ? ledger : ledger.complete,
+    ]);
     if (isRefused) return ledger;
     this.publish({ ledger });
     return null;
@@ -173,7 +192,9 @@ export class World {
       if (!isListed && promotedTo === 0) continue;
       for (const { position, record } of this.#acknowledged.values()) {
         if (member.wal[position - 1] === record || (!isListed && promotedTo < record.timeline)) continue;
-        const who = isListed ? `the complete copy ${member.copy}` : `${member.node}, the primary of timeline ${promotedTo}`;
+        const who = isListed
+          ? `the complete copy ${member.copy}`
+          : `${member.node}, the primary of timeline ${promotedTo}`;
         throw new Violation(`the acknowledged commit ${position} of timeline ${record.timeline} is not on ${who}`);
       }
     }

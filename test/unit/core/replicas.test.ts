@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import * as core from "../../../src/core/index.ts";
+import { EventCatalogue } from "../../../src/model/events.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { Replicated } from "./replicated.ts";
 import { Updating } from "./updating.ts";
@@ -30,8 +31,8 @@ function reasonOf(cluster: Replicated, group = "orders#primary"): string {
   return core.describeGroup(cluster.state, group).reason.text;
 }
 
-function eventsOf(cluster: Replicated, name: string): string[] {
-  return cluster.events.filter((event) => event.name === name).map(({ text }) => text);
+function eventsOf(cluster: Replicated, name: keyof typeof EventCatalogue): string[] {
+  return cluster.events.filter(({ code }) => code === EventCatalogue[name].code).map(({ text }) => text);
 }
 
 function warnings(cluster: Replicated): string[] {
@@ -118,7 +119,9 @@ describe("the election", () => {
 
   test("the tie-break prefers the side with the complete copy", () => {
     const cluster = Replicated.running(2);
-    cluster.do({ verb: "quorum.set", witness: { kind: "directory", properties: { Path: "/witness" } } } as never);
+    cluster.do({ verb: "quorum.set", witness: { kind: "fileShare", properties: { SharePath: "/witness" } } });
+    const witness = core.configuredWitness(cluster.state)!.id;
+    cluster.step({ kind: "witness", from: cluster.member(1), witness, state: "online", reason: "" });
     cluster.followVotes();
     lag(cluster, 2);
     cluster.role("web", { preferred: ["node2"] });
@@ -176,10 +179,17 @@ describe("planned work", () => {
       cluster.done.filter((line) => line.startsWith("node1")),
       ["node1 offline primary", "node1 offline member"],
     );
-    assert.deepEqual([promotions(cluster).length, core.describeNode(cluster.state, "node1").drainStatus], [1, "Completed"]);
+    assert.deepEqual(
+      [promotions(cluster).length, core.describeNode(cluster.state, "node1").drainStatus],
+      [1, "Completed"],
+    );
   });
 
-  for (const [node, MinimumCopies, behind] of [["node1", 1, [2, 3]], ["node1", 2, [3]], ["node2", 2, [3]]] as const)
+  for (const [node, MinimumCopies, behind] of [
+    ["node1", 1, [2, 3]],
+    ["node1", 2, [3]],
+    ["node2", 2, [3]],
+  ] as const)
     test(`with MinimumCopies=${MinimumCopies}, a drain of ${node} waits until enough copies are complete`, () => {
       const cluster = Replicated.running(3, 3, { values: { MinimumCopies } });
       lag(cluster, ...behind);
@@ -193,7 +203,11 @@ describe("planned work", () => {
       assert.ok(cluster.primary !== null && cluster.primary !== node);
     });
 
-  for (const [nodes, count] of [[3, 3], [3, 2], [4, 2]] as const)
+  for (const [nodes, count] of [
+    [3, 3],
+    [3, 2],
+    [4, 2],
+  ] as const)
     test(`an update run over ${nodes} nodes with ${count} members waits for each replica`, () => {
       const cluster = Replicated.running(nodes, count, READERS);
       const updating = new Updating(nodes, cluster);
@@ -219,7 +233,12 @@ describe("planned work", () => {
     catchUp(cluster);
     cluster.wait(5_000);
     const stops = cluster.done.filter((line) => line.includes("offline"));
-    assert.deepEqual(stops, ["node2 offline member", "node3 offline member", "node1 offline primary", "node1 offline member"]);
+    assert.deepEqual(stops, [
+      "node2 offline member",
+      "node3 offline member",
+      "node1 offline primary",
+      "node1 offline member",
+    ]);
     assert.deepEqual([promotions(cluster).length, cluster.complete.length], [1, 3]);
   });
 
@@ -259,7 +278,10 @@ describe("the read address", () => {
     assert.deepEqual([core.describeGroups(cluster.state), cluster.state.tables.replicaSets.size], [[], 0]);
   });
 
-  for (const [nodes, count] of [[3, 3], [5, 2]] as const)
+  for (const [nodes, count] of [
+    [3, 3],
+    [5, 2],
+  ] as const)
     test(`an ordinary start of ${count} members on ${nodes} nodes logs no warning`, () => {
       const cluster = Replicated.running(nodes, count, READERS);
       cluster.do({ verb: "group.offline", group: "orders" });
@@ -276,7 +298,13 @@ describe("the members", () => {
     cluster.do(members("node1", "node2", "node4"));
     assert.deepEqual(cluster.complete, ["node1", "node2", "node4"]);
     cluster.do(members("node1", "node4"));
-    assert.deepEqual([cluster.complete, cluster.done], [["node1", "node4"], ["node4 online member", "node2 offline member"]]);
+    assert.deepEqual(
+      [cluster.complete, cluster.done],
+      [
+        ["node1", "node4"],
+        ["node4 online member", "node2 offline member"],
+      ],
+    );
   });
 
   for (const verb of ["node.evict", "node.replace"] as const)
@@ -301,7 +329,8 @@ describe("the members", () => {
   test("changes that would endanger the data are refused", () => {
     const cluster = Replicated.running(3, 2);
     cluster.role("web");
-    const set = (privateProperties: object) => ({ verb: "resource.set", resource: "orders database", privateProperties }) as Command;
+    const set = (privateProperties: object) =>
+      ({ verb: "resource.set", resource: "orders database", privateProperties }) as Command;
     const cases: [Command, RegExp][] = [
       [members("node2", "node3"), /node1 has the primary's copy/],
       [set({ AsynchronousReplicas: ["node1"] }), /node1 has the primary's copy/],
@@ -321,7 +350,8 @@ describe("the members", () => {
     assert.deepEqual(core.changesTo(same.state, core.describeDocument(state), true).commands, []);
     const other = new Replicated(3, true);
     other.view();
-    for (const command of core.changesTo(other.state, core.describeBackup(state).document, false).commands) other.do(command);
+    for (const command of core.changesTo(other.state, core.describeBackup(state).document, false).commands)
+      other.do(command);
     other.wait(60_000);
     assert.deepEqual([other.primary, other.set.ledger.chosen, other.complete], [null, null, []]);
     assert.match(reasonOf(other), /no copy that is known to be complete/);

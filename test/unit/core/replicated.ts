@@ -42,8 +42,8 @@ export class Replicated extends Driver {
 
   /** The node on which the primary is online; null = there is none. */
   get primary(): string | null {
-    const { state, ownerNode } = core.describeGroup(this.state, "orders#primary");
-    return state === "Online" ? ownerNode : null;
+    const group = core.describeGroups(this.state).find(({ name }) => name.endsWith("#primary"));
+    return group?.state === "Online" ? group.ownerNode : null;
   }
 
   get complete(): string[] {
@@ -64,7 +64,13 @@ export class Replicated extends Driver {
 
   record(node: number, change: ReplicaChange): string | null {
     const { role } = this.set;
-    const command = { verb: "replica.ledger", id: role.id, node: `node${node}`, lineage: this.lineage, change } as const;
+    const command = {
+      verb: "replica.ledger",
+      id: role.id,
+      node: `node${node}`,
+      lineage: this.lineage,
+      change,
+    } as const;
     return this.command(command).outcome!.error?.message ?? null;
   }
 
@@ -95,7 +101,7 @@ export class Replicated extends Driver {
   #running(node: number): InventoryItem[] {
     const { resources, resourceRuntime, groupRuntime } = this.state.tables;
     return resources.keys().flatMap((resource) => {
-      const { owner, generation } = groupRuntime.get(resources.get(resource)!.group)!;
+      const { owner, generation = 0 } = groupRuntime.get(resources.get(resource)!.group) ?? {};
       const item = { resource, generation, state: "online", processId: null, effect: null } as const;
       return owner === node && resourceRuntime.get(resource)?.state === "Online" ? item : [];
     });
