@@ -7,6 +7,8 @@ import type { DiskDriverName } from "../../src/model/disks.ts";
 import type { Hypothesis } from "../../src/model/explanations.ts";
 import type { Command, CommandOf } from "../../src/model/inputs.ts";
 import type { PropertyBag } from "../../src/model/property-definition.ts";
+import { FITNESSES } from "../../src/model/replicas.ts";
+import type { ReplicaReport } from "../../src/model/replicas.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
 import type { ProtectionClass, WitnessKind } from "../../src/model/states.ts";
 import { VOLUME_ACCESS } from "../../src/model/volumes.ts";
@@ -48,6 +50,34 @@ export function parseHypotheses(args: readonly string[]): Hypothesis[] {
       assumedEvents(step) ??
       readCommands(inTodaysOrder(step), NO_TYPES).map((command): Hypothesis => ({ what: "command", command })),
   );
+}
+
+/** `take`, `add NODE…` or `drop NODE…`, as the member on the node would ask for it now. */
+export function ledgerRequest(node: string, [kind, ...nodes]: readonly string[], state: ClusterState): Command {
+  const { role, ledger } = core.replicaSets(state)[0]!;
+  const { generation, version } = ledger;
+  const start = core.describeGroup(state, `${role.name}#primary`).generation;
+  const change =
+    kind === "take"
+      ? ({ kind, start, copy: `${node}:a`, atLeast: 2 } as const)
+      : { kind: kind as "add" | "drop", generation, version, copies: nodes.map((one) => `${one}:a`) };
+  return { verb: "replica.ledger", id: role.id, node, lineage: 0, change };
+}
+
+/** `readable`, `position NUMBER`, or a fitness and its reason. */
+export function replicaReport(node: string, [what, ...rest]: readonly string[]): ReplicaReport {
+  const fitness = FITNESSES.find((one) => one === what) ?? "fit";
+  return {
+    copy: `${node}:a`,
+    activity: what === "position" ? "waiting" : "following",
+    fitness,
+    problem: fitness === "fit" ? "" : rest.join(" "),
+    position: what === "position" ? Number(rest[0]) : null,
+    isReadable: what !== "fit" && fitness === "fit",
+    restartFor: [],
+    applied: "",
+    refused: "",
+  };
 }
 
 function pairsOf(args: readonly string[]): (readonly [string, string])[] {

@@ -18,7 +18,8 @@ import type {
 } from "../../src/model/inputs.ts";
 import type { PropertyValue } from "../../src/model/property-definition.ts";
 import type { ReadinessProblem } from "../../src/model/readiness.ts";
-import { parseCommand, parseHypotheses } from "./commands.ts";
+import { ordersRole } from "../unit/core/replicated.ts";
+import { ledgerRequest, parseCommand, parseHypotheses, replicaReport } from "./commands.ts";
 import { UpdateHosts } from "./update-hosts.ts";
 import type { UpdateKind } from "./update-hosts.ts";
 
@@ -285,6 +286,16 @@ class Story {
       for (const name of first.split(",")) this.#updateHosts.pending.set(this.#node(name).id, kind as UpdateKind);
     },
     updating: () => this.#updateHosts.finishRun(),
+    replicated: (first, [readAddress = null]) => {
+      for (const command of ordersRole(first.split(","), { readAddress })) this.#command(command, false);
+    },
+    ledger: (first, rest) => this.#command(ledgerRequest(first, rest, this.#cluster), false),
+    member: (first, rest) => {
+      const name = [...this.#node(first).runs.keys()]
+        .map((id) => this.#names.get(id)!)
+        .find((one) => one.includes("database"));
+      this.#reportStatus(name!, { replica: replicaReport(first, rest) }, rest.join(" "));
+    },
   };
 
   // ---- the cluster and its nodes ------------------------------------------------

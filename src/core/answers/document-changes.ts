@@ -12,6 +12,7 @@ import {
 import { updateProperties } from "../../model/properties/update.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
+import { READS_FROM } from "../../model/replicas.ts";
 import { finish, flatMapSliced } from "../../model/sliced.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { FaultDomainType } from "../../model/states.ts";
@@ -92,6 +93,7 @@ export function* changesToSliced(
       ),
       ...(yield* flatMapSliced(roles, ofRole)),
       ...(yield* flatMapSliced(roles, (role) => ofResources(state, places, role))),
+      ...roles.flatMap(sourceOfRole),
       ...leavingOrders(is, wanted, deletes),
       ...orders.flatMap(ofOrder),
       // All objects that a start order can refer to exist now.
@@ -181,7 +183,8 @@ function ofNode({ name, is, wanted }: Pair<NonNullable<ClusterDocument["nodes"]>
 
 function ofRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
   const { preferredOwners = [], instances = 1 } = wanted;
-  const changed = changedProperties(groupProperties, is?.properties, wanted.properties);
+  const { [READS_FROM]: _later, ...now } = changedProperties(groupProperties, is?.properties, wanted.properties) ?? {};
+  const changed = Object.keys(now).length === 0 ? undefined : now;
   if (is === undefined)
     return [
       {
@@ -290,6 +293,12 @@ function setResource(state: ClusterState, name: string, is: ResourceDocument, wa
   } as Command);
 }
 
+/** The role that it reads from has replicas only when its resources exist. */
+function sourceOfRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
+  const source = changedProperties(groupProperties, is?.properties, wanted.properties)?.[READS_FROM];
+  return source === undefined ? [] : [{ verb: "group.set", group: name, properties: { [READS_FROM]: source } }];
+}
+
 function startOrderOfRole({ name, is, wanted }: Pair<RoleDocument>): Command[] {
   const startsAfter = unless(sorted(is?.startsAfter), sorted(wanted.startsAfter));
   return startsAfter === undefined ? [] : [{ verb: "group.set", group: name, startsAfter }];
@@ -365,7 +374,9 @@ function othersThan(
     const named = new Set(Object.keys(section).map(foldName));
     return Object.keys(is[name] ?? {}).filter((one) => !named.has(foldName(one)));
   };
-  const goneRoles = missing("roles");
+  // Readers come first, because deleting their source deletes them too.
+  const isReader = (role: string): number => Number(is.roles![role]!.properties?.[READS_FROM] !== undefined);
+  const goneRoles = missing("roles").sort((one, other) => isReader(other) - isReader(one));
   const kept = new Set(
     Object.values(wanted.roles ?? {}).flatMap(({ resources = {} }) => Object.keys(resources).map(foldName)),
   );

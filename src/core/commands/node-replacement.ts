@@ -6,6 +6,7 @@ import { quoteWord } from "../../model/quote.ts";
 import { forgetQuarantine } from "../nodes/quarantine.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { clusterHold } from "../state/on-hold.ts";
+import { replicaSets } from "../state/replicas.ts";
 import { isIsolated } from "../state/resiliency.ts";
 import { findNode } from "../state/resolve.ts";
 import { claimedRole } from "../state/role-claims.ts";
@@ -88,6 +89,14 @@ function giveUpHost(state: ClusterState, node: NodeRecord): Reaction {
   if (isAwaited(state, node.name) || claims.some((id) => claimedRole(id) === null))
     throw mayBeOn(node, "may still be writing to a disk without a fence");
   if (claims.length > 0) throw mayBeOn(node, "may still run a role with RequireFencing=1");
+  // Any other copy is struck by its primary. The new machine's has another name.
+  const only = replicaSets(state).find(({ ledger }) => String(ledger.complete.map(nodeOfCopy)) === node.name)?.role;
+  if (only !== undefined)
+    throw refusal(
+      node,
+      `it has the only complete copy of role '${only.name}'`,
+      `To see what the others lack, and how to continue with one: muster replica list ${quoteWord(only.name)}`,
+    );
   const reactions = replicatedDisks(state).flatMap((disk) => {
     const own = copyOn(disk.copies, node.name);
     if (own === undefined) return [];

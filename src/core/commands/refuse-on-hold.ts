@@ -38,6 +38,8 @@ export function refuseOnHold(state: ClusterState, command: Command): void {
     (command.verb === "node.pause" && command.drain === true) ||
     (command.verb === "node.resume" &&
       (command.failback === true || command.failback === "FailbackGroupsImmediately")) ||
+    // It deposes the primary. With a source it is part of creating a role.
+    (command.verb === "replica.choose" && command.source === undefined) ||
     (command.verb === "group.set" && command.instances !== undefined);
   if (!acts) return;
   const hold = clusterHold(state);

@@ -3,7 +3,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import type { StepContext } from "../context/context.ts";
 import { logGroupNews } from "../context/news.ts";
 import { missingInstance } from "../placement/following.ts";
-import { hostOf, isEnding, works } from "../placement/instances.ts";
+import { hostOf, isEnding, isStarting, works } from "../placement/instances.ts";
 import { bestNode } from "../placement/placement.ts";
 import { isServedOn, whyNotPrimary } from "../placement/primary.ts";
 import { whyNotReadable } from "../placement/replicas.ts";
@@ -60,6 +60,8 @@ export function followInstance(context: StepContext, group: GroupRecord): boolea
   if (to === null || !isServedOn(context, group, to)) return false;
   const from = context.nodeName(owner);
   const host = hostOf(context, group, owner);
+  // The replica that happens to start first is not the better one.
+  if (host !== undefined && isStarting(context, host) && whyReplicasAreAwaited(context, group) !== null) return false;
   const declines = whyNotPrimary(context, group, owner);
   // Where the instance is on its way out, or is restarted, nothing has failed.
   if (host === undefined) move(context, group, { to, kind: "move", why: `its instance leaves ${from}` });

@@ -16,7 +16,7 @@ import { instancesOf, isOfPrimary, roleOf, titleOf } from "../state/instances.ts
 import { lastOwner } from "../state/last-owner.ts";
 import { INVENTORY_WAIT_MS } from "../state/limits.ts";
 import { PREEMPTED, WAITING } from "../state/placement-indices.ts";
-import { replicaSetOf, sourceOf } from "../state/replicas.ts";
+import { isWaitOrdinary, replicaSetOf, sourceOf } from "../state/replicas.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { touchRuleMembers } from "./following.ts";
 import { changeOwner } from "./moving.ts";
@@ -127,6 +127,8 @@ export function logWaiting(context: StepContext, group: GroupRecord): void {
   const hasCalled = needsPerson(context, group);
   if (isKnown && !hasCalled) return;
   const command = commandThatHelps(context, group);
+  if (!hasCalled && isWaitOrdinary(context.state, group))
+    return context.setGroup(group.id, { hasCalled, reason: context.reason(WAITING, text, command) });
   const event = context.event(hasCalled ? "GroupHasNoNode" : "GroupWaiting", {
     node: row.owner,
     group: group.name,

@@ -114,6 +114,13 @@ export function isComplete(state: ClusterState, set: ReplicaSet, { id, node }: M
   return listed !== undefined && (report === null || report.copy === listed);
 }
 
+/** A read address waits at each start of its role, and an instance for which no member is left waits always. */
+export function isWaitOrdinary(state: ClusterState, group: GroupRecord): boolean {
+  const set = isOfPrimary(group) ? null : replicaSetOf(state, group);
+  if (set === null) return sourceOf(state, group) !== null;
+  return set.members.every(({ id }) => instanceOn(state, set, id) !== null);
+}
+
 /** Why a replicated primary cannot be on a node, as the end of a sentence "node X …"; null = it can, or it is none. */
 export function whyNoCompleteReplica(state: ClusterState, group: GroupRecord, node: NodeId): string | null {
   const set = isOfPrimary(group) ? replicaSetOf(state, group) : null;
@@ -153,6 +160,9 @@ export function instancesInRestartOrder(state: ClusterState, role: GroupId): rea
 export function isReplicaReturning(state: ClusterState, instance: GroupId): boolean {
   const set = replicaSetOf(state, state.tables.groups.get(instance));
   const member = set?.members.find(({ id }) => id === state.tables.groupRuntime.get(instance)?.owner);
-  if (set === null || member?.isSynchronous !== true || isComplete(state, set, member)) return false;
-  return reportOn(state, set, member.id)?.fitness === "fit" && runningPrimary(state, set) !== null;
+  if (set === null || member?.isSynchronous !== true) return false;
+  const [report, primary] = [reportOn(state, set, member.id), runningPrimary(state, set)];
+  if (report?.fitness !== "fit" || primary === null || primary.node === member.id) return false;
+  // After a quick restart it is still on the list, but commits wait for it.
+  return !isComplete(state, set, member) || report.activity !== "following";
 }

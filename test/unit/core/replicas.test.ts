@@ -3,6 +3,8 @@ import { describe, test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import { caseCount } from "../../support/sample.ts";
+import { Dice } from "./driver.ts";
 import { Replicated } from "./replicated.ts";
 import { Updating } from "./updating.ts";
 
@@ -27,8 +29,8 @@ function refusal(cluster: Replicated, command: Command): string {
   return error?.message ?? "not refused";
 }
 
-function reasonOf(cluster: Replicated, group = "orders#primary"): string {
-  return core.describeGroup(cluster.state, group).reason.text;
+function reasonOf(cluster: Replicated): string {
+  return core.describeGroup(cluster.state, "orders#primary").reason.text;
 }
 
 function eventsOf(cluster: Replicated, name: keyof typeof EventCatalogue): string[] {
@@ -54,7 +56,10 @@ describe("the election", () => {
     cluster.reports(3, { position: null });
     cluster.powerOff(1);
     assert.equal(cluster.primary, null);
-    assert.match(reasonOf(cluster), /node3 must report a position first/);
+    assert.match(
+      core.describeResource(cluster.state, "orders primary").reason.text,
+      /node3 must report a position first/,
+    );
     cluster.reports(3, { position: 200 });
     assert.deepEqual(promotions(cluster), ["node1", "node3"]);
   });
@@ -226,19 +231,18 @@ describe("planned work", () => {
   test("a restart takes the replicas first, waits for each, and switches over once", () => {
     const cluster = Replicated.running(3);
     cluster.done.length = 0;
-    lag(cluster, 2);
-    cluster.do({ verb: "group.restart", group: "orders" });
+    cluster.command({ verb: "group.restart", group: "orders" });
+    const first = cluster.orders[0]!.node;
+    lag(cluster, first);
     cluster.wait(5_000);
-    assert.deepEqual(cluster.done, ["node2 offline member", "node2 online member"]);
+    assert.deepEqual(cluster.done, [`node${first} offline member`, `node${first} online member`]);
     catchUp(cluster);
     cluster.wait(5_000);
     const stops = cluster.done.filter((line) => line.includes("offline"));
-    assert.deepEqual(stops, [
-      "node2 offline member",
-      "node3 offline member",
-      "node1 offline primary",
-      "node1 offline member",
-    ]);
+    assert.deepEqual(
+      [...stops.slice(0, 2).sort(), ...stops.slice(2)],
+      ["node2 offline member", "node3 offline member", "node1 offline primary", "node1 offline member"],
+    );
     assert.deepEqual([promotions(cluster).length, cluster.complete.length], [1, 3]);
   });
 
@@ -282,7 +286,7 @@ describe("the read address", () => {
     [3, 3],
     [5, 2],
   ] as const)
-    test(`an ordinary start of ${count} members on ${nodes} nodes logs no warning`, () => {
+    test(`an ordinary start of ${count} members on ${nodes} nodes keeps the primary and logs no warning`, () => {
       const cluster = Replicated.running(nodes, count, READERS);
       cluster.do({ verb: "group.offline", group: "orders" });
       cluster.do({ verb: "group.online", group: "orders" });
@@ -307,16 +311,16 @@ describe("the members", () => {
     );
   });
 
-  for (const verb of ["node.evict", "node.replace"] as const)
-    test(`${verb} takes the copy off the list, even if it was the last`, () => {
-      const cluster = Replicated.running(3);
-      lag(cluster, 2, 3);
-      cluster.powerOff(1);
-      cluster.do({ verb, node: "node1", ...(verb === "node.evict" && { force: true }) });
-      assert.deepEqual([cluster.complete, cluster.primary, eventsOf(cluster, "NoCompleteCopy").length], [[], null, 1]);
-      cluster.do({ verb: "replica.choose", group: "orders", node: "node2" });
-      assert.equal(cluster.primary, "node2");
-    });
+  test("the node with the last complete copy is not replaced, and its eviction asks for a choice", () => {
+    const cluster = Replicated.running(3);
+    lag(cluster, 2, 3);
+    cluster.powerOff(1);
+    assert.match(refusal(cluster, { verb: "node.replace", node: "node1" }), /the only complete copy of role 'orders'/);
+    cluster.do({ verb: "node.evict", node: "node1", force: true });
+    assert.deepEqual([cluster.complete, cluster.primary, eventsOf(cluster, "NoCompleteCopy").length], [[], null, 1]);
+    cluster.do({ verb: "replica.choose", group: "orders", node: "node2" });
+    assert.equal(cluster.primary, "node2");
+  });
 
   test("evicting the node of a replica leaves the other members running", () => {
     const cluster = Replicated.running(4, 3);
@@ -358,5 +362,62 @@ describe("the members", () => {
     other.do({ verb: "replica.choose", group: "orders", node: "node2" });
     assert.deepEqual([other.primary, other.set.ledger.abandoned], ["node2", ["node1", "node3"]]);
     assert.match(other.groupState("orders-read"), /^Online/);
+    const empty = { ...core.describeDocument(other.state), roles: {} };
+    for (const command of core.changesTo(other.state, empty, true).commands) other.do(command);
+    assert.deepEqual(core.describeGroups(other.state), []);
   });
+});
+
+/** One fault or command, after which only some of the orders are answered. */
+function disturb(cluster: Replicated, dice: Dice, nodes: number): void {
+  const id = 1 + dice.below(nodes);
+  const node = `node${id}`;
+  const others = cluster.set.members.map((one) => one.node).filter((one) => one !== node);
+  const commands: Command[] = [
+    { verb: "group.move", group: "orders", node },
+    { verb: "group.restart", group: "orders" },
+    { verb: "group.offline", group: "orders" },
+    { verb: "group.online", group: "orders" },
+    { verb: "group.online", group: "orders" },
+    { verb: "node.pause", node, drain: true, retry: dice.chance(50) },
+    { verb: "node.resume", node },
+    { verb: "resource.fail", resource: dice.pick(["orders database", "orders database#2", "orders primary"]) },
+    members(...others),
+    members(...others, node),
+  ];
+  dice.pick<() => unknown>([
+    () => cluster.command(dice.pick(commands)),
+    () => cluster.command(dice.pick(commands)),
+    () => cluster.reports(id, dice.pick([{}, {}, UNFIT, FULL, { position: null }, { position: 100 + id }])),
+    () => cluster.lagging.delete(id) || cluster.lagging.add(id),
+    () => (cluster.up.has(id) ? cluster.up.size > 1 && cluster.powerOff(id) : cluster.powerOn(id)),
+    () => cluster.wait(dice.pick([100, 2_000, 40_000])),
+  ])();
+  for (let left = dice.below(6); left > 0 && cluster.orders.length > 0; left--) cluster.answer(cluster.orders.shift()!);
+}
+
+test("after any faults and commands, it has a primary, a read address and all its copies again", () => {
+  for (let seed = 1; seed <= caseCount(100); seed++) {
+    const dice = new Dice(seed);
+    const nodes = 2 + dice.below(3);
+    const cluster = Replicated.running(nodes, 2 + dice.below(nodes - 1), READERS);
+    cluster.do({ verb: "cluster.set", properties: { QuarantineDuration: 0 } });
+    for (let turn = 0; turn < 40; turn++) disturb(cluster, dice, nodes);
+    catchUp(cluster);
+    for (let id = 1; id <= nodes; id++) {
+      if (!cluster.up.has(id)) cluster.powerOn(id);
+      cluster.reports(id, {});
+      cluster.command({ verb: "node.resume", node: `node${id}` });
+    }
+    cluster.do({ verb: "group.online", group: "orders" });
+    cluster.wait(120_000);
+    const reasons = core
+      .describeGroups(cluster.state)
+      .map((one) => `${one.name}, ${one.ownerNode}: ${one.reason.text}`);
+    assert.deepEqual(
+      [cluster.primary !== null, cluster.resourceState("orders-read address"), cluster.complete],
+      [true, "Online", cluster.set.members.map(({ node }) => node).sort()],
+      `seed ${seed}: ${reasons.join("\n")}`,
+    );
+  }
 });

@@ -8,6 +8,8 @@ import type { ReplicaReport } from "../../../src/model/replicas.ts";
 import { replicationPartOf } from "../../../src/model/resource-types.ts";
 import { Driver } from "./driver.ts";
 
+const STEPS_MAX = 5_000;
+
 /** The commands that make the replicated role 'orders'. */
 export function ordersRole(members: readonly string[], more: Partial<ReplicatedRole> = {}): readonly Command[] {
   const values = { Directory: "/srv/orders", DataId: "1", Credential: "sealed:x", ...more.values };
@@ -23,6 +25,7 @@ export class Replicated extends Driver {
   readonly lagging = new Set<number>();
   readonly events: core.StepResult["events"][number][] = [];
   lineage = 0;
+  #steps = 0;
   readonly #reports = new Map<number, Partial<ReplicaReport>>();
   readonly #sent = new Map<number, string>();
 
@@ -53,6 +56,10 @@ export class Replicated extends Driver {
   override step(input: CoreInput): core.StepResult {
     const result = super.step(input);
     this.events.push(...result.events);
+    if (++this.#steps > STEPS_MAX) {
+      const last = this.events.slice(-6).map(({ clusterTimeMs, text }) => `${clusterTimeMs} ${text}`);
+      throw new Error(`the cluster does not come to rest, at a ${input.kind}:\n${[...last, ...this.done.slice(-4)].join("\n")}`);
+    }
     return result;
   }
 
@@ -112,7 +119,7 @@ export class Replicated extends Driver {
     if (part === "member" || part === "primary") this.done.push(`node${effect.node} ${effect.action} ${part}`);
     if (part === "member") this.#sent.delete(effect.node);
     const refusal = part === "primary" && effect.action === "online" ? this.#take(effect) : null;
-    if (refusal !== null) throw new Error(`node${effect.node} is ordered to promote, but ${refusal}`);
+    if (refusal !== null) return super.answer(effect, "failed", refusal);
     if (part !== "member" || effect.action !== "online") return super.answer(effect, ...rest);
     return this.#report(effect.node, effect.resource.id, effect.generation, effect.id);
   }
@@ -131,7 +138,8 @@ export class Replicated extends Driver {
 
   #reportOf(node: number): ReplicaReport {
     const { primary } = core.replicaAssignments(this.state, node, this.lineage)[0] ?? { primary: null };
-    const activity = primary === null ? "waiting" : primary === `node${node}` ? "primary" : "following";
+    const follows = primary !== null && !this.lagging.has(node);
+    const activity = primary === `node${node}` ? "primary" : follows ? "following" : "waiting";
     return {
       copy: `node${node}:a`,
       activity,
