@@ -2,7 +2,7 @@ import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import type { ReplicaReport } from "../../model/replicas.ts";
 import type { StepContext } from "../context/context.ts";
-import { isRestartDue } from "../placement/instances.ts";
+import { hostOf, isRestartDue } from "../placement/instances.ts";
 import { whyLocked } from "../placement/locks.ts";
 import { bestNode } from "../placement/placement.ts";
 import { isServedOn } from "../placement/primary.ts";
@@ -85,6 +85,9 @@ function followBest(context: StepContext, group: GroupRecord, set: ReplicaSet, o
   const to = bestNode(context, group, owner);
   if (to === null || !isServedOn(context, group, to)) return false;
   const [from, report] = [context.nodeName(owner), reportOn(context.state, set, owner)];
+  // The restart would send it straight back.
+  const host = context.state.tables.groups.get(hostOf(context, group, to)!)!;
+  if (report?.fitness !== "unfit" && isRestartDue(context, host)) return false;
   const gain = unfitness(context, set, owner) - unfitness(context, set, to);
   if (gain > 0) {
     const kind = report!.fitness === "unfit" && runningPrimary(context.state, set) !== null ? "failover" : "move";

@@ -246,6 +246,14 @@ describe("planned work", () => {
     assert.deepEqual([promotions(cluster).length, cluster.complete.length], [1, 3]);
   });
 
+  test("a restart finishes although the only other member has a full disk", () => {
+    const cluster = Replicated.running(2);
+    cluster.reports(2, FULL);
+    cluster.do({ verb: "group.restart", group: "orders" });
+    cluster.wait(5_000);
+    assert.deepEqual([cluster.primary, cluster.done.includes("node1 offline member")], ["node1", true]);
+  });
+
   test("a request for a fresh copy lapses when that member is promoted", () => {
     const cluster = Replicated.running(2);
     assert.match(refusal(cluster, { verb: "replica.rebuild", group: "orders", node: "node1" }), /is the primary/);

@@ -58,7 +58,9 @@ export class Replicated extends Driver {
     this.events.push(...result.events);
     if (++this.#steps > STEPS_MAX) {
       const last = this.events.slice(-6).map(({ clusterTimeMs, text }) => `${clusterTimeMs} ${text}`);
-      throw new Error(`the cluster does not come to rest, at a ${input.kind}:\n${[...last, ...this.done.slice(-4)].join("\n")}`);
+      throw new Error(
+        `the cluster does not come to rest, at a ${input.kind}:\n${[...last, ...this.done.slice(-4)].join("\n")}`,
+      );
     }
     return result;
   }
