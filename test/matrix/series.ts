@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { ClusterView } from "../../src/model/views.ts";
+import type { ClusterView, GroupView } from "../../src/model/views.ts";
 import { pollUntil, sleepMs } from "../../src/platform/clock.ts";
 import { checkExits } from "../lab/support/exits.ts";
 import { Random } from "../simulation/random.ts";
@@ -126,7 +126,7 @@ class Round {
         limitMs: 4_000,
       });
       if (kind === "failover") {
-        await sleepMs(random.integer(0, 300));
+        await sleepMs(random.integer(0, 100));
         await this.#inject(among(...DEPOSING), hasMoved ? " during the failover" : "");
       } else {
         await sleepMs(random.integer(0, 1_000));
@@ -185,8 +185,8 @@ class Round {
 }
 
 async function primaryOf(site: Site): Promise<string | null> {
-  const { roles } = await site.placement();
-  return roles.find(({ name }) => name.endsWith("#primary"))?.ownerNode ?? null;
+  const group = await site.ask<GroupView>(`/groups/${site.deployment.workloads[0]!.role}%23primary`);
+  return group?.ownerNode ?? null;
 }
 
 /** @returns null when all nodes are up, each could be promoted, and all clients are served */

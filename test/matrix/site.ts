@@ -184,8 +184,7 @@ export class Site {
     const [view, roles] = [await this.ask<ClusterView>("/cluster"), (await this.ask<GroupView[]>("/groups")) ?? []];
     const nodes = [...this.runningNodes, ...this.nodes];
     const nodeOf = (role?: string): string | undefined =>
-      (roles.find(({ name }) => name === `${role}#primary`) ?? roles.find(({ name }) => name === role))?.ownerNode ??
-      undefined;
+      roles.find(({ name }) => name === role)?.ownerNode ?? undefined;
     const owner = nodeOf(this.deployment.workloads[0]!.role) ?? nodes[0]!;
     const coordinator = nodeOf(this.deployment.volumeRole) ?? owner;
     const standby = nodes.find((node) => node !== owner && node !== coordinator)!;

@@ -105,7 +105,7 @@ export class Trial {
     const { victim, fault } = cell;
     const { hosts, roles } = await site.placement();
     const host = hosts[victim.at];
-    const local = roles.filter(({ ownerNode }) => ownerNode === host).map(({ name }) => name.replace(/#primary$/, ""));
+    const local = roles.filter(({ ownerNode }) => ownerNode === host).map(({ name }) => name);
     await this.#predict(cell, host, victim.touches === "local" ? local : victim.touches);
     this.#causes.push(victim.cause ?? new RegExp(`\\b${host}\\b`));
     this.#hasErased ||= fault.erases === true;

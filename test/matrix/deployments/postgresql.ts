@@ -34,8 +34,10 @@ function ofMember(at: Position, name: string, title: string, part: Part): Victim
     at,
     part,
     hypothesis: (node, roles) => {
-      const instance = roles.find(({ name, ownerNode }) => ownerNode === node && /#\d+$/.test(name));
-      return { what: "resourceFails", resource: `${ROLE} database#${instance?.name.split("#")[1]}` };
+      const instance = roles.find(({ name }) => name === ROLE)?.instances?.find((one) => one.node === node);
+      // The first instance has the role's own resources.
+      const suffix = instance?.name.slice(ROLE.length).replace(/^#1$/, "") ?? "";
+      return { what: "resourceFails", resource: `${ROLE} database${suffix}` };
     },
     touches: at === "owner" ? [ROLE] : [],
     detectionMs: HANG_MS,
