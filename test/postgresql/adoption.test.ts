@@ -13,10 +13,15 @@ async function makeServer(site: Site): Promise<{ readonly stop: RegExp; readonly
     version === undefined
       ? `${AS_POSTGRES} ${PROGRAMS}/pg_ctl -D ${OLD} -l ${OLD}/log`
       : `pg_ctlcluster ${version} old`;
+  const create =
+    version === undefined
+      ? `${AS_POSTGRES} ${PROGRAMS}/initdb ${OLD}`
+      : `pg_createcluster -p 5432 -d ${OLD} ${version} old`;
   await site.sh(
     "n1",
-    `${version === undefined ? `${AS_POSTGRES} ${PROGRAMS}/initdb ${OLD}` : `pg_createcluster -p 5432 -d ${OLD} ${version} old`}
-    printf '%s\\n' "max_connections = 150" "search_path = '\\"\\$user\\", public, shop'" "synchronous_commit = off" >> ${files}/postgresql.conf
+    `${create}
+    printf '%s\\n' "max_connections = 150" "synchronous_commit = off" >> ${files}/postgresql.conf
+    echo "search_path = '\\"\\$user\\", public, shop'" >> ${files}/postgresql.conf
     echo 'host all all 10.77.0.0/24 scram-sha-256 # the office' >> ${files}/pg_hba.conf
     install -d -o postgres /run/postgresql; ${control} start
     ${AS_POSTGRES} ${PROGRAMS}/psql -c "create table kept as select 42 as id; grant select on kept to public" \\
@@ -44,7 +49,8 @@ test("an existing server is adopted, and bad input is refused before anything ch
     assert.equal(await site.sh("n2", `cat ${DIRECTORY}/notes; rm -r ${DIRECTORY}`), "precious");
     await site.sh(
       "n2",
-      `printf '#!/bin/sh\\necho "postgres (PostgreSQL) 16.4"' > /run/other; chmod +x /run/other; mount --bind /run/other ${PROGRAMS}/postgres`,
+      `printf '#!/bin/sh\\necho "postgres (PostgreSQL) 16.4"' > /run/other; chmod +x /run/other
+      mount --bind /run/other ${PROGRAMS}/postgres`,
     );
     await isRefused("--replicas 1", /On n2: .* has PostgreSQL 16, and the role needs/);
     await site.sh("n2", `umount ${PROGRAMS}/postgres`);

@@ -95,6 +95,7 @@ export interface PrimaryMemory {
   readonly promotedAtMs: number;
   /** As last written. */
   readonly setting: Setting;
+  readonly configuredAtMs: number;
   /** The server is known to make commits wait. */
   readonly isWaitingProven: boolean;
   /** Until then a write follows each step: removing a name releases no commit by itself. */
@@ -116,6 +117,7 @@ export const NEW_PRIMARY: PrimaryMemory = {
   generation: 0,
   promotedAtMs: 0,
   setting: BLOCKED,
+  configuredAtMs: 0,
   isWaitingProven: true,
   writesUntilMs: 0,
   verified: [],
@@ -136,6 +138,8 @@ interface Running extends PrimarySituation {
 
 const VERIFY_PAUSE_MS = 50;
 const WRITES_MS = 1_000;
+/** Commits wait this many timeouts for a sender to read a setting. Then another primary serves them sooner. */
+const RELOAD_TIMEOUTS = 5;
 
 export function stepPrimary(before: PrimaryMemory, situation: PrimarySituation): PrimaryStep {
   const { ledger, own, server, nowMs } = situation;
@@ -249,10 +253,17 @@ function configure(memory: PrimaryMemory, running: Running): PrimaryStep | null 
   const wanted = wantedSetting(memory, running);
   if (isWritten(wanted)) return null;
   const setting = isSafeChange(memory, running, wanted) ? wanted : bridge(memory.setting, wanted);
-  if (isWritten(setting)) return [memory, { kind: "wait", isBusy: true }];
+  if (isWritten(setting)) {
+    const isHung =
+      running.nowMs - memory.configuredAtMs > RELOAD_TIMEOUTS * running.timeoutMs && setting.includes(null);
+    return [
+      memory,
+      isHung ? { kind: "resign", why: "a WAL sender of its server hangs" } : { kind: "wait", isBusy: true },
+    ];
+  }
   const isWaitingProven = memory.isWaitingProven && setting.length > 0;
   return [
-    { ...memory, setting, isWaitingProven, writesUntilMs: running.nowMs + WRITES_MS },
+    { ...memory, setting, isWaitingProven, configuredAtMs: running.nowMs, writesUntilMs: running.nowMs + WRITES_MS },
     { kind: "configure", setting },
   ];
 }
