@@ -122,9 +122,10 @@ const CONSOLE_PROGRAMS = [
   ..."nginx psql mkfs.ext4 ceph-mon ceph-osd ceph-mds ceph-fuse".split(" "),
 ];
 /** Its hosts are namespaces, so it also runs where user-mode Linux does not. */
-const MATRIX_SAMPLE = ["owner/power-off", "coordinator/pause", "bridge/recreate", "uplink/unplug"].map(
-  (cell) => `ceph/${cell}`,
-);
+const MATRIX_SAMPLE = [
+  ...["owner/power-off", "coordinator/pause", "bridge/recreate", "uplink/unplug"].map((cell) => `ceph/${cell}`),
+  "postgresql2/owner/power-off",
+];
 const SIMULATION = "test/simulation";
 
 /** @returns a command that runs so many seeds of each simulator */
