@@ -122,7 +122,8 @@ class Run {
 }
 
 function client(program: string, address: string): string {
-  return `env PGDATABASE=postgres PGSSLMODE=require PGCONNECT_TIMEOUT=2 ${PROGRAMS}/${program} -h ${address} -U postgres`;
+  const environment = "PGDATABASE=postgres PGSSLMODE=require PGCONNECT_TIMEOUT=2";
+  return `env ${environment} ${PROGRAMS}/${program} -h ${address} -U postgres`;
 }
 
 function mountStorage(host: LabHost, disk: string): Promise<unknown> {
