@@ -121,11 +121,12 @@ export interface ReplicatedRole {
 
 /** Giving up helps no client: a failover loses nothing, and a member that has failed is a copy less. */
 const KEEP_TRYING = { RestartPeriod: 30_000, RetryPeriodOnFailure: 30_000 };
+const KEEP_MOVING = { FailoverThreshold: 20, FailoverPeriod: 1 };
 
 /** The commands that make the role, and another one for its read address. Both stay offline. */
 export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
   const { name, members, preferredOwners } = role;
-  const properties = { FailoverThreshold: 20, FailoverPeriod: 1, ...role.properties };
+  const properties = { ...KEEP_MOVING, ...role.properties };
   const resource = (word: string, type: string) =>
     ({ verb: "resource.create", name: `${name} ${word}`, group: name, type, properties: KEEP_TRYING }) as const;
   // They need only the server, so nodes that are no members need no monitor to check them.
@@ -135,14 +136,14 @@ export function newReplicatedRole(role: ReplicatedRole): readonly Command[] {
     { verb: "group.create", name, properties, preferredOwners, instances: "all" },
     { ...resource("database", POSTGRESQL_SERVER), possibleOwners: members, privateProperties: role.values },
     { ...resource("primary", POSTGRESQL_PRIMARY), ...ofPrimary },
-    { ...addressResource(name, role.address), primary: true, dependency: `[${name} primary]` },
+    { ...addressResource(name, role.address), properties: KEEP_TRYING, primary: true, dependency: `[${name} primary]` },
     { ...resource("switchover", POSTGRESQL_SWITCHOVER), ...ofPrimary, dependency: `[${name} address]` },
     { verb: "replica.choose", group: name, node: members[0]!, source: role.adopt ?? "" },
     ...(role.readAddress === null
       ? []
       : [
-          { verb: "group.create", name: readers, properties: { [READS_FROM]: name } } as const,
-          addressResource(readers, role.readAddress),
+          { verb: "group.create", name: readers, properties: { ...KEEP_MOVING, [READS_FROM]: name } } as const,
+          { ...addressResource(readers, role.readAddress), properties: KEEP_TRYING },
         ]),
   ];
 }

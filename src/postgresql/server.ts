@@ -117,7 +117,8 @@ export class Server {
     void child.exited.then(({ code, signal }) => {
       this.#process = null;
       this.control.close();
-      const line = complaints.map((find) => find()).find((one) => one !== null) ?? null;
+      // A server that is killed has no last word, and an earlier line would mislead.
+      const line = signal === "SIGKILL" ? null : (complaints.map((find) => find()).find((one) => one !== null) ?? null);
       if (!this.#isStopping)
         this.#onExit(`its server ${describeExit(code, signal)}${line === null ? "" : `: ${line}`}`);
     });
@@ -130,9 +131,7 @@ export class Server {
   /** @returns a function that finds the newest such line of the server's log, if it has been written since this call */
   watchLog(pattern: RegExp): () => string | null {
     // Refused logins are fatal too, but only to the session.
-    const own = new RegExp(
-      `^(?!.*(the database system is|terminating connection|authentication failed)).*(${pattern.source})`,
-    );
+    const own = new RegExp(`^(?!.*(the database system is|terminating |authentication failed)).*(${pattern.source})`);
     const before = this.#context.lastOutputLine(own);
     return () => {
       const line = this.#context.lastOutputLine(own);

@@ -136,6 +136,13 @@ async function steps(t: TestContext, site: Site): Promise<void> {
   await site.step(t, "a reader that blocks the replay", () => blockingReader(site));
   await site.step(t, "a member whose log is gone", () => lostLog(site));
   await site.step(t, "an emptied directory", () => returnsAfter(site, "rm -r data/*"));
+  await site.step(t, "a directory that is emptied under the primary", async () => {
+    const before = await site.primary();
+    await site.sh(before, `rm -rf ${DIRECTORY}/data/* || :`);
+    await site.primary({ notOn: before });
+    await site.untilComplete();
+    assert.match((await site.steps(before)).join(), /its data have been removed|its server exited/);
+  });
   await site.step(t, "an interrupted rewind", () => returnsAfter(site, "sed -i s/whole/rebuilding/ member.json"));
   await site.step(t, "a deleted log", () => returnsAfter(site, "rm data/pg_wal/0*"));
   await site.step(t, "a power cut during a transaction with many savepoints", () => overflowedSnapshot(site));

@@ -65,10 +65,11 @@ export function whyReplicasAreAwaited(context: StepContext, group: GroupRecord):
   const set = isOfPrimary(group) && !hasRunning(state, group.id) ? replicaSetOf(state, group) : null;
   const { election = "first" } = context.group(group.id);
   if (set === null || election === "done" || (typeof election === "number" && election <= context.now)) return null;
+  // A member that is not fit would lose to any that is, whatever its position.
   const candidates = set.members.filter((member) => {
     const instance = instanceOn(state, set, member.id);
     const isThere = instance !== null && (isMemberUp(state, set, member.id) || isStarting(context, instance.id));
-    return isThere && isComplete(state, set, member) && reportOn(state, set, member.id)?.fitness !== "unfit";
+    return isThere && isComplete(state, set, member) && (reportOn(state, set, member.id)?.fitness ?? "fit") === "fit";
   });
   const awaited = candidates.filter(({ id }) => (reportOn(state, set, id)?.position ?? null) === null);
   if (candidates.length < 2 || awaited.length === 0) return null;
