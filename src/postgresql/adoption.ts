@@ -18,14 +18,16 @@ export interface Adoptable {
   readonly values: Readonly<Record<string, readonly string[]>>;
   /** Whole sentences about what is not taken over. */
   readonly warnings: readonly string[];
+  /** The command that stops its server; null = none is running. */
+  readonly stopCommand: string | null;
   /** Debian's directory with its configuration; null = that is with the data. */
   readonly debianDirectory: string | null;
 }
 
 const FIELD = "--adopt";
 const INCLUDE_DEPTH_MAX = 10;
-/** Of no use to a member, and not worth a warning: Debian sets them for every server. */
-const PLACES = /_(file|directory|directories)$|^(port|cluster_name|lc_messages|ssl|listen_addresses)$/;
+/** Debian sets them for every server, so they share one warning. */
+const PLACES = /_(file|directory|directories)$|^(cluster_name|lc_messages|ssl|listen_addresses)$/;
 
 /** @param home the role's directory, which may not exist yet. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export async function inspectAdoptable(given: string, home: string): Promise<Adoptable> {
@@ -40,7 +42,8 @@ export async function inspectAdoptable(given: string, home: string): Promise<Ado
     throw invalid(FIELD, `it is of PostgreSQL ${version}. Upgrade it to ${POSTGRESQL_VERSION_MIN} or later first`);
   const path = await realpath(given);
   const debianDirectory = await debianDirectoryOf(path, version);
-  await requireMovable(path, home, debianDirectory);
+  await requireMovable(path, home);
+  const stopCommand = await stopCommandOf(path, debianDirectory);
   const main = join(debianDirectory ?? path, "postgresql.conf");
   const settings = new Map([
     ...(await readSettings(main)),
@@ -56,23 +59,27 @@ export async function inspectAdoptable(given: string, home: string): Promise<Ado
   const { kept, warnings } = sortSettings(settings);
   const values = { Settings: kept, ...(rules.length > 0 && { AccessRules: rules }), UserMaps: maps };
   const port = settings.has("port") ? Number(settings.get("port")) : null;
-  return { path, version, port, userId: (await stat(path)).uid, values, warnings, debianDirectory };
+  return { path, version, port, userId: (await stat(path)).uid, values, warnings, stopCommand, debianDirectory };
 }
 
-async function requireMovable(path: string, home: string, debianDirectory: string | null): Promise<void> {
+async function stopCommandOf(path: string, debianDirectory: string | null): Promise<string | null> {
+  const processId = Math.abs(Number.parseInt((await textOf(join(path, "postmaster.pid"))) ?? "", 10));
+  if ((await realpath(`/proc/${processId}/cwd`).catch(() => null)) !== path) return null;
+  const cluster = debianDirectory?.split("/").slice(-2).join(" ");
+  return cluster === undefined ? `kill -INT ${processId}` : `pg_ctlcluster ${cluster} stop`;
+}
+
+async function requireMovable(path: string, home: string): Promise<void> {
   const entries = await entriesOf(path);
-  const processId = Number.parseInt((await textOf(join(path, "postmaster.pid"))) ?? "", 10);
-  if ((await realpath(`/proc/${Math.abs(processId)}/cwd`).catch(() => null)) === path) {
-    const cluster = debianDirectory?.split("/").slice(-2).join(" ");
-    const stop = cluster === undefined ? `kill -INT ${processId}` : `pg_ctlcluster ${cluster} stop`;
-    throw invalid(FIELD, `its server is running. Stop it first: ${stop}`);
-  }
   // Every member is a standby when it is stopped.
   const wasMember = (await textOf(join(dirname(path), MARK_FILE))) !== null;
   if (["standby.signal", "recovery.signal", "backup_label"].some((name) => entries.includes(name)) && !wasMember)
     throw invalid(FIELD, "it is a standby or an unfinished restore, and may lack commits. Adopt the primary");
   if ((await entriesOf(join(path, "pg_tblspc"))).length > 0)
-    throw invalid(FIELD, "it has tablespaces, which replicas do not support");
+    throw invalid(
+      FIELD,
+      "it has tablespaces, which would stay behind. Move their tables into the default tablespace first",
+    );
   if ((await lstat(join(path, "pg_wal"))).isSymbolicLink())
     throw invalid(FIELD, "its pg_wal is a symbolic link. Move the log into the data directory first");
   const [own, parent] = await Promise.all([stat(path), stat(dirname(path))]);
@@ -102,17 +109,17 @@ async function debianDirectoryOf(path: string, version: number): Promise<string 
 
 function sortSettings(settings: ReadonlyMap<string, string>): { kept: string[]; warnings: string[] } {
   const [kept, warnings]: [string[], string[]] = [[], []];
+  const replaced: string[] = [];
   for (const [name, given] of settings) {
     const value = name === "archive_mode" && given === "on" ? "always" : given;
     const refusal = whySettingIsRefused(name, value);
     if (value !== given)
       warnings.push("archive_mode becomes 'always', so archive_command must accept a file that is already there.");
     if (refusal === null) kept.push(`${name}=${value}`);
-    else if (name === "ssl_cert_file" && !value.includes("snakeoil"))
-      warnings.push("Its TLS certificate is replaced by that of the role.");
-    else if (!(PLACES.test(name) && name in MANAGED_SETTINGS))
-      warnings.push(`The setting ${name} is left out: ${refusal}.`);
+    else if (PLACES.test(name) && name in MANAGED_SETTINGS) replaced.push(name);
+    else if (name !== "port") warnings.push(`The setting ${name} is left out: ${refusal}.`);
   }
+  if (replaced.length > 0) warnings.push(`The role has its own values of ${replaced.join(", ")}.`);
   return { kept, warnings };
 }
 

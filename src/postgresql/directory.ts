@@ -160,9 +160,13 @@ export class Directory {
   /** Outdated data are better than none, so they are kept until the copy has succeeded, if there is space for both. */
   async copyFrom(connection: string, slot: string, sourceBytes: number, signal: AbortSignal): Promise<void> {
     const fresh = `${this.data}.new`;
-    const erase = (path: string): Promise<string> => this.#shell('rm -rf -- "$1"', [path]);
+    const version = String(this.#context.values["Version"]);
+    // A copy puts each tablespace where the primary has it, so the old one must make way.
+    const erase = (path: string): Promise<string> =>
+      this.#shell('rm -rf -- "$1"/pg_tblspc/*/PG_"$2"_* "$1"', [path, version]);
+    const hasTablespaces = (await entriesOf(join(this.data, "pg_tblspc"))).length > 0;
     await erase(fresh);
-    if (this.kind !== "whole" || (await this.space()).free < 1.2 * sourceBytes) {
+    if (this.kind !== "whole" || hasTablespaces || (await this.space()).free < 1.2 * sourceBytes) {
       await this.#mark("rebuilding");
       await erase(this.data);
     }
@@ -177,6 +181,11 @@ export class Directory {
     await erase(this.data);
     await this.#shell('mv -T -- "$1" "$2"', [fresh, this.data]);
     await this.#mark("whole");
+  }
+
+  /** They are never started again. */
+  discard(): Promise<void> {
+    return this.#mark("rebuilding");
   }
 
   /** @returns where they are now */

@@ -13,7 +13,7 @@ import { Primary } from "./primary.ts";
 import { Server } from "./server.ts";
 import { formatPosition, isServerError } from "./session.ts";
 import { SettingsKeeper } from "./settings-keeper.ts";
-import { keepSlotsOfPrimary, keepSlotsOfStandby, whySlotGrows } from "./slots.ts";
+import { keepSlotsOfPrimary, keepSlotsOfStandby, strandedSlot, whySlotGrows } from "./slots.ts";
 import type { Slot } from "./slots.ts";
 import { Standby } from "./standby.ts";
 
@@ -22,6 +22,8 @@ const UPKEEP_MS = 2_000;
 /** A start that takes longer continues after the member is online, and shows as its activity. */
 const START_WAIT_MS = 5_000;
 const STOP_LIMIT_MS = 300_000;
+/** A primary that clients cannot reach at its new address restarts, unless a replica takes over within this time. */
+const UNSERVED_MS = 5_000;
 /** Damaged data are tried again while no primary could replace them. */
 const DAMAGE_RETRY_MS = 60_000;
 
@@ -57,6 +59,7 @@ export class Member implements Parts {
   #refusal: string | null = null;
   #slots: readonly Slot[] = [];
   #damagedAtMs = 0;
+  #servedAtMs = monotonicMs();
   #isReadable = false;
   #failure: string | null = null;
   #isOver = false;
@@ -143,6 +146,7 @@ export class Member implements Parts {
     await primary?.demote(isOrderly && this.#disk.failure === null ? (this.assignment.leaving ?? "stop") : "failover");
     if (primary !== this.#primary) return;
     this.#primary = null;
+    this.#slots = [];
     this.#standby.reset();
     this.#pauses.steps.end();
   }
@@ -226,6 +230,10 @@ export class Member implements Parts {
     const silentMs = Math.max(this.#silence.read(monotonicMs()) - UPKEEP_MS, this.#primary?.silentMs ?? 0);
     if (silentMs > Number(context.values["HangTimeout"]) && !this.#disk.isSlow && !context.isOnHold)
       return this.#fail("its server does not answer (HangTimeout)");
+    const [unserved] = server.unserved(this.assignment.primaryAddresses);
+    if (unserved === undefined || this.assignment.leaving !== null) this.#servedAtMs = monotonicMs();
+    else if (monotonicMs() - this.#servedAtMs > UNSERVED_MS)
+      context.signalFailure(`it must restart to listen on ${unserved}`);
     if (this.assignment.primary === null && monotonicMs() - this.#damagedAtMs > DAMAGE_RETRY_MS)
       this.#standby.damage = null;
     this.#report();
@@ -261,6 +269,8 @@ export class Member implements Parts {
     if (directory.kind === "broken") return ["unfit", "its data are only partly copied"];
     if (directory.kind === "none" && !isCreating) return ["unfit", "it has no data"];
     if (this.#disk.isFull) return ["impaired", "its disk is full"];
+    const [unserved] = server.unserved(assignment.primaryAddresses);
+    if (unserved !== undefined) return ["impaired", `its server listens on ${unserved} only after a restart`];
     if (standby !== null && server.isPaused) return ["impaired", "its replay is paused"];
     const isSlow =
       standby?.activity === "starting" && server.isRunning && monotonicMs() - server.startedAtMs > START_WAIT_MS;
@@ -292,7 +302,7 @@ export class Member implements Parts {
     });
     const text = this.#degradation(standby, refused);
     const command = `muster replica list ${quoteWord(context.groupName.replace(/#.*$/, ""))}`;
-    context.setCondition("degraded", text === null ? null : { text, command });
+    context.setCondition("degraded", text === null ? standby && strandedSlot(this, this.#slots) : { text, command });
   }
 
   #degradation(standby: Standby | null, refused: string): string | null {

@@ -30,6 +30,7 @@ export class Server {
   #local: Local;
   #process: RoleProcess | null = null;
   #isStopping = false;
+  #listening: readonly string[] = [];
   /** Counts its starts. */
   starts = 0;
   startedAtMs = 0;
@@ -73,6 +74,11 @@ export class Server {
     return this.#local;
   }
 
+  /** Those on which it will listen only after a restart. */
+  unserved(addresses: readonly string[]): string[] {
+    return this.isRunning ? addresses.filter((address) => !this.#listening.includes(address)) : [];
+  }
+
   /** A new connection through its socket. */
   session(options: { readonly isReplication?: true } = {}): Session {
     return new Session({ host: this.files.socketDirectory, port: this.#port, ...options });
@@ -107,6 +113,7 @@ export class Server {
     const addresses = this.#context.replication.assignment?.addresses ?? [];
     const matched = matchedOf(this.#configured, isForPromotion ? {} : control.matched);
     this.write({ addresses, standbyNames: namesOf(BLOCKED, [], 0), upstream: null, matched, diskBytes: size });
+    this.#listening = addresses;
     allowAbsentAddresses(addresses);
     const args = ["-D", directory.data, "-c", `config_file=${this.files.main}`, "-c", `hot_standby=${!isForPromotion}`];
     const complaints = [/PANIC/, /was terminated by/, /FATAL/].map((pattern) => this.watchLog(pattern));

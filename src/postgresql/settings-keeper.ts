@@ -51,17 +51,18 @@ export class SettingsKeeper {
       server.reload();
       return true;
     }
-    if (String(assignment.addresses) !== String(server.local.addresses)) {
-      server.reload({ addresses: assignment.addresses });
-      return true;
-    }
     const { applied, pending } = await session.row<{ applied: string; pending: string[] }>(READ, QUERY_LIMIT_MS);
     const [running, configured] = [server.local.matched, matchedOf(server.configured)];
     const isHigher = MATCHED_SETTINGS.some((name) => running[name] > configured[name]);
     // A standby can have a lower value only after the primary.
     const next =
       isHigher && !isPrimary ? matchedOf(server.configured, (await directory.control()).matched) : configured;
-    this.restartFor = [...pending, ...MATCHED_SETTINGS.filter((name) => running[name] !== next[name])].sort();
+    const addresses = server.unserved(assignment.addresses).length > 0 ? ["listen_addresses"] : [];
+    this.restartFor = [
+      ...pending,
+      ...addresses,
+      ...MATCHED_SETTINGS.filter((name) => running[name] !== next[name]),
+    ].sort();
     this.applied = applied;
     return applied !== server.configured.digest;
   }

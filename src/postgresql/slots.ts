@@ -1,4 +1,6 @@
+import type { Condition } from "../model/conditions.ts";
 import { copyOn } from "../model/ledger.ts";
+import { psqlCommand } from "../model/postgresql.ts";
 import type { AssignedMember } from "../model/replicas.ts";
 import { slotOf } from "./configuration.ts";
 import type { Parts } from "./parts.ts";
@@ -96,4 +98,17 @@ export function whySlotGrows(parts: Parts, slots: readonly Slot[], position: num
   const whom = member === undefined ? `the slot '${slot.name}'` : member.node;
   const then = member === undefined ? "that slot is given up" : `${member.node} needs a fresh copy`;
   return `it keeps more than half of max_slot_wal_keep_size for ${whom}. At the limit, ${then}`;
+}
+
+/** The slots of other programs do not move with the primary. null = a replica has none that is unused. */
+export function strandedSlot({ context }: Parts, slots: readonly Slot[]): Omit<Condition, "kind"> | null {
+  const slot = slots.find(({ name, isActive }) => !OWN.test(name) && !isActive);
+  if (slot === undefined) return null;
+  const { nodeName, values } = context;
+  return {
+    text:
+      `the slot '${slot.name}' is unused on the replica on ${nodeName}, and keeps log there. Slots do not move ` +
+      `with the primary, so its client needs a new one. Drop this one on ${nodeName}`,
+    command: `${psqlCommand(values)} -c "select pg_drop_replication_slot('${slot.name}')"`,
+  };
 }

@@ -39,6 +39,8 @@ export class Standby {
   #changedAtMs = monotonicMs();
   #streamedAtMs = monotonicMs();
   #isFresh = false;
+  /** An administrator distrusts its data, so they must not be used again if the copy fails. */
+  #isRequested = false;
   readonly #onChange: () => void;
 
   /** @param onChange called when a long action begins */
@@ -107,7 +109,7 @@ export class Standby {
 
   /** It has been the primary, so all that it knew is out of date. */
   reset(): void {
-    [this.#own, this.#following, this.#memory] = [null, null, NEW_STANDBY];
+    [this.#own, this.#following, this.#memory, this.#isRequested] = [null, null, NEW_STANDBY, false];
     this.#changedAtMs = this.#streamedAtMs = monotonicMs();
   }
 
@@ -139,7 +141,7 @@ export class Standby {
     const target = upstream.target;
     const primary = await upstream.compare(this.#own, { isStreaming: this.#isStreaming, isFresh: this.#isFresh });
     const control = server.isPaused ? await directory.control() : null;
-    const { ledger, lineage } = this.#parts.assignment;
+    const { ledger, lineage, addresses } = this.#parts.assignment;
     const isFollowing = server.isRunning && this.#following?.start === server.starts && server.local.upstream !== null;
     return {
       node: context.nodeName,
@@ -149,7 +151,8 @@ export class Standby {
       data: this.damage !== null && directory.kind === "whole" ? "broken" : directory.kind,
       isRunning: server.isRunning,
       needsRestart:
-        control !== null && MATCHED_SETTINGS.some((name) => control.matched[name] > server.local.matched[name]),
+        server.unserved(addresses).length > 0 ||
+        (control !== null && MATCHED_SETTINGS.some((name) => control.matched[name] > server.local.matched[name])),
       target: upstream.target,
       following: isFollowing ? this.#following!.target : null,
       primary: target === upstream.target ? primary : null,
@@ -168,6 +171,7 @@ export class Standby {
       case "unfollow":
         return server.unfollow();
       case "record": {
+        this.#isRequested ||= this.#parts.assignment.ledger.rebuilds.includes(context.nodeName);
         const refusal = await context.replication.change(action.change).catch(reasonOf);
         this.#memory = noteStandbyRecorded(this.#memory, action.change, refusal);
         return;
@@ -220,6 +224,8 @@ export class Standby {
     try {
       if (method === "rewind") await directory.rewind(connection, abort.signal);
       else {
+        if (this.#isRequested) await directory.discard();
+        this.#isRequested = false;
         await this.upstream.release(slot);
         const sourceBytes = directory.kind === "whole" ? await this.upstream.size() : 0;
         const poll = async (): Promise<void> =>

@@ -57,8 +57,8 @@ test("an existing server is adopted, and bad input is refused before anything ch
 
     const { stop, stopScript } = await makeServer(site);
     await isRefused(`--replicas 1 --adopt ${OLD}`, stop);
-    await site.sh("n1", stopScript);
     await site.muster(`${create} --replicas 1 --adopt ${OLD} --dry-run`);
+    await site.sh("n1", stopScript);
     await site.sh("n1", `test -f ${OLD}/PG_VERSION; test ! -e ${DIRECTORY}`);
     const { code, stdout, stderr } = await site.try(`${create} --replicas 1 --adopt ${OLD}`);
     assert.equal(code, 0, stderr);

@@ -6,6 +6,7 @@ import { ADDRESS, DIRECTORY, READ_ADDRESS, ROLE, Site } from "./support/site.ts"
 
 /** What a real server does that would lose commits, stop writes, or keep a member from returning. */
 
+const TABLESPACE = "/var/lib/other";
 const LOCAL = "set synchronous_commit = local;";
 const BLOCK =
   "add table inet trap; add chain inet trap in { type filter hook input priority -10; }; add rule inet trap in";
@@ -117,6 +118,44 @@ async function overflowedSnapshot(site: Site): Promise<void> {
   await site.untilComplete();
 }
 
+async function strandedSlot(site: Site): Promise<void> {
+  const before = await site.primary();
+  await site.sql(before, "select pg_create_physical_replication_slot('backup', true)");
+  await site.muster(`role move ${ROLE}`);
+  await site.untilCondition(/slot 'backup' is unused/);
+  await site.sh(
+    before,
+    `cd /; ${(await site.role()).conditions!.find(({ text }) => text.includes("'backup'"))!.command}`,
+  );
+  await until("it is no longer reported", async () => (await site.role()).conditions === undefined);
+  await site.untilComplete();
+}
+
+async function failingRebuild(site: Site): Promise<void> {
+  const [primary, [replica = ""]] = [await site.primary(), await site.promotable()];
+  for (const node of site.nodes) await site.sh(node, `install -d -o postgres ${TABLESPACE}`);
+  await site.sql(primary, `create tablespace other location '${TABLESPACE}'`);
+  await site.sql(primary, "create table elsewhere tablespace other as select 42 as id");
+  await site.sh(replica, `touch ${TABLESPACE}/foreign`);
+  await site.muster(`replica rebuild ${ROLE} ${replica}`);
+  await site.untilCondition(/fresh copy has failed.*not empty/);
+  await assert.rejects(site.sql(replica, "select"));
+  await site.sh(replica, `rm ${TABLESPACE}/foreign`);
+  await site.untilComplete();
+  assert.equal(await site.sql(replica, "select id from elsewhere"), "42");
+}
+
+/** A server opens its sockets only at its start. */
+async function changedAddress(site: Site, address: string): Promise<void> {
+  await site.muster(`resource set '${ROLE} address' Address=${address}`);
+  await site.muster(`resource restart '${ROLE} address'`);
+  await until(
+    `clients reach ${address}`,
+    async () => (await site.ask(address, "select pg_is_in_recovery()")).stdout === "f\n",
+  );
+  await site.untilComplete();
+}
+
 async function steps(t: TestContext, site: Site): Promise<void> {
   const settings = "max_standby_streaming_delay=-1,max_slot_wal_keep_size=96MB,wal_keep_size=48MB";
   await site.createRole(
@@ -146,6 +185,11 @@ async function steps(t: TestContext, site: Site): Promise<void> {
   await site.step(t, "an interrupted rewind", () => returnsAfter(site, "sed -i s/whole/rebuilding/ member.json"));
   await site.step(t, "a deleted log", () => returnsAfter(site, "rm data/pg_wal/0*"));
   await site.step(t, "a power cut during a transaction with many savepoints", () => overflowedSnapshot(site));
+  await site.step(t, "a slot of another program", () => strandedSlot(site));
+  await site.step(t, "a fresh copy that fails", () => failingRebuild(site));
+  await site.step(t, "a new address, and the old one again", async () => {
+    for (const address of ["10.77.0.75", ADDRESS]) await changedAddress(site, address);
+  });
   await site.step(t, "an archiver that hangs", async () => {
     await site.set("'Settings=archive_mode=always,archive_command=sleep 600'");
     const before = await site.primary();

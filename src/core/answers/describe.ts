@@ -48,7 +48,7 @@ import { describeCheckpoints } from "./checkpoints.ts";
 import { withConditions } from "./conditions.ts";
 import { nameOfLastOwner, placementBits, quarantinedUntil, rulesOf } from "./placement.ts";
 import { nowOf } from "./query-context.ts";
-import { isSpareInstance, waitsForCompleteCopy } from "./replica-health.ts";
+import { waitsForCompleteCopy } from "./replica-health.ts";
 import { isolationReason, waitsForIsolatedNode } from "./resiliency.ts";
 import { pendingOfResource, pendingOfRole } from "./restart-pending.ts";
 import { groupAsSeen, nodeAsSeen, resourceAsSeen } from "./sight.ts";
@@ -93,10 +93,7 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
     faultDomain: pathOf(state, node.id),
     quarantinedUntil: quarantinedUntil(state, node.id),
     addresses: node.addresses ?? [],
-    groups: namesOf(
-      state,
-      state.groupIdsOwnedBy(node.id).filter((id) => !isSpareInstance(state, id)),
-    ),
+    groups: namesOf(state, state.groupIdsOwnedBy(node.id)),
     reason: viewOfReason(state, reasonOfNode(state, row)),
     properties: {
       ...hideSecrets(nodeProperties, effectiveProperties(nodeProperties, node.properties)),

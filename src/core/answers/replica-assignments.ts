@@ -1,4 +1,4 @@
-import type { NodeId } from "../../model/identifiers.ts";
+import type { GroupId, NodeId } from "../../model/identifiers.ts";
 import type { ReplicaAssignment } from "../../model/replicas.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { reachableAddress } from "../networks/routes.ts";
@@ -6,6 +6,7 @@ import { idOfInstance } from "../state/instances.ts";
 import { instanceOn, isMemberUp, replicaSets, reportOn, runningPrimary } from "../state/replicas.ts";
 import type { ReplicaSet } from "../state/replicas.ts";
 import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
+import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
 
@@ -16,7 +17,9 @@ export function replicaAssignments(state: ClusterState, self: NodeId, lineage: n
     const { role, ledger, members, readers } = set;
     if (!members.some(({ id }) => id === self)) return [];
     const running = runningPrimary(state, set);
-    const served = [idOfInstance(role.id, 0), ...readers].flatMap((id) => state.resourceIdsOf(id));
+    const resourcesOf = (group: GroupId) => state.resourceIdsOf(group).map((id) => resources.get(id)!);
+    const served = [idOfInstance(role.id, 0), ...readers].flatMap(resourcesOf);
+    const inForce = served.map((one) => asRunning(state, one));
     return {
       role: role.id,
       ledger,
@@ -30,8 +33,9 @@ export function replicaAssignments(state: ClusterState, self: NodeId, lineage: n
       leaving: running === null ? null : whyLeaving(state, set, running.node),
       addresses: [
         ...(nodes.get(String(self))?.addresses ?? []),
-        ...served.flatMap((id) => clientAddressOf(resources.get(id)!) ?? []),
+        ...new Set([...served, ...inForce].flatMap((one) => clientAddressOf(one) ?? [])),
       ],
+      primaryAddresses: inForce.flatMap((one) => (readers.includes(one.group) ? [] : (clientAddressOf(one) ?? []))),
     };
   });
 }

@@ -4,7 +4,6 @@ import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord, Reason } from "../../model/objects.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { quote } from "../context/text.ts";
-import { hasRunning } from "../state/group-state.ts";
 import { isOfPrimary } from "../state/instances.ts";
 import { WAITING } from "../state/placement-indices.ts";
 import {
@@ -33,13 +32,6 @@ export function listCommand({ role }: ReplicaSet): string {
 
 export function completeMembers(state: ClusterState, set: ReplicaSet): Member[] {
   return set.members.filter((member) => isComplete(state, set, member));
-}
-
-/** An instance gets its first node before its role has members, and waits there if that is none of them. */
-export function isSpareInstance(state: ClusterState, id: GroupId): boolean {
-  const set = replicaSetOf(state, state.tables.groups.get(id));
-  const owner = state.tables.groupRuntime.get(id)?.owner;
-  return set !== null && !set.members.some((member) => member.id === owner) && !hasRunning(state, id);
 }
 
 function isDown(state: ClusterState, { id }: Member): boolean {
@@ -143,7 +135,8 @@ export function replicaRisks(state: ClusterState): (HealthLine & { readonly grou
   return replicaSets(state).flatMap((set) => {
     const { role, members, minimumCopies } = set;
     const complete = completeMembers(state, set).map(({ node }) => node);
-    if (complete.length === 0 || complete.length > minimumCopies) return [];
+    // A loss that has happened is shown as a problem.
+    if (complete.length > minimumCopies || completeMembers(state, set).every((one) => isDown(state, one))) return [];
     const text =
       complete.length === 1
         ? `Role '${role.name}' has only one complete copy. If ${complete[0]} is lost, the role waits for it, ` +

@@ -11,7 +11,6 @@ import type { ClusterState } from "../state/state.ts";
 import { describeGroup, describeGroups, describeResource, describeResources, groupRow, withHold } from "./describe.ts";
 import { failoverTimeOf } from "./failover-time.ts";
 import { contextOf } from "./query-context.ts";
-import { isSpareInstance } from "./replica-health.ts";
 
 /**
  * Roles as people see them: one that runs on several nodes is one role, whatever groups the core keeps for it. Reads
@@ -180,9 +179,7 @@ function withCopies(state: ClusterState, view: ResourceView): ResourceView {
   const copies = further.map((id) =>
     describeResource(state, idOfInstance(view.id, state.tables.groups.get(id)!.instance!.number)),
   );
-  const placed = [view, ...copies]
-    .filter(({ id, ownerNode }) => ownerNode !== null && !isSpareInstance(state, state.tables.resources.get(id)!.group))
-    .map((one) => withRestart(state, one));
+  const placed = [view, ...copies].filter(({ ownerNode }) => ownerNode !== null).map((one) => withRestart(state, one));
   const isUnknownOne = ({ state: one }: ResourceView): boolean => one === "StateUnknown";
   const shown =
     placed.find(isUnknownOne) ??

@@ -37,7 +37,7 @@ import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./
 import { tryQueuedMove } from "./queued-moves.ts";
 import { leaveUnfitNode, leaveUnreadyNode } from "./readiness.ts";
 import { noteReplicaElection } from "./replica-election.ts";
-import { followReplicas, touchReplicaUsers } from "./replicas.ts";
+import { followReplicas, leaveNonMember, touchReplicaUsers } from "./replicas.ts";
 import { closeWhenOffline, mayStart } from "./start-order.ts";
 import { endCopyCheck, isFreeOfCopies, waitForCopies } from "./unmanaged-copies.ts";
 import { hasVolumes, leaveWithoutVolume, touchVolumeUsers, waitsForUnmounts } from "./volumes.ts";
@@ -113,7 +113,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     changeOwner(context, group, null);
     return true;
   }
-  if (leaveWithInstance(context, group)) return true;
+  if (leaveWithInstance(context, group) || leaveNonMember(context, group)) return true;
   if (row.movingTo === null && mustBePlacedAgain(context, group, row)) return replace(context, group, row);
   endWaiting(context, group);
   if (followInstance(context, group) || leaveLostInstance(context, group) || failBackToInstance(context, group))

@@ -13,7 +13,7 @@ import { replicaSetOf, reportOn, runningPrimary, sourceOf } from "../state/repli
 import type { ReplicaSet } from "../state/replicas.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { endInstance } from "./instances.ts";
-import { move } from "./moving.ts";
+import { changeOwner, isStopped, move } from "./moving.ts";
 import { whyReplicasAreAwaited } from "./replica-election.ts";
 
 /** How the primary and the read address of a replicated role follow the reports of its members. */
@@ -39,6 +39,16 @@ export function touchReplicaUsers(context: StepContext, group: GroupRecord): voi
   // Once, because each instance touches the primary in turn.
   if (isOfPrimary(group) && !hasRunning(context.state, group.id))
     context.once(`members of ${group.id}`, () => touchReplicaSet(context, set));
+}
+
+/** An instance gets a node before its role has members. @returns whether it has given up one that is none of them */
+export function leaveNonMember(context: StepContext, group: GroupRecord): boolean {
+  const set = isOfPrimary(group) ? null : replicaSetOf(context.state, group);
+  const { owner, movingTo } = context.group(group.id);
+  if (set === null || movingTo !== null || set.members.some(({ id }) => id === owner) || !isStopped(context, group))
+    return false;
+  changeOwner(context, group, null);
+  return true;
 }
 
 /** @returns whether the group leaves its node */

@@ -29,7 +29,7 @@ export interface StandbySituation {
   /** "broken": a rebuild was interrupted, or the server cannot recover them. */
   readonly data: "none" | "whole" | "broken";
   readonly isRunning: boolean;
-  /** Its replay has stopped, because the primary has a higher value of a setting. */
+  /** It must listen on a new address, or its replay has stopped because the primary has a higher value of a setting. */
   readonly needsRestart: boolean;
   /** The generation and address that it should follow; null = there is no primary. */
   readonly target: string | null;

@@ -246,6 +246,17 @@ describe("planned work", () => {
     assert.deepEqual([promotions(cluster).length, cluster.complete.length], [1, 3]);
   });
 
+  test("a restart does not wait for an instance on a node that is no member", () => {
+    const cluster = Replicated.running(4, 2);
+    assert.deepEqual(
+      [3, 4].flatMap((node) => cluster.state.groupIdsOwnedBy(node)),
+      [],
+    );
+    cluster.do({ verb: "group.restart", group: "orders" });
+    cluster.wait(5_000);
+    assert.equal(cluster.done.filter((line) => line.endsWith("offline member")).length, 2);
+  });
+
   test("a restart finishes although the only other member has a full disk", () => {
     const cluster = Replicated.running(2);
     cluster.reports(2, FULL);

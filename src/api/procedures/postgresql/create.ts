@@ -7,6 +7,7 @@ import { readBags } from "../../../model/commands/syntax.ts";
 import { POSTGRESQL_ROOT } from "../../../model/database-templates.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
+import { DEFAULT_ACCESS_RULES } from "../../../model/postgresql-settings.ts";
 import {
   connectionString,
   newReplicatedRole,
@@ -140,19 +141,16 @@ function freePort(work: Work): number {
 }
 
 async function checkAdopted(work: Work, adopted: Adoptable, values: PropertyBag): Promise<void> {
-  const { path, version, userId, debianDirectory } = adopted;
+  const { path, version, userId, stopCommand, debianDirectory } = adopted;
+  if (stopCommand !== null && !work.dryRun)
+    throw invalid("--adopt", `its server is running. Stop it first: ${stopCommand}`);
+  if (stopCommand !== null) work.warn(`Its server is running. Stop it before you adopt it: ${stopCommand}`);
   if (values["Version"] !== version)
     throw invalid("--adopt", `it is of PostgreSQL ${version}, not ${values["Version"]}`);
   const user = String(values["User"] ?? "postgres");
   if ((await findUser(user))?.userId !== userId)
     throw invalid("--adopt", `${path} does not belong to ${user}. Name its owner with --user`);
   for (const warning of adopted.warnings) work.warn(warning);
-  if (
-    !((values["AccessRules"] as readonly string[] | undefined) ?? ["host"]).some((rule) =>
-      /^host(?!.* (127\.|::1|localhost))/.test(rule),
-    )
-  )
-    work.warn("Its access rules admit no client from another machine. See: muster postgresql allow --help");
   if (debianDirectory !== null)
     work.warn(
       `Debian will fail to start this server at the next boot. ` +
@@ -193,7 +191,11 @@ async function chooseMembers(
 
 function adviceOn({ name, address, readAddress, values }: ReplicatedRole): string[] {
   const port = Number(values["Port"]);
+  const rules = (values["AccessRules"] ?? DEFAULT_ACCESS_RULES) as readonly string[];
+  const admitsClients = rules.some((rule) => /^host(?!.* (127\.|::1|localhost))/.test(rule));
+  const allow = `muster postgresql allow ${quoteWord(name)} ${quoteWord(DEFAULT_ACCESS_RULES.at(-1)!)}`;
   return [
+    ...(admitsClients ? [] : [`Its access rules admit no client from another machine yet. For example: ${allow}`]),
     `Clients connect to ${connectionString(address, port)}`,
     ...(readAddress === null ? [] : [`Readers connect to ${connectionString(readAddress, port)}`]),
     `To create their users, run on the primary's node: ${psqlCommand(values)}`,
