@@ -49,7 +49,7 @@ export {
   sharedStorage,
   witnessServerOf,
 } from "./answers/shared-fates.ts";
-export { claimRank } from "./answers/tie-break.ts";
+export { claimRank, runsRoles } from "./answers/tie-break.ts";
 export { checkLoss, lossesOf, risksByKind, risksOf } from "./answers/losses.ts";
 export type { RisksByKind } from "./answers/losses.ts";
 export { linkNumbers, hostsOf } from "./networks/links.ts";
@@ -129,7 +129,6 @@ export { describeReadiness, isCheckedOn, pathsOfRole, pathsThatFollow } from "./
 export { readinessDigestOf } from "./state/readiness-digest.ts";
 export { nodesStillChecking } from "./state/readiness.ts";
 export { requiresFencing } from "./state/role-claims.ts";
-export { runsRoles } from "./state/shutdown.ts";
 export { versionsOf } from "./state/checkpoint-versions.ts";
 export { idOfInstance, originalId } from "./state/instances.ts";
 export { describeDisks, offlineProviders } from "./answers/disks.ts";

@@ -1,14 +1,16 @@
 import type { NodeId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { GroupType } from "../../model/states.ts";
 import { headStartMs, lossTimes, timeLimits } from "../../model/time-limits.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { belongsOn } from "../networks/role-adapters.ts";
 import { cutOffAddress } from "../placement/adapters.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import { incompleteDiskOn } from "../state/disk-copies.ts";
+import { hasRunning } from "../state/group-state.ts";
+import { isOfPrimary } from "../state/instances.ts";
 import { whyNotReady } from "../state/readiness.ts";
-import { whyNoCompleteReplica } from "../state/replicas.ts";
-import { runsRoles } from "../state/shutdown.ts";
+import { replicaSetOf, sourceOf, whyNoCompleteReplica } from "../state/replicas.ts";
 import { ClusterState } from "../state/state.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { whyMayForm } from "../votes/may-form.ts";
@@ -34,6 +36,18 @@ export function claimRank(state: ClusterState, side: readonly NodeId[], unplugge
   if (unplugged.length > 0 && runnable(state, side, unplugged) < Math.min(own, theirs)) return isBusy(side) ? 2 : 3;
   if (own !== theirs) return own < theirs ? 1 : 0;
   return isBusy(rivals) && !isBusy(side) ? 1 : 0;
+}
+
+/**
+ * Whether a role runs on the node. The cluster's own address does not count: no client depends on it. Nor do a replica
+ * and its read address, or a replica's node would be the equal of the primary's and could make the primary fail over.
+ */
+export function runsRoles(state: ClusterState, node: NodeId): boolean {
+  const counts = (group: GroupRecord): boolean =>
+    group.properties["GroupType"] !== GroupType.CoreCluster &&
+    sourceOf(state, group) === null &&
+    (isOfPrimary(group) || replicaSetOf(state, group) === null);
+  return state.groupIdsOwnedBy(node).some((id) => counts(state.tables.groups.get(id)!) && hasRunning(state, id));
 }
 
 /** How many of the roles that are set to online these nodes could serve. */

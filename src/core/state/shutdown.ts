@@ -1,5 +1,4 @@
 import type { GroupId, NodeId } from "../../model/identifiers.ts";
-import { GroupType } from "../../model/states.ts";
 import { hasRunning } from "./group-state.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
@@ -29,13 +28,6 @@ export function runningOn(state: ClusterState, node: NodeId): GroupId[] {
   return state
     .groupIdsOwnedBy(node)
     .filter((group) => hasRunning(state, group) && !outlastsRestart(state, group, node));
-}
-
-/** Whether a role runs on the node. The cluster's own address does not count: no client depends on it. */
-export function runsRoles(state: ClusterState, node: NodeId): boolean {
-  const isCore = (id: GroupId): boolean =>
-    state.tables.groups.get(id)?.properties["GroupType"] === GroupType.CoreCluster;
-  return state.groupIdsOwnedBy(node).some((id) => !isCore(id) && hasRunning(state, id));
 }
 
 /** Nodes whose roles must stop. */

@@ -22,6 +22,14 @@ function catchUp(cluster: Replicated): void {
   cluster.settle();
 }
 
+function withWitness(cluster: Replicated): Replicated {
+  cluster.do({ verb: "quorum.set", witness: { kind: "fileShare", properties: { SharePath: "/witness" } } });
+  const witness = core.configuredWitness(cluster.state)!.id;
+  cluster.step({ kind: "witness", from: cluster.member(1), witness, state: "online", reason: "" });
+  cluster.followVotes();
+  return cluster;
+}
+
 function refusal(cluster: Replicated, command: Command): string {
   const before = cluster.configuration();
   const { error } = cluster.command(command).outcome!;
@@ -122,12 +130,15 @@ describe("the election", () => {
     assert.deepEqual([cluster.primary, cluster.set.ledger.abandoned], ["node3", ["node1", "node2"]]);
   });
 
+  test("the tie-break prefers the primary to a complete replica that serves the readers", () => {
+    const cluster = withWitness(Replicated.running(2, 2, READERS));
+    assert.equal(core.describeGroup(cluster.state, "orders-read").ownerNode, "node2");
+    assert.deepEqual([core.runsRoles(cluster.state, 1), core.runsRoles(cluster.state, 2)], [true, false]);
+    assert.deepEqual([core.claimRank(cluster.state, [1]), core.claimRank(cluster.state, [2])], [0, 1]);
+  });
+
   test("the tie-break prefers the side with the complete copy", () => {
-    const cluster = Replicated.running(2);
-    cluster.do({ verb: "quorum.set", witness: { kind: "fileShare", properties: { SharePath: "/witness" } } });
-    const witness = core.configuredWitness(cluster.state)!.id;
-    cluster.step({ kind: "witness", from: cluster.member(1), witness, state: "online", reason: "" });
-    cluster.followVotes();
+    const cluster = withWitness(Replicated.running(2));
     lag(cluster, 2);
     cluster.role("web", { preferred: ["node2"] });
     assert.deepEqual([core.claimRank(cluster.state, [1]), core.claimRank(cluster.state, [2])], [0, 1]);
