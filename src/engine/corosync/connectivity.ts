@@ -82,6 +82,8 @@ export const ASIDE_AFTER_MS = 1_500;
 const ASIDE_AFTER_TOKENS = 3;
 /** Two messages that a busy machine sent late do not make a cut undone. */
 export const BLIP_MS = 750;
+/** The same in tokens. An interruption between the two lengths pauses the wait for a withdrawal. */
+const BLIP_TOKENS = 1.5;
 /** Flapping links must not stop and start an engine all the time. */
 export const BACK_AFTER_MS = 5_000;
 
@@ -110,9 +112,12 @@ export class StandingAside {
   next(nowMs: number, shouldBe: boolean): boolean {
     if (shouldBe === this.#isAside || nowMs < this.#newcomerUntilMs) {
       this.#otherwiseAtMs ??= nowMs;
-      if (this.#isAside || nowMs - this.#otherwiseAtMs >= BLIP_MS) this.#changedAtMs = null;
+      const blipMs = Math.max(BLIP_MS, BLIP_TOKENS * this.#tokenMs());
+      if (this.#isAside || nowMs - this.#otherwiseAtMs >= blipMs) this.#changedAtMs = null;
       return false;
     }
+    const otherwiseMs = nowMs - (this.#otherwiseAtMs ?? nowMs);
+    if (this.#changedAtMs !== null && otherwiseMs >= BLIP_MS) this.#changedAtMs += otherwiseMs;
     this.#otherwiseAtMs = null;
     this.#changedAtMs ??= nowMs;
     const asideAfterMs = Math.max(ASIDE_AFTER_MS, ASIDE_AFTER_TOKENS * this.#tokenMs());

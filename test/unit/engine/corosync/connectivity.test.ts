@@ -160,6 +160,23 @@ test("with a long token, a node withdraws only after three tokens", () => {
   );
 });
 
+test("with a long token, a stall that hides a cut for a second delays the withdrawal only by that second", () => {
+  const withdrawsAtMs = (isCut: (nowMs: number) => boolean): number | undefined => {
+    const standing = new StandingAside(0, 0, () => 2_500);
+    const times = Array.from({ length: 240 }, (_, index) => index * 250);
+    return times.find((nowMs) => standing.next(nowMs, isCut(nowMs)));
+  };
+  assert.equal(
+    withdrawsAtMs((nowMs) => nowMs % 6_000 < 5_000),
+    8_500,
+  );
+  // Stalls that look like a cut do not add up.
+  assert.equal(
+    withdrawsAtMs((nowMs) => nowMs % 6_000 < 1_000),
+    undefined,
+  );
+});
+
 test("votes that are not yet committed decide who withdraws, until others are committed in their place", () => {
   const weights = (version: number, ...voters: number[]) => ({
     version,
