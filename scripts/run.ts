@@ -50,7 +50,8 @@ if (program === undefined) {
 }
 
 const { file, needsBuild = false, env = {}, nodeOptions = [] } = program;
-if (needsBuild && spawnSync(process.execPath, ["scripts/build.ts"], { stdio: "inherit" }).status !== 0) process.exit(1);
+// The build writes to standard error, so that it does not spoil the output of `--json`.
+if (needsBuild && spawnSync(process.execPath, ["scripts/build.ts"], { stdio: [0, 2, 2] }).status !== 0) process.exit(1);
 // The program replaces this process, so that it receives Ctrl-C and can clean up.
 const command = [process.execPath, "--disable-warning=ExperimentalWarning", ...nodeOptions, file, ...args];
 process.execve!(process.execPath, command, { ...process.env, ...env });
