@@ -12,4 +12,7 @@ export const CAUSES: Readonly<Record<string, string>> = {
   "iscsi/mount/remove":
     "After `umount --lazy`, Muster cannot abort the requests of the old mount. The program exits only after three " +
     "minutes, and the role moves then.",
+  "postgresql3/standby-links/one-way":
+    "The third node reaches both. corosync can form a membership without the primary's node before the standby has " +
+    "withdrawn, and the role then fails over. This happened in one of two runs.",
 };
