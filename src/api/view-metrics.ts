@@ -5,6 +5,7 @@ import type { DiskView } from "../model/disks.ts";
 import type { DomainView } from "../model/domain.ts";
 import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
+import type { PoolView } from "../model/pools.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { ReplicaSetView } from "../model/replica-views.ts";
 import { GroupState, NodeState, ResourceState } from "../model/states.ts";
@@ -21,6 +22,7 @@ import type { VmView } from "../model/vm-requests.ts";
 import { VOLUME_STATES } from "../model/volumes.ts";
 import type { VolumeView } from "../model/volumes.ts";
 import type { Outages } from "../service/events/event-figures.ts";
+import { poolFamilies } from "./pool-metrics.ts";
 import { replicaFamilies } from "./replica-metrics.ts";
 import { updateFamilies } from "./update-metrics.ts";
 import { vmFamilies } from "./vm-metrics.ts";
@@ -31,6 +33,7 @@ export interface ViewFigures {
   readonly groups: readonly GroupView[];
   readonly resources: readonly ResourceView[];
   readonly disks: readonly DiskView[];
+  readonly pools: readonly PoolView[];
   readonly iscsiTargets: readonly IscsiTargetView[];
   readonly replicas: readonly ReplicaSetView[];
   readonly vms: readonly VmView[];
@@ -54,6 +57,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     ...readinessFamilies(view, own),
     conditionFamily(view, own),
     ...copyFamilies(view, own),
+    ...poolFamilies(view.pools, own),
     ...replicaFamilies(view.replicas, own),
     ...iscsiFamilies(view, own),
     ...vmFamilies(view.vms, own),

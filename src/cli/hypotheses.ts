@@ -119,7 +119,8 @@ class CollectingClient extends ClusterClient {
     input: InputOf<Name>,
     options?: ProcedureOptions,
   ): Promise<OutcomeOf<Name>> {
-    if (name !== "role create") {
+    // Only the service can place a new disk.
+    if (name !== "role create" || (input as InputOf<"role create">).sizeBytes !== undefined) {
       const outcome = await super.procedure(name, input, options);
       const { commands } = outcome as ProcedureOutcome;
       if (commands === undefined) return outcome;

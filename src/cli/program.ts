@@ -21,6 +21,7 @@ import { nlbCommands } from "./commands/nlb/index.ts";
 import { nodeCommands } from "./commands/nodes.ts";
 import { operationCommands } from "./commands/operations.ts";
 import { placementCommands } from "./commands/placement.ts";
+import { poolCommands } from "./commands/pools.ts";
 import { quorumCommands } from "./commands/quorum.ts";
 import { replicaCommands } from "./commands/replicas.ts";
 import { resourceCommands, typeCommands } from "./commands/resources.ts";
@@ -93,6 +94,7 @@ export function createProgram(): Program {
   replicaCommands(program);
   vmCommands(program);
   diskCommands(program);
+  poolCommands(program);
   volumeCommands(program);
   shareCommands(program);
   iscsiCommands(program);

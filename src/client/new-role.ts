@@ -30,7 +30,9 @@ export async function roleOf(
 ): Promise<NewRole> {
   const { name, template, user, port, settings = [], volumes = [], preferredOwners, instances, force } = input;
   const workload = workloadOf(input);
-  const disks = await Promise.all((input.disks ?? []).map((word) => availableDisk(reader, word)));
+  if (input.pool !== undefined && input.sizeBytes === undefined) throw invalid("--size", "--pool needs a size");
+  const existing = await Promise.all((input.disks ?? []).map((word) => availableDisk(reader, word)));
+  const disks = input.sizeBytes === undefined ? existing : [newDiskOf(name), ...existing];
   const named = { name, address: await addressOfRole(reader, input.address), disks, volumes };
   const templated = template === undefined ? null : applyTemplate(template, named, postgresql);
   const part = templated?.part ?? workload;
@@ -49,6 +51,11 @@ export async function roleOf(
   };
   for (const volume of volumesOfRole(role)) await findVolume(reader, volume);
   return role;
+}
+
+/** The disk that `--size` creates for a role. */
+export function newDiskOf(role: string): ReturnType<typeof readRoleDisk> {
+  return { name: `${role}-data`, mountPoint: `/srv/${role.replace(/[^\w.-]|^\./g, "_")}` };
 }
 
 async function availableDisk(reader: Asker, word: string): Promise<ReturnType<typeof readRoleDisk>> {

@@ -7,6 +7,7 @@ import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanati
 import type { FileServerView } from "../model/file-servers.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { OperationView } from "../model/operations.ts";
+import type { DiskSnapshotView, PoolView } from "../model/pools.ts";
 import type { PostgresqlView } from "../model/postgresql.ts";
 import type { ReadinessView } from "../model/readiness.ts";
 import type { ReplicaSetView } from "../model/replica-views.ts";
@@ -79,6 +80,12 @@ export const queries = {
   "replica show": query<ReplicaSetView>("/groups/:group/replicas", "The members of one replicated role"),
   "postgresql show": query<PostgresqlView>("/groups/:group/postgresql", "The configuration of a PostgreSQL role"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
+  "disk snapshots": query<readonly DiskSnapshotView[]>(
+    "/disks/:resource/snapshots",
+    "The snapshots of a disk, oldest first",
+  ),
+  "pool list": query<readonly PoolView[]>("/pools", "All pools, with their space and redundancy"),
+  "pool show": query<PoolView>("/pools/:pool", "One pool"),
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
   "vm list": query<readonly VmView[]>("/machines", "All virtual machines"),
   "vm show": query<VmView>("/machines/:group", "One virtual machine, with its hardware"),

@@ -40,6 +40,8 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
         return `${nameOf(input.command.node)} reported the state of a resource's checkpointed files.`;
       if (input.command.verb === "disk.record" || input.command.verb === "disk.ledger")
         return "The cluster recorded which node may write to a disk.";
+      if (input.command.verb === "pool.report" || input.command.verb === "pool.note")
+        return "The cluster recorded the state of a pool.";
       if (input.command.verb === "disk.promise") return "A node promised to keep its watchdog running for a disk.";
       if (input.command.verb === "node.resiliency")
         return "The cluster recorded which virtual machines keep running if their node is isolated.";

@@ -1,4 +1,5 @@
 import type { ClusterDocument, DocumentChanges } from "./cluster-document.ts";
+import type { CommandOf } from "./commands/index.ts";
 import type { DatabaseValue } from "./objects.ts";
 
 /**
@@ -14,6 +15,8 @@ export interface ClusterBackup {
   readonly document: ClusterDocument;
   /** The names of all its nodes; absent in older backups. */
   readonly nodes?: readonly string[];
+  /** Absent = it has none. */
+  readonly pools?: readonly Omit<CommandOf<"pool.create">, "verb">[];
   /** The key-value store. */
   readonly database: Readonly<Record<string, DatabaseValue>>;
 }

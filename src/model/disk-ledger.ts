@@ -63,6 +63,8 @@ export interface FreshCopy {
   readonly version: number;
   /** The other copy has yet to show that DRBD calls it up to date. Until then this one may hold the newest data. */
   readonly isUnconfirmed?: true;
+  /** Both copies of the disk are new volumes that hold only zeros. They need no initial synchronization. */
+  readonly isBlank?: true;
 }
 
 export const EMPTY_LEDGER: DiskLedger = { generation: 0, node: null, clients: [] };
@@ -206,7 +208,7 @@ function changeCopies(
     }
     case "confirm":
       if (!isComplete || change.version !== copies.version) return "the list of complete copies has changed meanwhile";
-      return next({ fresh: copies.fresh.map(({ copy, force, version }) => ({ copy, force, version })) });
+      return next({ fresh: copies.fresh.map(({ isUnconfirmed: _, ...confirmed }) => confirmed) });
     case "alone":
       if (!isComplete) return whyNotComplete(copies, own)!;
       // The version rises even if the list stays: an observation from before the cut must not be accepted after it.

@@ -50,6 +50,8 @@ export interface DiskSpec {
   readonly id: string;
   /** Driver-specific settings. */
   readonly settings: Readonly<Record<string, string>>;
+  /** The UUID of its file system, if its id is only a path. It is found by that. */
+  readonly uuid?: string;
 }
 
 /** Whether it is a disk that consists of copies. Its driver need not have been validated yet. */
@@ -64,6 +66,7 @@ export function diskSpecOf(values: PropertyBag): DiskSpec {
     driver: values["DiskDriver"] as DiskDriverName,
     id: String(values["DiskId"]),
     settings: Object.fromEntries(pairs.map((pair) => [pair.replace(/=.*/s, ""), pair.replace(/^[^=]*=?/, "")])),
+    ...(String(values["DiskId"]).startsWith("/") && { uuid: String(values["FileSystemUuid"]).toLowerCase() }),
   };
 }
 
@@ -195,6 +198,10 @@ export interface DiskView extends WithConditions {
   readonly name: string;
   readonly id: string;
   readonly driver: string;
+  /** Absent = it is in none. */
+  readonly pool?: string;
+  /** The size that its pool has given it; absent in a pool of Ceph. */
+  readonly promisedBytes?: number;
   readonly role: string;
   readonly state: string;
   readonly ownerNode: string | null;

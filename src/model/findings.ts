@@ -26,6 +26,7 @@ export const FINDING_CODES = [
   "routes",
   "reboot",
   "ceph",
+  "growth",
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];

@@ -102,6 +102,8 @@ export interface VmOrders {
   examineDisks(order: VmDisks & VmFiles & { readonly snapshot?: string }): DiskContents;
   /** The size in bytes up to which the disk could be filled, whether it exists or not; null = it is not known. */
   capacity(order: { readonly disk: VmDisk }): number | null;
+  /** The bytes that guests see in those of the disks that exist, and in the image to be copied, together. */
+  sizes(order: { readonly disks: readonly VmDisk[]; readonly image?: string }): number;
   /** Creates or removes an empty file with this name in each directory. @returns the directories that have it then */
   token(order: {
     readonly action: "write" | "read" | "remove";

@@ -113,6 +113,11 @@ export async function sizeOfDisk(disk: VmDisk): Promise<number> {
     : (await headerOf(disk.source)).sizeBytes;
 }
 
+/** The size that a guest would see in a copy of this image, in bytes. */
+export async function sizeOfImage(path: string): Promise<number> {
+  return (await headerOf(path, true)).sizeBytes;
+}
+
 async function checkNew({ disk, content }: NewImage): Promise<void> {
   if (disk.kind === "rbd") {
     if (await diskExists(disk))
@@ -121,7 +126,7 @@ async function checkNew({ disk, content }: NewImage): Promise<void> {
     throw new Error(`${disk.source} already exists. Rename it, or attach it as it is`);
   requireProgram(content.kind === "seed" ? "genisoimage" : "qemu-img");
   if (content.kind !== "copy") return;
-  const { sizeBytes } = await headerOf(content.path, true);
+  const sizeBytes = await sizeOfImage(content.path);
   if (content.sizeBytes !== null && content.sizeBytes < sizeBytes)
     throw new Error(`${content.path} needs a disk of at least ${writeSize(sizeBytes)}`);
 }

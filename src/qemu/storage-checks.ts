@@ -2,8 +2,8 @@ import { dirname } from "node:path";
 import type { VmOrder } from "../model/vm-requests.ts";
 import { rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
-import { run as runCeph } from "../storage/ceph/programs.ts";
-import { diskExists, exists, inDirectory, run, sizeOfDisk } from "./images.ts";
+import { spaceOfPool } from "../storage/ceph/programs.ts";
+import { diskExists, exists, inDirectory, run, sizeOfDisk, sizeOfImage } from "./images.ts";
 
 /** Questions about the storage of VMs. Every function throws an Error that is a clause. */
 
@@ -11,16 +11,20 @@ import { diskExists, exists, inDirectory, run, sizeOfDisk } from "./images.ts";
 export async function capacityOf(disk: VmDisk): Promise<number | null> {
   const isThere = await diskExists(disk);
   if (disk.kind === "rbd") {
-    const image = rbdDiskOf(disk);
-    type Usage = { pools: { name: string; stats: { max_avail: number } }[] };
-    const { pools } = JSON.parse(await runCeph(image, "ceph", ["df", "--format=json"])) as Usage;
-    const free = pools.find(({ name }) => name === image.pool)?.stats.max_avail;
+    const free = (await spaceOfPool(rbdDiskOf(disk)))?.freeBytes;
     return free === undefined ? null : free + (isThere ? await sizeOfDisk(disk) : 0);
   }
   // The machine's directory may be about to be created.
   const parent = dirname(disk.source);
   const free = await productOf("--file-system", "--format=%a %S", (await exists(parent)) ? parent : dirname(parent));
   return free + (isThere ? await productOf("--format=%b %B", disk.source) : 0);
+}
+
+/** As the order "sizes". */
+export async function sumOfSizes({ disks, image }: VmOrder<"sizes">): Promise<number> {
+  let sum = image === undefined ? 0 : await sizeOfImage(image);
+  for (const disk of disks) if (await diskExists(disk)) sum += await sizeOfDisk(disk);
+  return sum;
 }
 
 async function productOf(...args: string[]): Promise<number> {

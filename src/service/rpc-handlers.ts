@@ -1,5 +1,6 @@
 import { describeNodes } from "../core/index.ts";
 import type { JobControl } from "../model/operations.ts";
+import type { NamedPoolOrder, PoolAnswer } from "../model/pool-orders.ts";
 import type { Secrets } from "../security/secrets.ts";
 import { growFileSystem, rescanDisk } from "../storage/grow.ts";
 import type { Examiner } from "../validation/examiner.ts";
@@ -57,6 +58,10 @@ async function vmOrder({ monitor }: Incarnation, about: NamedOrder, control?: Jo
   return (await import("./vm-orders.ts")).answerVmOrder(about, monitor, control);
 }
 
+async function poolOrder({ subsystems }: Incarnation, about: NamedPoolOrder): Promise<PoolAnswer> {
+  return (await import("./storage/pool-orders.ts")).answerPoolOrder(about, subsystems.pools);
+}
+
 /** This node's handlers for RPCs from other nodes. */
 export class RpcHandlers implements Rpc {
   readonly #nodeName: string;
@@ -91,6 +96,8 @@ export class RpcHandlers implements Rpc {
       growDisk: (_incarnation, order) => growFileSystem(order),
       rbdImage: async (_incarnation, order) =>
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order),
+      poolQuery: poolOrder,
+      poolChange: poolOrder,
       machineQuery: vmOrder,
       machineChange: vmOrder,
       vmJob: (incarnation, about) => this.#vmJobs.answer(about, (...job) => vmOrder(incarnation, ...job)),

@@ -44,6 +44,7 @@ import { askNode, callNode } from "./peers/rpc.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
 import type { ReportOwnEvent } from "./separate-monitors.ts";
 import { LinkWatch } from "./storage/link-watch.ts";
+import { Pools } from "./storage/pools.ts";
 import { PortKeeper } from "./storage/port-keeper.ts";
 import { Replicas } from "./storage/replicas.ts";
 import { ScaleOutKeeper } from "./storage/scale-out-keeper.ts";
@@ -114,6 +115,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const operations = runOperations(options, incarnation);
   const ports = lease && keepPorts(options, incarnation);
   const links = ports && watchLinks(options, activeState, ports);
+  const pools = ports && new Pools({ nodeName: self.name, node, log });
   const list: readonly (Subsystem | null)[] = [
     watchWitness(options, incarnation),
     lease && copyToWitness(incarnation),
@@ -131,7 +133,8 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     publishAddresses(options, activeState),
     ports,
     links,
-    ports && new Replicas({ nodeName: self.name, node, secrets, protect: ports.protect, log }),
+    pools,
+    ports && new Replicas({ nodeName: self.name, node, secrets, pools: pools!, protect: ports.protect, log }),
     ports && followVolumes(options, incarnation, ports),
     ports && new ScaleOutKeeper({ self: self.id, state: activeState, protect: ports.protect, log }),
     operations,
@@ -163,6 +166,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     watchdog,
     ports,
     links,
+    pools,
     tick: (): void => list.forEach((one) => one?.tick?.(monotonicMs())),
     findings: (): readonly NodeFinding[] => list.flatMap((one) => one?.findings?.(monotonicMs()) ?? []),
     close: async (): Promise<void> => void (await Promise.all(list.map(async (one) => one?.close?.()))),

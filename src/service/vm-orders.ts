@@ -6,7 +6,7 @@ import { qemuCapabilities } from "../qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../qemu/disk-changes.ts";
 import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
-import { capacityOf, handleToken } from "../qemu/storage-checks.ts";
+import { capacityOf, handleToken, sumOfSizes } from "../qemu/storage-checks.ts";
 import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
@@ -32,6 +32,7 @@ const handlers: Handlers = {
   remove: removeFiles,
   examineDisks,
   capacity: ({ disk }) => capacityOf(disk),
+  sizes: sumOfSizes,
   token: handleToken,
   wake: ({ uuid }) => wakeGuest(uuid),
   snapshots: listSnapshots,

@@ -1,5 +1,6 @@
 import { existsSync, globSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { basename } from "node:path";
+import { POOL_DEVICE_PREFIX } from "../model/pools.ts";
 import { RBD_PREFIX } from "../model/rbd.ts";
 
 /** The block devices of this machine, and what identifies each on every node. Reads sysfs, which needs no I/O. */
@@ -43,7 +44,15 @@ export function isMultipath(name: string): boolean {
   return attributeOf(name, "dm/uuid").startsWith("mpath-");
 }
 
+/** Whether it is a volume of a pool, or one of the layers below those. */
+export function isPartOfPool(name: string): boolean {
+  return /-muster_[\da-f]{8}/.test(attributeOf(name, "dm/name"));
+}
+
 function idOf(name: string): string | null {
+  // The name of the logical volume is stored on its devices, and the log has chosen it.
+  const volume = /-muster_([\da-f]{8}_[\da-f]{8}_\w+)$/.exec(attributeOf(name, "dm/name"))?.[1];
+  if (volume !== undefined) return POOL_DEVICE_PREFIX + volume;
   if (name.startsWith("rbd"))
     return `${RBD_PREFIX}${attributeOf(name, "device/pool")}/${attributeOf(name, "device/name")}`;
   const prefixed = (prefix: string, attribute: string): string => {
@@ -100,12 +109,18 @@ export function deviceLinks(): Map<string, string[]> {
   });
 }
 
+/** The link to the device that was at this path when it became a cluster disk, see renamed-devices.ts. */
+export function linkOfRenamed(path: string): string {
+  return `/run/muster-renamed/${encodeURIComponent(path)}`;
+}
+
 /**
  * @param id of a device, or for one without an id its path
  * @param all for callers that look for many ids, so that sysfs is read once
  */
 export function devicesWithId(id: string, all = blockDevices()): BlockDevice[] {
-  const name = id.startsWith("/") && existsSync(id) ? basename(realpathSync(id)) : null;
+  const path = id.startsWith("/") ? [linkOfRenamed(id), id].find((one) => existsSync(one)) : undefined;
+  const name = path === undefined ? null : basename(realpathSync(path));
   return all.filter((device) => device.id === id || device.name === name);
 }
 

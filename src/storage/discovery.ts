@@ -1,22 +1,21 @@
 import { open } from "node:fs/promises";
 import type { DiskDriverName, SeenDisk } from "../model/disks.ts";
 import { contentOf } from "./content.ts";
-import { blockDevices, deviceLinks, findWritableDevice, problemOf } from "./devices.ts";
+import { blockDevices, deviceLinks, findWritableDevice, isPartOfPool, problemOf } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
 import { hasNvmeReservations } from "./drivers/nvme/driver.ts";
 import { supportsReservations } from "./drivers/scsi/driver.ts";
 import { initiatorsOf, seenPathsOf } from "./drivers/scsi/paths.ts";
 import { isInUse } from "./mounts.ts";
+import { NEVER_DISKS } from "./renamed-devices.ts";
 
 const DEVICES_MAX = 1_024;
 const AT_ONCE = 8;
-/** Memory, optical drives, and what other engines build on top of disks. */
-const NEVER = /^(ram|zram|sr|fd|drbd|rbd)\d/;
 
 /** The disks of this machine that could become cluster disks, and those that are. Reads each, and changes nothing. */
 export async function discoverDisks(): Promise<SeenDisk[]> {
   const all = blockDevices();
-  const waiting = all.filter(({ name }) => !NEVER.test(name)).slice(0, DEVICES_MAX);
+  const waiting = all.filter(({ name }) => !NEVER_DISKS.test(name) && !isPartOfPool(name)).slice(0, DEVICES_MAX);
   const seen: SeenDisk[] = [];
   while (waiting.length > 0)
     seen.push(...(await Promise.all(waiting.splice(0, AT_ONCE).map((device) => inspect(device, all)))));

@@ -11,6 +11,7 @@ import { contentOf } from "./content.ts";
 import type { Claimant, Fenced, Volume, VolumeWork } from "./contract.ts";
 import { drivers } from "./drivers/index.ts";
 import { checkFileSystem, DamageError, repairFileSystem } from "./file-system-check.ts";
+import { thaw } from "./freeze.ts";
 import { isInUse, mountsOf, numberOf, withSafeOptions } from "./mounts.ts";
 import { whyUnreadable } from "./read-probe.ts";
 import { silenceServersOn } from "./shared/nfs/server.ts";
@@ -168,6 +169,7 @@ export async function unblockVolume(
   log: (text: string) => void,
   waitedMs = 0,
 ): Promise<void> {
+  await thaw(disk.id).catch((error: Error) => log(`its file system could not be thawed: ${error.message}`));
   await drivers[disk.driver]
     .unblock?.(disk, claimant, waitedMs)
     .catch((error: Error) => log(`I/O that waits for the disk could not be stopped: ${error.message}`));

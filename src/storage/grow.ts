@@ -34,6 +34,8 @@ export interface GrowOrder {
   readonly disk: DiskSpec;
   readonly fileSystem: FileSystem;
   readonly mountPoint: string;
+  /** For a disk of a pool: its new size. What was added holds only zeros in both copies, and is not synchronized. */
+  readonly zeroedUpToBytes?: number;
 }
 
 export interface Grown {
@@ -44,11 +46,14 @@ export interface Grown {
 }
 
 /** Grows the mounted file system to the size of its disk. */
-export async function growFileSystem({ disk, fileSystem, mountPoint }: GrowOrder): Promise<Grown> {
+export async function growFileSystem({ disk, fileSystem, mountPoint, zeroedUpToBytes }: GrowOrder): Promise<Grown> {
   const replicated = disk.driver === "drbd" ? namesOf(disk) : null;
-  const problem = replicated && (await drbdsetup("resize", replicated.minor).catch((error: Error) => error));
+  const options = zeroedUpToBytes === undefined ? [] : ["--assume-clean"];
+  const problem =
+    replicated && (await drbdsetup("resize", replicated.minor, ...options).catch((error: Error) => error));
   if (problem instanceof Error) return { problem: problem.message };
-  const { path, number } = findDevice(replicated?.device ?? disk.id);
+  const { path, number, sizeBytes } = findDevice(replicated?.device ?? disk.id);
+  if (sizeBytes < (zeroedUpToBytes ?? 0)) return { problem: "DRBD has not taken the new size. See: dmesg" };
   const command = fileSystem === "ext4" ? ["resize2fs", path] : ["xfs_growfs", "."];
   // If the role had just moved, resize2fs would write to the device itself. The working directory holds the mount.
   const script = `cd "$1" && [ "$(mountpoint -d .)" = "$2" ] || { echo "it is not mounted" >&2; exit 1; }

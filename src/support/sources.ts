@@ -76,6 +76,7 @@ const QUERIES: readonly QueryName[] = [
   "network list",
   "interface list",
   "disk list",
+  "pool list",
   "volume list",
   "operation list",
   "update status",

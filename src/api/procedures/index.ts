@@ -2,6 +2,7 @@ import { diskHandlers } from "./disks/index.ts";
 import { domainHandlers } from "./domain.ts";
 import type { Handlers } from "./handlers.ts";
 import { iscsiHandlers } from "./iscsi.ts";
+import { poolHandlers } from "./pools/index.ts";
 import { replicaHandlers } from "./postgresql/index.ts";
 import { roleHandlers } from "./roles.ts";
 import { shareHandlers } from "./shares.ts";
@@ -15,6 +16,7 @@ export const handlers: Handlers = {
   ...replicaHandlers,
   ...vmHandlers,
   ...diskHandlers,
+  ...poolHandlers,
   ...shareHandlers,
   ...iscsiHandlers,
   ...volumeHandlers,

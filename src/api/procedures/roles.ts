@@ -1,4 +1,4 @@
-import { commandsToStart, roleOf } from "../../client/new-role.ts";
+import { commandsToStart, newDiskOf, roleOf } from "../../client/new-role.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { adviceOnDatabase, POSTGRESQL_ROOT } from "../../model/database-templates.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
@@ -20,6 +20,8 @@ import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
 import { fixUnitsOnNodes } from "../units.ts";
 import type { Handlers } from "./handlers.ts";
+import { planDisk } from "./pools/disks.ts";
+import type { PlannedDisk } from "./pools/disks.ts";
 import { createReplicatedRole } from "./postgresql/create.ts";
 import { reloadRole } from "./reload.ts";
 import type { Work } from "./work.ts";
@@ -36,7 +38,10 @@ export const roleHandlers: Handlers<keyof typeof roleProcedures> = {
 /** All or nothing: a refusal leaves no half of a role behind, whose name would then be taken. */
 async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   const { name, unit, ou, fix = false } = input;
-  if ((input.replicas ?? input.readAddress ?? input.adopt) !== undefined) return createReplicatedRole(work, input);
+  const isReplicated = (input.replicas ?? input.readAddress ?? input.adopt) !== undefined;
+  if (isReplicated && (input.sizeBytes ?? input.pool) !== undefined)
+    throw invalid("--size", "replicas keep their data on the disks of their nodes. Leave out --size or --replicas");
+  if (isReplicated) return createReplicatedRole(work, input);
   const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
   const role = await roleOf(work.reader, input, postgresql);
   const all = newRole(role);
@@ -50,14 +55,19 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
     work.undo(() => adviceToFix(work, unit), "The nodes could not be asked about the service.");
   // A service that still runs on the nodes is refused until the fix, so only that check has to wait.
   const planned = fix ? [...all.slice(0, -1), { ...all.at(-1)!, force: true } as Command] : all;
-  const plan = await work.rehearse(work.dryRun ? [...planned, ...start] : planned);
+  const disk = await planDiskOf(work, input, role);
+  const rehearse = (commands: readonly Command[]) =>
+    work.rehearse(disk === null ? commands : [disk.command, ...commands], { examine: disk?.canBeExamined });
+  const plan = await rehearse(work.dryRun ? [...planned, ...start] : planned);
   if (fix) await leaveToCluster(work, unit!);
   if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
-  if (fix) await work.rehearse(all);
-  const [last, recovery] = [all.at(-1)!, `muster role delete ${quoteWord(name)} --force`];
+  if (fix) await rehearse(all);
+  const [last, removal] = [all.at(-1)!, `muster role delete ${quoteWord(name)} --force`];
+  const subject = disk?.command.name ?? name;
+  const recovery = disk === null ? removal : `${removal}; muster disk remove ${quoteWord(subject)} --erase`;
   const creates = last.verb === "resource.create" && !joinsDomain ? last.name : undefined;
-  if (all.length > 1)
-    await work.recordOperation({ title: `Create the role '${name}'`, subject: name, creates, recovery });
+  if (all.length > 1) await work.recordOperation({ title: `Create the role '${name}'`, subject, creates, recovery });
+  await disk?.create();
   await create(work, name, all);
   if (joinsDomain) {
     const { object, warnings } = await joinRole(work.facade, name, {
@@ -72,6 +82,16 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   work.remains(`The role was created. To start it: muster role start ${quoteWord(name)}`);
   const pending = start.length === 0 ? undefined : await work.begin(start[0]!);
   return work.outcome(name, { message: `Created role '${name}'.`, next: adviceOn(role), pending });
+}
+
+/** Its copies go to the nodes that have the role's other disks, or else to its preferred owners. */
+async function planDiskOf(work: Work, { name, sizeBytes, pool }: Input, role: NewRole): Promise<PlannedDisk | null> {
+  if (sizeBytes === undefined) return null;
+  const others = (await work.reader.ask("disk list")).filter((one) =>
+    role.disks?.some((disk) => disk.name === one.name),
+  );
+  const nodes = others.find(({ copies }) => copies.length > 0)?.copies.map(({ node }) => node);
+  return planDisk(work, { name: newDiskOf(name).name, sizeBytes, pool, preferred: nodes ?? role.preferredOwners });
 }
 
 async function create(work: Work, name: string, [group, ...resources]: readonly Command[]): Promise<void> {

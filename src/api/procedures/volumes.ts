@@ -11,6 +11,7 @@ import { quoteWord } from "../../model/quote.ts";
 import { volumePath } from "../../model/volumes.ts";
 import { growDisk } from "./disks/grow.ts";
 import type { Handlers } from "./handlers.ts";
+import { planDisk } from "./pools/disks.ts";
 import type { Work } from "./work.ts";
 
 /** A volume is a role, so most of these send a command about that role or its server. */
@@ -56,21 +57,46 @@ async function send(
   return work.outcome(name, { message: note ?? message, pending: { ...expected!, ...wait, at } });
 }
 
-async function addVolume(work: Work, input: InputOf<"volume add">): Promise<ProcedureOutcome> {
+async function addVolume(work: Work, { sizeBytes, pool, ...input }: InputOf<"volume add">): Promise<ProcedureOutcome> {
+  if (sizeBytes !== undefined) return addInPool(work, input, sizeBytes, pool);
+  if (pool !== undefined) throw invalid("--size", "--pool needs a size");
   const { name: disk, id = "" } = input.disk === undefined ? {} : await findDisk(work.reader, input.disk);
   if (work.state.tables.disks.get(id)?.consent.format === "force")
     work.warn(`Disk '${disk}' is erased at this start, unless it has its file system, as 'disk format' has allowed.`);
   const name = input.name ?? disk ?? input.cephfs;
   if (name === undefined) throw invalid("disk", "give either a cluster disk or a file system of Ceph (--cephfs)");
-  const start = {
-    settled: "online",
-    noun: "role",
-    name: `${name} volume`,
-    node: null,
-    before: [],
-    volume: name,
-  } as const;
-  return send(work, name, { verb: "volume.add", ...input, disk, name }, `Added volume '${name}'.`, start);
+  return send(work, name, { verb: "volume.add", ...input, disk, name }, `Added volume '${name}'.`, startOfVolume(name));
+}
+
+/** What to wait for after `volume.add`. */
+export function startOfVolume(name: string): Omit<Pending, "at"> {
+  return { settled: "online", noun: "role", name: `${name} volume`, node: null, before: [], volume: name };
+}
+
+/** The new disk has the name of the volume, unless both are given. */
+async function addInPool(
+  work: Work,
+  input: InputOf<"volume add">,
+  sizeBytes: number,
+  pool?: string,
+): Promise<ProcedureOutcome> {
+  const { name = input.disk, disk = name } = input;
+  if (name === undefined || disk === undefined || input.cephfs !== undefined)
+    throw invalid("--size", "give the name of the new volume, and no --cephfs");
+  const planned = await planDisk(work, { name: disk, sizeBytes, pool });
+  const add = { verb: "volume.add", ...input, disk, name } as const;
+  const plan = await work.rehearse([planned.command, add], { examine: planned.canBeExamined });
+  work.warn("If its coordinator is lost, everything that uses the volume pauses until another node has taken it over.");
+  if (work.dryRun) return work.outcome(name, { plan });
+  const recovery = `muster volume add ${quoteWord(disk)} --name ${name}`;
+  await work.recordOperation({
+    title: `Add the volume '${name}'`,
+    subject: disk,
+    creates: `${name} volume server`,
+    recovery,
+  });
+  await planned.create();
+  return send(work, name, add, `Added volume '${name}'.`, startOfVolume(name));
 }
 
 async function removeVolume(work: Work, { volume: name }: InputOf<"volume remove">): Promise<ProcedureOutcome> {

@@ -27,6 +27,7 @@ import { probeSpace } from "../../platform/file-probe.ts";
 import { diskSpacesHere } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { replicaSetsWithFigures } from "../../service/replica-figures.ts";
+import { poolsWithFigures } from "../../service/storage/pool-figures.ts";
 import { clusterMetricsText } from "../metrics.ts";
 import type { ClusterFigures } from "../metrics.ts";
 
@@ -101,6 +102,7 @@ async function viewOf(
       interfaces: describeNetworkInterfaces(state),
       quorum: describeQuorum(state),
       disks: describeDisks(state),
+      pools: await poolsWithFigures(state, facade.rpc, facade.nodeName),
       replicas: await replicaSetsWithFigures(state, facade.rpc),
       vms: describeVms(state),
       iscsiTargets: describeIscsiTargets(state),

@@ -8,7 +8,9 @@ import {
   describeAlert,
   describeAlerts,
   describeCluster,
+  describeDisks,
   describeDomain,
+  findPool,
   describeFileServers,
   describeIscsiTargets,
   describeVolumes,
@@ -46,10 +48,13 @@ import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
 import { healthOf } from "../../model/health.ts";
 import type { HealthLine } from "../../model/health.ts";
+import { same } from "../../model/identifiers.ts";
 import { version } from "../../model/version.ts";
 import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { describePostgresql, replicaSetsWithFigures, replicaSetWithFigures } from "../../service/replica-figures.ts";
+import { poolsWithFigures } from "../../service/storage/pool-figures.ts";
+import { snapshotsOf } from "../procedures/pools/snapshots.ts";
 import { NameSchema, ReadQuerySchema, responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
@@ -99,6 +104,16 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "replica show": (facade, name) => replicaSetWithFigures(facade.state(), facade.rpc, name),
   "postgresql show": (facade, name) => describePostgresql(facade.state(), facade.secrets, name),
   "disk list": (facade) => disksWithSpace(facade.state(), facade.rpc),
+  "disk snapshots": (facade, name) => {
+    const disk = describeDisks(facade.state()).find((one) => same(one.name, name));
+    if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name });
+    return snapshotsOf({ facade }, disk);
+  },
+  "pool list": (facade) => poolsWithFigures(facade.state(), facade.rpc, facade.nodeName),
+  "pool show": async (facade, wanted) => {
+    const { name } = findPool(facade.state(), wanted);
+    return (await poolsWithFigures(facade.state(), facade.rpc, facade.nodeName)).find((one) => one.name === name)!;
+  },
   "share list": fromState(describeFileServers),
   "iscsi list": fromState(describeIscsiTargets),
   "vm list": fromState(describeVms),

@@ -6,7 +6,9 @@ import type { ClusterBackup } from "../../model/backup.ts";
 import { DOCUMENT_VERSION } from "../../model/cluster-document.ts";
 import type { ClusterDocument } from "../../model/cluster-document.ts";
 import { DATABASE_VALUE_SCHEMA } from "../../model/commands/cluster.ts";
+import { schemaOf } from "../../model/commands/declaration.ts";
 import { BAG_SCHEMA } from "../../model/commands/field.ts";
+import { poolCommands } from "../../model/commands/pools.ts";
 import { EVENT_LEVELS } from "../../model/events.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
@@ -125,6 +127,8 @@ export const ClusterDocumentSchema = component(
   ),
 );
 
+const POOL = poolCommands["pool.create"];
+
 export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
   Type.Object(
     {
@@ -134,6 +138,7 @@ export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
       madeAt: Type.String(),
       document: ref(ClusterDocumentSchema),
       nodes: Type.Optional(Type.Array(Type.String())),
+      pools: Type.Optional(Type.Array(Type.Unsafe(schemaOf(POOL, Object.keys(POOL.fields))))),
       database: Type.Record(Type.String({ maxLength: 256 }), Type.Unsafe<DatabaseValue>(DATABASE_VALUE_SCHEMA)),
     },
     closed,

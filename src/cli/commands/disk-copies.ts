@@ -45,6 +45,9 @@ function textOf(disk: DiskView, operations: readonly OperationView[]): string {
   return [
     `Disk '${name}' of role '${role}' is ${state}${ownerNode === null ? "" : ` on ${ownerNode}`}. ${reason}`,
     `Driver ${driver}, id ${id}, ${fileSystem}${mountPoint && ` at ${mountPoint}`}. Reached by: ${list(reachedBy)}`,
+    ...(disk.pool === undefined
+      ? []
+      : [`Pool: ${disk.pool}${disk.promisedBytes ? `, with ${roundedSize(disk.promisedBytes)}` : ""}`]),
     ...(typeof sizeBytes === "number" ? [`Size ${roundedSize(sizeBytes)}, free ${roundedSize(freeBytes!)}`] : []),
     ...(copies.length === 0 ? [] : ["", table(["COPY ON", "DEVICE", "STATE", "DETAIL"], rows)]),
     ...(needsChoice && copies.length > 0

@@ -5,6 +5,7 @@ import { describeContent } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
 import type { FenceTestOutcome } from "../../model/procedures/disks.ts";
 import { roundedSize, writeSize } from "../../model/sizes.ts";
+import { utcText } from "../../model/utc-text.ts";
 import { asking, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -23,6 +24,10 @@ export function diskCommands(program: Program): void {
   asking(disk.command("show").argument("<name>").description("show a disk, with its copies and operations")).action(
     showDisk,
   );
+  const snapshot = disk.command("snapshot").description("read-only snapshots of a disk of a pool");
+  asking(snapshot.command("list").argument("<name>", "the disk").description("list the snapshots of a disk")).action(
+    listSnapshots,
+  );
   procedureCommands(disk, { "disk fence-test": { print: printFenceTest } });
   declaredCommands(disk);
 }
@@ -34,10 +39,12 @@ async function listDisks(options: CommonOptions): Promise<void> {
     stateWord(disk),
     disk.role,
     disk.ownerNode ?? "-",
-    disk.driver,
+    disk.pool === undefined ? disk.driver : `pool ${disk.pool}`,
     disk.mountPoint || "-",
     // A node of release 0.4 sends neither.
-    ...[disk.sizeBytes, disk.freeBytes].map((bytes) => (typeof bytes === "number" ? roundedSize(bytes) : "-")),
+    ...[disk.sizeBytes ?? disk.promisedBytes, disk.freeBytes].map((bytes) =>
+      typeof bytes === "number" ? roundedSize(bytes) : "-",
+    ),
     list(disk.reachedBy),
     list(disk.copies.map((copy) => `${copy.node}:${copy.state}`)),
     disk.id,
@@ -61,6 +68,17 @@ async function listDisks(options: CommonOptions): Promise<void> {
     disks,
     () => (disks.length === 0 ? none : table(heading, disks.map(rowOf))),
     () => disks.map(({ name }) => name),
+  );
+}
+
+async function listSnapshots(name: string, options: CommonOptions): Promise<void> {
+  const snapshots = await (await connect(options)).ask("disk snapshots", name);
+  const rows = snapshots.map((one) => [one.name, utcText(one.createdAtWallMs), one.node ?? "-", one.device]);
+  print(
+    options,
+    snapshots,
+    () => (rows.length === 0 ? "It has no snapshots." : table(["SNAPSHOT", "TAKEN", "NODE", "DEVICE"], rows)),
+    () => snapshots.map((one) => one.name),
   );
 }
 

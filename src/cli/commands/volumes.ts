@@ -19,7 +19,7 @@ export function volumeCommands(program: Program): void {
   );
   procedureCommands(volume, {
     "volume add": {
-      define: (command) => command.argument("[disk]", "a cluster disk in Available Storage; the same as --disk"),
+      define: (command) => command.argument("[disk]", "a cluster disk in Available Storage, or with --size a new one"),
       fields: (options, [disk]) => {
         if (disk !== undefined && options["disk"] !== undefined) throw invalid("--disk", "the disk is given twice");
         return disk === undefined ? {} : { disk };
@@ -50,7 +50,7 @@ async function listVolumes(options: CommonOptions): Promise<void> {
     list(one.usedBy),
   ]);
   const heading = ["VOLUME", "STATE", "COORDINATOR", "ACTIVE ON", "SIZE", "FREE", "USED BY"];
-  const none = "There are no shared volumes. To make one of a cluster disk: muster volume add DISK";
+  const none = "There are no shared volumes. To create one in a pool: muster volume add NAME --size 100G";
   print(
     options,
     volumes,

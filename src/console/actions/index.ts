@@ -11,7 +11,7 @@ import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
 import { replicaForms } from "./replicas.ts";
 import { closeSessions, serverForms } from "./servers.ts";
-import { diskForms, volumeForms } from "./storage.ts";
+import { diskForms, poolForms, volumeForms } from "./storage.ts";
 import { exportVmAction, vmForms } from "./vms.ts";
 
 /** The command line has code of its own for these, too. Each replaces a declared command of the same name. */
@@ -54,6 +54,7 @@ const FORMS: ProcedureForms = {
   ...replicaForms,
   ...vmForms,
   ...diskForms,
+  ...poolForms,
   ...serverForms,
   ...volumeForms,
   ...domainForms,

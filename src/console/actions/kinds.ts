@@ -24,6 +24,7 @@ export const kinds = {
   vm: { title: "Virtual machine", list: "/machines", hasPage: true },
   node: { title: "Node", list: "/nodes", hasPage: true },
   site: { title: "Site", list: "/sites", hasPage: true },
+  pool: { title: "Pool", list: "/pools", hasPage: true },
   disk: { title: "Disk", list: "/disks", hasPage: true },
   volume: { title: "Shared volume", list: "/volumes", hasPage: true },
   "iscsi target": { title: "iSCSI target", list: "/iscsi" },

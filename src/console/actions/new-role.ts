@@ -1,3 +1,4 @@
+import { newDiskOf } from "../../client/new-role.ts";
 import { parseCommandLine } from "../../model/command-line.ts";
 import { commands } from "../../model/commands/index.ts";
 import { findProperty } from "../../model/commands/property-syntax.ts";
@@ -119,17 +120,20 @@ async function inputs(request: Request): Promise<Input[]> {
   const { preferredOwners, instances } = commands["group.create"].fields;
   const isInDomain = isFileServer(runsOf(kind).type ?? "") && (await api.ask("cluster domain")).joined !== null;
   const diskHint = disks.length === 0 ? "No disk is available. Add one under Storage." : "Mounted at /srv/NAME.";
+  const pools = namesIn(await api.ask("pool list"));
   const place = [
     input("address", "Clients connect to it, and it moves with the role.", {
       label: "IP address",
       isRequired: kind === "file-server" || kind === "iscsi-target" || isReplicated(request),
     }),
+    ...(pools.length > 0 ? [input("size", "Of a new disk in a pool, such as 50G.", { label: "Disk size" })] : []),
+    ...(pools.length > 1 && request.values["size"] ? [select("pool", "", pools)] : []),
     input("disk", `${diskHint} For another place, write NAME:/path.`, {
       label: "Cluster disk",
       control: "names",
       written: "repeated",
       options: disks,
-      isRequired: isTemplate && !isReplicated(request),
+      isRequired: isTemplate && !isReplicated(request) && !request.values["size"],
       group: isTemplate || disks.length > 0 ? undefined : MORE,
     }),
   ];
@@ -169,7 +173,12 @@ async function settingsOf(request: Request): Promise<RolePart["privateProperties
   if (isReplicated(request)) return {};
   if (kind === "program") return { CurrentDirectory: "/" };
   if (kind in KINDS) return (kind === "service" && !port && serviceTemplateOf(unit)?.settings) || {};
-  const role = { name, address: address || null, disks: namesOf(disk).map(readRoleDisk), volumes: namesOf(volume) };
+  const role = {
+    name,
+    address: address || null,
+    disks: [...(request.values["size"] ? [newDiskOf(name)] : []), ...namesOf(disk).map(readRoleDisk)],
+    volumes: namesOf(volume),
+  };
   const { part } = applyTemplate(kind, role);
   return { ...part.settings, ...part.privateProperties };
 }

@@ -17,6 +17,8 @@ export interface Condition {
   readonly movingTo?: string | null;
   readonly isOnHold?: boolean;
   readonly stopping?: boolean;
+  /** A disk is in a pool. */
+  readonly isInPool?: boolean;
   /** A disk has copies, a role is a file server, a network carries cluster traffic. */
   readonly isReplicated?: boolean;
   readonly isFileServer?: boolean;
@@ -58,6 +60,8 @@ const RULES: Readonly<Record<string, Rule>> = {
   "node resume": (of) => isIn("Paused")(of) || of.stopping === true,
   "node declare-off": isIn("Down"),
   "node replace": isIn("Down"),
+  "disk snapshot create": ({ isInPool }) => isInPool !== false,
+  "disk snapshot delete": ({ isInPool }) => isInPool !== false,
   "disk verify": ({ isReplicated }) => isReplicated !== false,
   "disk use-copy": ({ isReplicated }) => isReplicated !== false,
   "disk replace": ({ isReplicated }) => isReplicated !== false,

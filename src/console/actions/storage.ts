@@ -43,14 +43,33 @@ async function addInputs(inputs: readonly Input[], { api }: Request): Promise<In
   return changed(inputs, { disk: { options, hint }, force, driver: { group: MORE }, ...CEPH_INPUTS });
 }
 
+/** The input that chooses the pool; null = there is none to choose. */
+export async function poolInput(api: Api): Promise<Partial<Input> | null> {
+  const pools = namesIn(await api.ask("pool list"));
+  return pools.length > 1 ? select("pool", "", pools) : null;
+}
+
+const IN_POOL = { value: "pool", label: "In a pool" };
 const ENGINES = [
   { value: "drbd", label: "Replicated between two nodes (DRBD)" },
   { value: "rbd", label: "Ceph image" },
 ];
 
 async function createInputs([name, ...rest]: readonly Input[], { api, values }: Request): Promise<Input[]> {
-  const all = [name!, select("storage", "", ENGINES, { written: "none" }), ...rest];
+  const engines = (await api.ask("pool list")).length > 0 ? [IN_POOL, ...ENGINES] : ENGINES;
+  const offered = [name!, select("storage", "", engines, { written: "none" }), ...rest];
   const isRequired = true;
+  if ((values["storage"] || engines[0]!.value) === IN_POOL.value) {
+    const others = Object.fromEntries(["copy", "rbd", "force", ...Object.keys(CEPH_INPUTS)].map((one) => [one, null]));
+    return changed(offered, {
+      ...others,
+      size: { isRequired },
+      pool: await poolInput(api),
+      nodes: { group: MORE },
+      network: { group: MORE },
+    });
+  }
+  const all = changed(offered, { pool: null, nodes: null });
   if (values["storage"] === "rbd") {
     const own = { rbd: { label: "Pool", isRequired, field: "id" }, size: { isRequired }, ...CEPH_INPUTS };
     return changed(all, { ...own, copy: null, network: null, force: null });
@@ -71,6 +90,8 @@ export const diskForms: ProcedureForms = {
   "disk add": { inputs: addInputs },
   "disk create": { inputs: createInputs },
   "disk grow": { isFrequent: true },
+  "disk snapshot create": { label: "Take snapshot" },
+  "disk snapshot delete": { label: "Delete snapshot", isDestructive: true },
   "disk repair": { label: "Repair file system", isDestructive: true },
   "disk fence-test": {
     label: "Test fencing",
@@ -81,13 +102,41 @@ export const diskForms: ProcedureForms = {
   "disk replace": {
     label: "Replace copy",
     isDestructive: true,
-    inputs: async (inputs, { api }) =>
+    inputs: async (inputs, { api, subject }) =>
       changed(inputs, {
-        copy: { label: "New copy", options: await devices(api) },
+        copy: {
+          label: "New copy",
+          options: await (
+            (await api.ask("disk list")).some((one) => one.name === subject && one.pool) ? nodeNames : devices
+          )(api),
+        },
         from: { label: "Give up the copy on", control: "select", options: await nodeNames(api) },
         force,
       }),
   },
+};
+
+const deviceInput = async (api: Api) => ({ label: "Devices", options: await devices(api) });
+
+export const poolForms: ProcedureForms = {
+  "pool create": {
+    inputs: async (inputs, { api }) =>
+      changed(inputs, {
+        device: await deviceInput(api),
+        force,
+        rbd: { label: "Pool of Ceph", group: MORE },
+        ...CEPH_INPUTS,
+        ...Object.fromEntries(
+          ["rebuild-after", "rebuild-rate", "overcommit", "verify-days"].map((one) => [one, { group: MORE }]),
+        ),
+      }),
+  },
+  "pool add-device": {
+    isFrequent: true,
+    inputs: async (inputs, { api }) => changed(inputs, { device: await deviceInput(api), force }),
+  },
+  "pool remove-device": { isDestructive: true },
+  "pool erase": { label: "Erase unused volume", isDestructive: true },
 };
 
 export const volumeForms: ProcedureForms = {

@@ -1,7 +1,7 @@
 import { vmPath } from "../../client/vms.ts";
 import { writeSize } from "../../model/sizes.ts";
 import type { VmSnapshot } from "../../model/vm-requests.ts";
-import type { Action, Input, Request } from "./action.ts";
+import type { Action, Input, Option, Request } from "./action.ts";
 import { availableDisks, changed, MORE, namesIn, select } from "./inputs.ts";
 import type { ProcedureForm, ProcedureForms } from "./procedures.ts";
 import { CEPH_INPUTS } from "./storage.ts";
@@ -18,7 +18,10 @@ const PLACES = [
   { value: "path", label: "Directory that all nodes have mounted" },
 ];
 
-async function placeInput({ api, values }: Request): Promise<Input> {
+const IN_POOL = { value: "pool", label: "Pool" };
+
+async function placeInput({ api, values }: Request, pools: readonly Option[]): Promise<Input> {
+  if (pools.length > 0 && (values["storage"] || IN_POOL.value) === IN_POOL.value) return select("pool", "", pools);
   if (values["storage"] === "path") return { name: "path", label: "Directory", hint: undefined, isRequired: true };
   if (values["storage"] === "cluster-disk")
     return select("cluster-disk", "One of Available Storage.", await availableDisks(api));
@@ -27,12 +30,15 @@ async function placeInput({ api, values }: Request): Promise<Input> {
 }
 
 async function createInputs(inputs: readonly Input[], request: Request): Promise<Input[]> {
+  const pools = namesIn(await request.api.ask("pool list"));
+  const places = pools.length > 0 ? [IN_POOL, ...PLACES] : PLACES;
   const all = changed(inputs, {
+    pool: null,
     memory: { current: "1G", hint: "Such as 512M or 4G." },
     processors: { current: "1", hint: undefined },
-    volume: select("storage", "Where its files are kept.", PLACES, { written: "none", field: undefined }),
+    volume: select("storage", "Where its files are kept.", places, { written: "none", field: undefined }),
     "cluster-disk": null,
-    path: { ...(await placeInput(request)), field: undefined },
+    path: { ...(await placeInput(request, pools)), field: undefined },
     size: { label: "Disk size" },
     image: { label: "Cloud image" },
     bridge: { label: "Bridges" },

@@ -53,6 +53,7 @@ import * as shares from "./shares/shares.tsx";
 import * as shareUsers from "./shares/users.tsx";
 import * as disks from "./storage/disks.tsx";
 import * as iscsi from "./storage/iscsi.tsx";
+import * as pools from "./storage/pools.tsx";
 import * as volumes from "./storage/volumes.tsx";
 import * as failovers from "./timeline/failovers.tsx";
 import * as timeline from "./timeline/view.tsx";
@@ -116,10 +117,11 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       HardDrive,
       [
         list("disk", "Disks", disks.List),
+        list("pool", "Pools", pools.List),
         list("volume", "Shared volumes", volumes.List),
         list("iscsi target", "iSCSI targets", iscsi.List),
       ],
-      [one("disk", disks.One), one("volume", volumes.One)],
+      [one("disk", disks.One), one("pool", pools.One), one("volume", volumes.One)],
     ),
     section("Networks", Network, [list("network", "Networks", networks.List)], [one("network", networks.One)]),
     section("Quorum", Vote, [list("witness", "Quorum", quorum.View)]),

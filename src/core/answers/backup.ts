@@ -6,6 +6,7 @@ import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { BATCH_OPERATIONS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
+import { allPools } from "../state/pools.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
@@ -17,7 +18,7 @@ import { describeDocument } from "./document.ts";
 
 /** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
 
-type Kept = Pick<ClusterBackup, "document" | "database" | "nodes">;
+type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools">;
 type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;
 type Operation = CommandOf<"database.batch">["operations"][number];
 
@@ -26,7 +27,29 @@ const BATCH_CHARACTERS_MAX = 32 * 1024;
 
 export function describeBackup(state: ClusterState): Kept {
   const nodes = state.nodeIds().map((id) => nodeName(state, id));
-  return { document: describeDocument(state, true), nodes, database: freeKeys(state) };
+  const pools = allPools(state).map(({ name, settings, ceph, members, disks }) => ({
+    name,
+    ...settings,
+    ...(ceph && { ceph }),
+    members: members.map(({ id, node, devices, volumeGroup }) => ({
+      id,
+      node,
+      devices,
+      ...(volumeGroup && { volumeGroup }),
+    })),
+    disks,
+  }));
+  return {
+    document: describeDocument(state, true),
+    nodes,
+    ...(pools.length > 0 && { pools }),
+    database: freeKeys(state),
+  };
+}
+
+/** A pool that exists stays as it is, because its record describes what is on the devices now. */
+function missingPools(state: ClusterState, { pools = [] }: Restored): CommandOf<"pool.create">[] {
+  return pools.filter(({ name }) => !state.tables.pools.has(name)).map((pool) => ({ ...pool, verb: "pool.create" }));
 }
 
 /** What a restore is to do. */
@@ -74,7 +97,12 @@ export function changesBackTo(
   const gone = Object.keys(is).filter((key) => !(key in database));
   const operations = [...set, ...(deletes ? gone.map((key): Operation => ({ operation: "delete", key })) : [])];
   return {
-    commands: [...awaitFormerNodes(state, backup, commands), ...batches(operations), ...commands],
+    commands: [
+      ...awaitFormerNodes(state, backup, commands),
+      ...batches(operations),
+      ...missingPools(state, backup),
+      ...commands,
+    ],
     others: [...others, ...gone.map((key) => `database key ${key}`)],
     ...(warnings && { warnings }),
     obstacles: taken.map(({ role: name, resource, takenBy }) => ({

@@ -9,6 +9,7 @@ import { copyViews, describeCopies, isDegraded } from "../state/copy-states.ts";
 import { allProviders } from "../state/dependency.ts";
 import { replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import { diskConsentOf } from "../state/disks.ts";
+import { poolOfDisk } from "../state/pools.ts";
 import { hasChecked, readinessProblem } from "../state/readiness.ts";
 import { findResource, groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -39,6 +40,7 @@ export function describeDisks(state: ClusterState): DiskView[] {
       const fallbacks = replicated
         ? describeFallbacks(state, replicationPath(state, replicated), "Its replication")
         : [];
+      const pool = poolOfDisk(state, disk);
       const reachedBy = state
         .nodeIds()
         .filter((node) => ledger === undefined || copyOn(copies, nodeName(state, node)) !== undefined)
@@ -49,6 +51,8 @@ export function describeDisks(state: ClusterState): DiskView[] {
           name,
           id: disk.id,
           driver: disk.driver,
+          ...(pool && { pool: pool.name }),
+          ...(pool?.disks[disk.id] && { promisedBytes: pool.disks[disk.id]!.sizeBytes }),
           role: group,
           state: now,
           ...(conditions && { conditions }),

@@ -20,6 +20,7 @@ import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import { findAlert } from "../state/alerts.ts";
 import { parseDependency, providersFirst } from "../state/dependency.ts";
 import { foldName } from "../state/order.ts";
+import { poolOfDisk } from "../state/pools.ts";
 import { findResource, findType, typeNamed } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
@@ -283,11 +284,15 @@ function createResource(state: ClusterState, group: string, name: string, resour
 function setResource(state: ClusterState, name: string, is: ResourceDocument, wanted: ResourceDocument): Command[] {
   const [before, after] = [split(is.properties), split(wanted.properties)];
   const table = findType(state, is.type).privateProperties;
+  // The pool may have rebuilt a copy since the file was written.
+  const { DiskId: id, DiskCopies } = before.own;
+  const isPooled = DiskCopies !== undefined && poolOfDisk(state, { id: String(id) }) !== undefined;
+  const own = isPooled ? { ...after.own, DiskCopies } : after.own;
   return changing({
     verb: "resource.set",
     resource: name,
     properties: changedProperties(resourceProperties, before.common, after.common),
-    privateProperties: changedProperties(table, before.own, withKeptValues(table, before.own, after.own)),
+    privateProperties: changedProperties(table, before.own, withKeptValues(table, before.own, own)),
     possibleOwners: unless(is.possibleOwners ?? null, wanted.possibleOwners ?? null),
     checkpoints: unless(is.checkpoints ?? [], wanted.checkpoints ?? []),
   } as Command);

@@ -21,6 +21,7 @@ import { byName, describeNodes, groupStateOf } from "./describe.ts";
 import { armedDisks, degradedDisks } from "./disks.ts";
 import { lossyLinks, trafficOnFallbacks } from "./fallbacks.ts";
 import { rotationReminder, unfinishedRotation } from "./keys.ts";
+import { keptVolumes, poolProblems } from "./pools.ts";
 import { degradedReplicas } from "./replica-health.ts";
 import { describeRole } from "./roles.ts";
 import { singlePointsOf } from "./storage-risks.ts";
@@ -45,6 +46,7 @@ export function describeHealth(
       ...updateInProgress(state),
       ...nodesInMaintenance(state, nodes),
       ...armedDisks(state),
+      ...keptVolumes(state),
       ...rotationReminder(state),
     ],
   };
@@ -82,6 +84,7 @@ export function brokenThings(
     ...guestsWithoutNetwork(state),
     ...failedInside(state, groups),
     ...degradedDisks(state),
+    ...poolProblems(state),
     ...degradedReplicas(state, roles),
     ...unhealthyVolumes(state),
     ...trafficOnFallbacks(state),

@@ -18,6 +18,7 @@ import { sharedVolumes } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
 import { byName, nodeName } from "./describe.ts";
 import { onlyOneNetwork } from "./one-network.ts";
+import { rebuildRisks } from "./pools.ts";
 import { replicaRisks } from "./replica-health.ts";
 import { dependentsOf, isCeph, onlyCableOf, routesTo, sharedStorage, storageText } from "./shared-fates.ts";
 import type { SharedStorage } from "./shared-fates.ts";
@@ -77,6 +78,7 @@ export function storageRisks(state: ClusterState): Risks {
     ...singleNetworks(state),
     ...guestsWithoutSpace(state),
     ...replicaRisks(state),
+    ...rebuildRisks(state),
   ].flatMap(({ group, ...line }) => wantedRoles(state, [group]).map((role) => ({ role, line })));
   const risks = all
     .filter(({ role }) => !acceptsRisk(role))

@@ -28,6 +28,8 @@ import { nodeReplacementHandlers } from "./node-replacement.ts";
 import { nodesHandlers } from "./nodes.ts";
 import { onHoldHandlers } from "./on-hold.ts";
 import { operationsHandlers } from "./operations.ts";
+import { checkPooledCopies, poolDisksHandlers } from "./pool-disks.ts";
+import { poolsHandlers } from "./pools.ts";
 import { quorumHandlers } from "./quorum.ts";
 import { refuseOnHold } from "./refuse-on-hold.ts";
 import { followReplicaSets, replicasHandlers, withReaders } from "./replicas.ts";
@@ -57,6 +59,8 @@ const handlers: Handlers = {
   ...checkpointHandlers,
   ...disksHandlers,
   ...diskCopiesHandlers,
+  ...poolsHandlers,
+  ...poolDisksHandlers,
   ...replicasHandlers,
   ...iscsiHandlers,
   ...volumesHandlers,
@@ -120,6 +124,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   forgetCheckpoints(configuring.state);
   forgetDisks(configuring.state);
   followCopies(configuring.state);
+  checkPooledCopies(configuring.state, verb);
   forgetMemos(configuring.state);
   return (context) => {
     noteStartedValues(context);

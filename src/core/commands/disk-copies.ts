@@ -17,6 +17,7 @@ import { contentOfCopy, describeCopies, isPartlyCopied } from "../state/copy-sta
 import { ledgerOf, replicatedDisk, replicatedDisks } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { diskRecord } from "../state/disks.ts";
+import { poolOfDisk } from "../state/pools.ts";
 import { findNode, findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { checkChoice, checkReplacement } from "./copy-losses.ts";
@@ -90,8 +91,14 @@ function findCopy({ resource, copies }: ReplicatedDisk, node: unknown): string {
   throw invalid("node", `the copies of '${resource.name}' are on ${copies.map(nodeOfCopy).join(" and ")}`);
 }
 
-function createDisk(configuring: Configuring, command: CommandOf<"disk.create">): Reaction {
-  const { state, stamp } = configuring;
+/** The id of the replicated disk that this entry of the log creates. */
+export function newDiskId({ state, stamp }: Configuring): string {
+  return `drbd:${newUuid(state, stamp).slice(-8)}`;
+}
+
+/** @param isBlank both devices are new volumes that hold only zeros, so the copies are equal from the start */
+export function createDisk(configuring: Configuring, command: CommandOf<"disk.create">, isBlank = false): Reaction {
+  const { state } = configuring;
   if (!Array.isArray(command.copies) || command.copies.length !== 2) throw invalid("copies", "two are required");
   const copies = command.copies.map((copy) => checkCopy(state, copy, "copies"));
   const taken = new Set(replicatedDisks(state).map(({ disk }) => Number(disk.settings["port"])));
@@ -101,12 +108,17 @@ function createDisk(configuring: Configuring, command: CommandOf<"disk.create">)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of replicated disks", limit: taken.size });
   const networks = command.network === undefined ? [] : findNetworks(state, command.network);
   const network = networks.length === 0 ? [] : [`network=${networks.map((one) => one.id).join("+")}`];
-  const id = `drbd:${newUuid(state, stamp).slice(-8)}`;
+  const id = newDiskId(configuring);
   const { name, fileSystem } = command;
   const added = { name, id, settings: [`port=${port}`, ...network], ...(fileSystem && { fileSystem }) };
   // Whether the devices are empty is checked when their copies are initialized.
   const reaction = addDisk(configuring, { verb: "disk.add", driver: "drbd", force: true, ...added }, copies);
-  const fresh = copies.map((copy) => ({ copy, force: command.force === true, version: 0 }));
+  const fresh = copies.map((copy) => ({
+    copy,
+    force: command.force === true,
+    version: 0,
+    ...(isBlank && { isBlank }),
+  }));
   putCopies(state, id, { complete: [copies[0]!], chosen: copies[0]!, fresh, records: { [copies[1]!]: NEW } });
   allowTakeOver(state, id);
   return reaction;
@@ -181,7 +193,18 @@ function verifyCopies(configuring: Configuring, command: CommandOf<"disk.verify"
     throw invalid("resource", `the copy on ${nodeOfCopy(behind)} ${contentOfCopy(disk.ledger, behind).text}`);
   const node = nodeOfCopy(disk.copies[0]!);
   const { id } = beginOperation(configuring, { kind: "disk.verify", resource: disk.resource.id, node });
+  setVerified(configuring.state, disk.disk.id, configuring.stamp.wallTimeMs);
   return () => `The copies of disk '${disk.resource.name}' are being compared. Next: muster operation wait ${id}`;
+}
+
+/** A pool compares the copies of a disk again when its interval has passed since this time. */
+function setVerified(state: ClusterState, id: string, verifiedAtWallMs: number): void {
+  const pool = poolOfDisk(state, { id });
+  if (pool === undefined) return;
+  state.tables.pools.put(pool.name, {
+    ...pool,
+    disks: { ...pool.disks, [id]: { ...pool.disks[id]!, verifiedAtWallMs } },
+  });
 }
 
 function recordChange({ state, stamp }: Configuring, command: CommandOf<"disk.ledger">): Reaction {
@@ -197,6 +220,8 @@ function recordChange({ state, stamp }: Configuring, command: CommandOf<"disk.le
   putLedger(state, id, ledger);
   const { copies } = ledger;
   if (before === null || copies === undefined) return NO_REACTION;
+  // A thin pool that fails can lose writes which were not flushed, and which DRBD does not copy again.
+  if (command.change.kind === "report" && command.change.fault === "failed") setVerified(state, id, 0);
   if (String(before.ledger.complete) === String(copies.complete))
     return command.change.kind !== "report" ? NO_REACTION : ({ touched }) => (touched.add(before.resource.group), null);
   putLedger(state, id, {

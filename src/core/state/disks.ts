@@ -1,10 +1,11 @@
 import { diskDrivers, diskOf, PHYSICAL_DISK, repairCommand } from "../../model/disks.ts";
-import type { DiskConsent, DiskHolder, DiskRecord } from "../../model/disks.ts";
+import type { DiskConsent, DiskHolder, DiskRecord, DiskSpec } from "../../model/disks.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumeSpecOf } from "../../model/volumes.ts";
 import { allProviders } from "./dependency.ts";
+import { findResource } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 import { volumeNamed } from "./volumes.ts";
 
@@ -16,6 +17,11 @@ const NEVER_CHECKED = 2;
 
 export function diskRecord(state: ClusterState, id: string): DiskRecord {
   return state.tables.disks.get(id) ?? UNUSED;
+}
+
+/** The disk that the resource with this name means. It must be one. */
+export function diskSpecNamed(state: ClusterState, name: string): DiskSpec {
+  return diskOf(findResource(state, name))!;
 }
 
 /** The consent for the next start of a disk resource; undefined = it is not a disk. */

@@ -18,6 +18,7 @@ import type {
   UserRecord,
 } from "../../model/objects.ts";
 import type { OperationRecord } from "../../model/operations.ts";
+import type { PoolRecord } from "../../model/pools.ts";
 import type { RoutesReport } from "../../model/routes.ts";
 import type { RevokedLogins } from "../../model/session.ts";
 import type { NodeUpdate, UpdateRun, UpdateSettings } from "../../model/updates.ts";
@@ -90,6 +91,8 @@ export interface Rows {
   readonly memos: { readonly text: string };
   /** By the id of the disk, so that a claim outlasts its resource. */
   readonly disks: DiskRecord;
+  /** By name. */
+  readonly pools: PoolRecord;
   /** By the id of the role. */
   readonly replicaSets: ReplicaSetRow;
   readonly operations: OperationRecord;
@@ -241,6 +244,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   revokedLogins: "durable",
   routes: "volatile",
   replicaSets: "durable",
+  pools: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];

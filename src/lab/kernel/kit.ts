@@ -44,6 +44,8 @@ const PACKAGES: readonly string[] = [
   "multipath-tools",
   "sg3-utils",
   "drbd-utils",
+  "lvm2",
+  "thin-provisioning-tools",
   "nfs-kernel-server",
 ];
 

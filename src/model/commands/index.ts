@@ -7,6 +7,7 @@ import { iscsiCommands } from "./iscsi.ts";
 import { nodeCommands } from "./nodes.ts";
 import { operationCommands } from "./operations.ts";
 import { placementCommands } from "./placement.ts";
+import { poolCommands } from "./pools.ts";
 import { replicaCommands } from "./replicas.ts";
 import { resourceCommands } from "./resources.ts";
 import { roleCommands } from "./roles.ts";
@@ -22,6 +23,7 @@ export const commands = {
   ...runningCommands,
   ...resourceCommands,
   ...diskCommands,
+  ...poolCommands,
   ...replicaCommands,
   ...iscsiCommands,
   ...volumeCommands,

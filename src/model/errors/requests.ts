@@ -68,6 +68,12 @@ export const requestsErrors = {
     message: "Role '{role}' has no iSCSI {noun} named '{name}'.",
     next: "List them: muster iscsi target list; muster iscsi disk list",
   },
+  MUSTER_POOL_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "There is no pool named '{name}'.",
+    next: "Pools: muster pool list",
+  },
   MUSTER_VOLUME_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

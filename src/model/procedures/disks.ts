@@ -1,4 +1,4 @@
-import { as, choice, flag, name, optional } from "../commands/field.ts";
+import { as, choice, flag, name, names, optional } from "../commands/field.ts";
 import { DISK_DRIVER_NAMES, FILE_SYSTEMS } from "../disks.ts";
 import type { FenceTest } from "../fence-test.ts";
 import { IMAGE_BYTES } from "../rbd.ts";
@@ -18,9 +18,12 @@ const newName = name("its name in the cluster");
 const fileSystem = optional(choice("default: ext4", FILE_SYSTEMS));
 const copy = (description: string) => shownAs("node:device", line(description));
 
-/** The size of a Ceph image, as --size. */
+/** The size of a disk of a pool, or of a Ceph image, as --size. */
 export const imageSize = (description: string) =>
   optional(as("size", size(description, { minimum: IMAGE_BYTES.min, maximum: IMAGE_BYTES.max })));
+
+export const poolField = optional(name("the pool that the size is taken from; default: the only one"));
+const ofSnapshot = { resource, snapshot: line("the name of the snapshot") };
 
 /** How the nodes reach Ceph. */
 export const cephFields = {
@@ -47,13 +50,15 @@ export const diskProcedures = {
   }),
   "disk create": procedure({
     api: "POST /disk-creations",
-    description: "Create a replicated disk or a Ceph image, format it, and make it a cluster disk",
+    description: "Create a disk in a pool, on two devices or in Ceph, format it, and make it a cluster disk",
     fields: {
       name: newName,
+      sizeBytes: imageSize("its size in a pool, or that of the Ceph image, such as 10G"),
+      pool: poolField,
+      nodes: optional(names("the two nodes of the pool that get its copies; default: by fault domain and room", 2)),
       copies: optional(as("copy", repeated(copy("replicate it with DRBD on two devices, such as n1:/dev/sdb")))),
       network: optional(shownAs("names", line("for the replication, in this order: A,B; default: the links"))),
       rbd: optional(shownAs("pool[/image]", line("create a Ceph image, as POOL or POOL/IMAGE; default: POOL/NAME"))),
-      sizeBytes: imageSize("the size of the Ceph image, such as 10G"),
       fileSystem,
       force: optional(flag("use the devices even if they hold data, which is lost")),
       ...cephFields,
@@ -61,9 +66,9 @@ export const diskProcedures = {
   }),
   "disk grow": procedure({
     api: "POST /disks/:resource/grow",
-    description: "Use the space that was added to a disk at the storage. Its role keeps running",
+    description: "Enlarge a disk, or use the space that was added to it at the storage. Its role keeps running",
     inQuery: ["sizeBytes"],
-    fields: { resource, sizeBytes: imageSize("only for a Ceph image: enlarge it to this size first, such as 20G") },
+    fields: { resource, sizeBytes: imageSize("for a disk of a pool or a Ceph image: its new size, such as 20G") },
     answers: answer<GrownDisk>(),
   }),
   "disk replace": procedure({
@@ -71,7 +76,7 @@ export const diskProcedures = {
     description: "Replace or rebuild one copy of a replicated disk. Its role keeps running",
     fields: {
       resource,
-      copy: copy("the new copy, as NODE:DEVICE; the present device of a copy rebuilds that copy"),
+      copy: copy("the new copy, as NODE:DEVICE, or in a pool as NODE; naming a present copy rebuilds it"),
       from: optional(shownAs("node", name("the node whose copy is given up; default: the node of the new copy"))),
       force: optional(flag("use the new device even if it holds data, which is lost")),
     },
@@ -92,7 +97,20 @@ export const diskProcedures = {
   }),
   "disk remove": procedure({
     api: "DELETE /disks/:resource",
-    description: "Take an offline disk out of the cluster. Its data stays on it",
-    fields: { resource },
+    description: "Take an offline disk out of the cluster. Its data stays on it, unless --erase is given",
+    fields: {
+      resource,
+      erase: optional(flag("for a disk of a pool: erase its data and snapshots, and free the space")),
+    },
+  }),
+  "disk snapshot create": procedure({
+    api: "PUT /disks/:resource/snapshots/:snapshot",
+    description: "Take a read-only snapshot of a disk of a pool. Its file system is frozen for a moment",
+    fields: ofSnapshot,
+  }),
+  "disk snapshot delete": procedure({
+    api: "DELETE /disks/:resource/snapshots/:snapshot",
+    description: "Delete a snapshot of a disk",
+    fields: ofSnapshot,
   }),
 };

@@ -3,6 +3,7 @@ import type { ProcedureOutcome } from "./declaration.ts";
 import { diskProcedures } from "./disks.ts";
 import { domainProcedures } from "./domain.ts";
 import { iscsiProcedures } from "./iscsi.ts";
+import { poolProcedures } from "./pools.ts";
 import { replicaProcedures } from "./replicas.ts";
 import { roleProcedures } from "./roles.ts";
 import { shareProcedures } from "./shares.ts";
@@ -16,6 +17,7 @@ export const procedures = {
   ...replicaProcedures,
   ...vmProcedures,
   ...diskProcedures,
+  ...poolProcedures,
   ...shareProcedures,
   ...iscsiProcedures,
   ...volumeProcedures,

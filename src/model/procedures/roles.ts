@@ -3,6 +3,7 @@ import { roleCommands } from "../commands/roles.ts";
 import { MEMBERS_MAX } from "../replicas.ts";
 import { TEMPLATE_NAMES } from "../role-templates.ts";
 import { procedure } from "./declaration.ts";
+import { imageSize, poolField } from "./disks.ts";
 import { integer, line, negated, repeated, shownAs } from "./field.ts";
 
 const { properties, preferredOwners, instances } = roleCommands["group.create"].fields;
@@ -26,6 +27,8 @@ export const roleProcedures = {
           shownAs("name:path", repeated(line("a cluster disk and where it is mounted, by default /srv/NAME"))),
         ),
       ),
+      sizeBytes: imageSize("create its disk in a pool, with this size, such as 50G; it is mounted at /srv/NAME"),
+      pool: poolField,
       volumes: optional(
         as("volume", repeated(line("a shared volume that it uses; implied by a path below /ClusterStorage"))),
       ),
@@ -66,7 +69,7 @@ export const roleProcedures = {
     },
     help: `Examples:
   muster role create shop --address 10.0.0.60 --user www -- python3 /srv/shop.py
-  muster role create db --address 10.0.0.70 --template postgresql --disk data
+  muster role create db --address 10.0.0.70 --template postgresql --size 50G
   muster role create orders --address 10.0.0.70 --template postgresql --replicas 2
   muster role create files --address 10.0.0.61 --template file-server --disk data
   muster role create cache --address 10.0.0.61 --unit redis-server

@@ -2,7 +2,7 @@ import { as, choice, flag, name, names, optional } from "../commands/field.ts";
 import { IMAGE_BYTES } from "../rbd.ts";
 import { IMPORT_LOSS_KINDS } from "../vm-requests.ts";
 import { procedure } from "./declaration.ts";
-import { cephFields } from "./disks.ts";
+import { cephFields, poolField } from "./disks.ts";
 import { content, integer, line, mebibytes, negated, path, repeated, shownAs, size, source } from "./field.ts";
 
 const group = name("the virtual machine");
@@ -29,6 +29,7 @@ export const vmProcedures = {
     fields: {
       name: line("its name"),
       ...capacity,
+      pool: poolField,
       volume: optional(line("keep its files on this shared volume")),
       clusterDisk: optional(line("keep its files on this cluster disk; it then cannot move while it runs")),
       path: optional(path("keep its files below this directory, which all nodes have mounted")),
@@ -53,7 +54,7 @@ export const vmProcedures = {
       force,
     },
     help: `Examples:
-  muster vm create web --volume vms --image debian.qcow2 --size 20G --ssh-key key.pub --bridge br0
+  muster vm create web --image debian.qcow2 --size 20G --ssh-key key.pub --bridge br0
   muster vm create new --volume vms --iso /ClusterStorage/vms/install.iso --size 60G --uefi --bridge br0
   muster vm create db --rbd pool --volume vms --image debian.qcow2 --user-data db.yaml --memory 8G`,
   }),

@@ -2,7 +2,7 @@ import { as, name, optional } from "../commands/field.ts";
 import { volumeCommands } from "../commands/volumes.ts";
 import { answer, procedure } from "./declaration.ts";
 import type { GrownDisk } from "./disks.ts";
-import { imageSize } from "./disks.ts";
+import { imageSize, poolField } from "./disks.ts";
 import { shownAs } from "./field.ts";
 
 const added = volumeCommands["volume.add"].fields;
@@ -14,7 +14,13 @@ export const volumeProcedures = {
     api: "POST /volume-additions",
     description: "Mount a cluster disk or a CephFS on all nodes, at /ClusterStorage/NAME. Its files are kept",
     arguments: [],
-    fields: { ...added, network: shownAs("names", added.network), cephConf: shownAs("path", added.cephConf) },
+    fields: {
+      ...added,
+      sizeBytes: imageSize("create its disk in a pool, with this size, such as 100G"),
+      pool: poolField,
+      network: shownAs("names", added.network),
+      cephConf: shownAs("path", added.cephConf),
+    },
     waits: true,
   }),
   "volume move": procedure({
@@ -40,8 +46,8 @@ export const volumeProcedures = {
   }),
   "volume grow": procedure({
     api: "POST /volumes/:volume/grow",
-    description: "Use the space that was added to the disk of a volume. It stays mounted",
-    fields: { volume, sizeBytes: imageSize("only for a Ceph image: enlarge it to this size first, such as 20G") },
+    description: "Enlarge the disk of a volume, or use the space that was added to it. It stays mounted",
+    fields: { volume, sizeBytes: imageSize("for a disk of a pool or a Ceph image: its new size, such as 20G") },
     answers: answer<GrownDisk>(),
   }),
   "volume remove": procedure({

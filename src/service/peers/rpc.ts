@@ -14,6 +14,7 @@ import type { UnitFix } from "../../model/findings.ts";
 import type { OutputLine, PastView } from "../../model/history.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { JobAnswer, JobRequest, OperationProgress } from "../../model/operations.ts";
+import type { NamedPoolOrder, PoolAnswer } from "../../model/pool-orders.ts";
 import type { ProgramOrder } from "../../model/program-control.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
 import type { ReplicaFigures } from "../../model/replicas.ts";
@@ -64,6 +65,9 @@ export interface Rpcs {
   growDisk(order: GrowOrder): Grown;
   /** Creates, enlarges or inspects a Ceph image. */
   rbdImage(order: ImageOrder): ImageAnswer;
+  /** The node's part of a command about a pool. The two differ only in their timeout. */
+  poolQuery(order: NamedPoolOrder): PoolAnswer;
+  poolChange(order: NamedPoolOrder): PoolAnswer;
   /** The node's part of a `muster vm` command. The two differ only in their timeout. */
   machineQuery(order: NamedOrder): VmAnswer<VmOrderName>;
   machineChange(order: NamedOrder): VmAnswer<VmOrderName>;
@@ -115,6 +119,8 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   rescanDisk: 120_000,
   growDisk: 120_000,
   rbdImage: 120_000,
+  poolQuery: 60_000,
+  poolChange: 880_000,
   machineQuery: 60_000,
   machineChange: 880_000,
   vmJob: 10_000,

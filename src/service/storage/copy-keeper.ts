@@ -3,10 +3,10 @@ import type { CopyStep } from "../../core/index.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyChange, CopyFault, CopyReport } from "../../model/disk-ledger.ts";
 import { isAttached, isDisconnected, isInStep, isResyncing } from "../../model/drbd.ts";
-import { attributeOf, findWritableDevice, pathOfDevice } from "../../storage/devices.ts";
+import { attributeOf, pathOfDevice } from "../../storage/devices.ts";
 import { connect } from "../../storage/drivers/drbd/connect.ts";
 import { attach, configured, demote, disconnect, drbdsetup } from "../../storage/drivers/drbd/device.ts";
-import { failHeldWrites, initialize, whyNoDrbd } from "../../storage/drivers/drbd/device.ts";
+import { failHeldWrites, findBacking, initialize, rateOptions, whyNoDrbd } from "../../storage/drivers/drbd/device.ts";
 import type { Endpoints } from "../../storage/drivers/drbd/device.ts";
 import { answer, clearSplitBrain, hasSplitBrain, installHandler } from "../../storage/drivers/drbd/handler.ts";
 import { isHandlerInstalled, requestPathsOf, startOf } from "../../storage/drivers/drbd/handler.ts";
@@ -25,6 +25,13 @@ export interface CopyPlan {
   readonly endpoints: Endpoints | string;
   /** Both sides prove with it that they belong to the cluster. */
   readonly secret: string;
+  /** Absent = the copy is not in a pool. */
+  readonly pool?: {
+    /** false = its volumes are still being created, extended or activated. */
+    readonly isPrepared: boolean;
+    /** In MiB/s. */
+    readonly rebuildRate: number;
+  };
 }
 
 export interface CopyKeeperOptions {
@@ -85,13 +92,20 @@ export class CopyKeeper {
     const status = statusOf(names);
     this.#follow(status, nowMs);
     this.#awaitsConfirmation = plan.ledger.fresh.some(({ copy, isUnconfirmed }) => copy === plan.own && isUnconfirmed);
-    const wanted = JSON.stringify([plan.own, plan.endpoints, attributeOf(`drbd${names.minor}`, "size")]);
+    const wanted = JSON.stringify([
+      plan.own,
+      plan.endpoints,
+      attributeOf(`drbd${names.minor}`, "size"),
+      plan.pool?.rebuildRate,
+    ]);
     this.#wasDisconnected ||= isDisconnected(status);
     const known = { hasFailed: this.#hasFailed, holdsCopy: this.#holdsCopy, wasDisconnected: this.#wasDisconnected };
     const step = nextCopyStep({ ...plan, ...known, status, isAsked: request !== undefined });
+    const awaitsVolume = plan.pool?.isPrepared === false && (step?.kind === "attach" || step?.kind === "initialize");
     if (step?.kind === "answer") this.#begin(step.kind, nowMs, () => this.#answer(request!, step.change));
     else if (wanted !== this.#comparedWith) this.#begin("compare", nowMs, () => this.#compare(plan, wanted));
     else if (nowMs > this.#startSeenAtMs + RETRY_MS) this.#begin("demote", nowMs, () => this.#demote());
+    else if (awaitsVolume) return;
     else if (step !== null) this.#begin(step.kind, nowMs, () => this.#carryOut(step, plan));
     // The keys were rotated, or this copy was struck, while it waited for its peer.
     else if (status?.connection === "WFConnection" && this.#connectedWith !== connectionOf(plan))
@@ -195,7 +209,7 @@ export class CopyKeeper {
   }
 
   /** An observation counts only if its devices and nodes match the log. */
-  async #compare({ own, endpoints }: CopyPlan, wanted: string): Promise<void> {
+  async #compare({ own, endpoints, pool }: CopyPlan, wanted: string): Promise<void> {
     const { names } = this.#options;
     const problem = await whyNoDrbd();
     if (problem !== null) throw new Error(problem);
@@ -203,7 +217,11 @@ export class CopyKeeper {
     if (now === null && statusOf(names) !== null) throw new Error(`${names.device} belongs to another DRBD resource`);
     const isRight = now?.backing === pathOfDevice(deviceOfCopy(own));
     // check-resize notes where the metadata are, so that they are found after the device has grown.
-    if (now?.backing != null) await drbdsetup(isRight ? "check-resize" : "detach", names.minor);
+    const update =
+      pool === undefined
+        ? ["check-resize", names.minor]
+        : ["disk-options", names.minor, ...rateOptions(pool.rebuildRate)];
+    if (now?.backing != null) await drbdsetup(...(isRight ? update : ["detach", names.minor]));
     const isOther = typeof endpoints !== "string" && JSON.stringify(now?.endpoints) !== JSON.stringify(endpoints);
     if (now?.endpoints != null && isOther) await this.#disconnect();
     this.#comparedWith = wanted;
@@ -212,19 +230,19 @@ export class CopyKeeper {
 
   async #carryOut(step: Exclude<CopyStep, { kind: "answer" }>, plan: CopyPlan): Promise<void> {
     const { names, commit } = this.#options;
-    const backing = (): string => findWritableDevice(deviceOfCopy(plan.own)).path;
+    const backing = () => findBacking(names, deviceOfCopy(plan.own), plan.mark);
     switch (step.kind) {
       case "record":
         return void (await commit(step.change));
       case "initialize":
-        this.#holdsCopy = !(await initialize(names, backing(), plan.mark, step));
+        this.#holdsCopy = !(await initialize(names, await backing(), plan.mark, step));
         if (this.#holdsCopy) return;
         await commit({ kind: "initialized", version: step.fresh.version });
         clearSplitBrain(names);
         [this.#last, this.#drops] = [null, 0];
         return this.#notBeforeMs.clear();
       case "attach":
-        await attach(names, backing(), plan.mark);
+        await attach(names, await backing(), plan.mark, plan.pool?.rebuildRate ?? null);
         this.#hasFailed = false;
         return;
       case "disconnect":
@@ -232,7 +250,7 @@ export class CopyKeeper {
       case "connect":
         if (typeof plan.endpoints === "string") throw new Error(plan.endpoints);
         this.#options.protect();
-        await connect(names, plan.endpoints, plan.secret, step.discards);
+        await connect(names, plan.endpoints, plan.secret, step.discards, plan.pool !== undefined);
         this.#connectedWith = connectionOf(plan);
         // If the peer refuses it at once, the next look finds it StandAlone again.
         this.#last = this.#last && { ...this.#last, connection: "WFConnection" };

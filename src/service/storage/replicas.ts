@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
-import { levelOf, replicatedDisks, replicationAddresses } from "../../core/index.ts";
+import { levelOf, pooledDisk, replicatedDisks, replicationAddresses } from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
 import { COPY_REPORTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopyChange } from "../../model/disk-ledger.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
+import { volumeOfDevice } from "../../model/pools.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import type { Secrets } from "../../security/secrets.ts";
@@ -14,11 +15,13 @@ import { CopyKeeper } from "./copy-keeper.ts";
 import type { CopyPlan } from "./copy-keeper.ts";
 import { CopyReporter } from "./copy-reporter.ts";
 import { commitToLedger } from "./ledger.ts";
+import type { Pools } from "./pools.ts";
 
 export interface ReplicasOptions {
   readonly nodeName: string;
   readonly node: ClusterNode;
   readonly secrets: Secrets;
+  readonly pools: Pick<Pools, "isPrepared">;
   /** Filters the ports, and throws if that fails. */
   readonly protect: () => void;
   readonly log: (line: string) => void;
@@ -89,8 +92,9 @@ export class Replicas {
       if (keeper.problem === null) continue;
       const { name } = disk.resource;
       const device = deviceOfCopy(copyOn(disk.copies, nodeName)!);
+      const copy = volumeOfDevice(device) === null ? `${nodeName}:${device}` : nodeName;
       const command = keeper.problem.needsReplacing
-        ? `muster disk replace ${quoteWord(name)} --copy ${quoteWord(`${nodeName}:${device}`)} --dry-run`
+        ? `muster disk replace ${quoteWord(name)} --copy ${quoteWord(copy)} --dry-run`
         : `muster disk show ${quoteWord(name)}`;
       const text = `The copy of disk '${name}' on ${nodeName} does not work: ${keeper.problem.text}.`;
       return [{ code: "diskCopies", text, command }];
@@ -114,7 +118,7 @@ export class Replicas {
 
   #planOf(state: ClusterState, replicated: ReplicatedDisk): CopyPlan {
     const { disk, copies, ledger } = replicated;
-    const { node, nodeName, secrets } = this.#options;
+    const { node, nodeName, secrets, pools } = this.#options;
     const own = copyOn(copies, nodeName)!;
     const peer = copies.find((copy) => copy !== own)!;
     const { local, remote } = replicationAddresses(state, replicated, nodeName);
@@ -124,7 +128,11 @@ export class Replicas {
         ? `${nodeOfCopy(local === undefined ? own : peer)} has no address in the network of the replication`
         : { local: endpointOf(local, port), remote: endpointOf(remote, port) };
     const secret = createHash("sha256").update(secrets.seal(disk.id)).digest("hex").slice(0, SECRET_LENGTH);
-    return { ledger, lineage: node.replica.lineage, own, peer, mark: disk.id.slice(-8), endpoints, secret };
+    const pooled = pooledDisk(state, replicated);
+    const pool = pooled && {
+      pool: { isPrepared: pools.isPrepared(pooled), rebuildRate: pooled.pool.settings.rebuildRate },
+    };
+    return { ledger, lineage: node.replica.lineage, own, peer, mark: disk.id.slice(-8), endpoints, secret, ...pool };
   }
 
   /** Takes down what is left of disks that were removed, or whose copy is elsewhere now. Their data stay. */

@@ -19,7 +19,7 @@ const PROGRAMS: readonly Program[] = ["rbd", "rados", "ceph"];
 const LIMIT_MS = 45_000;
 
 /** The words that choose the cluster and the key. */
-function identityOf({ user, configuration }: CephClient): string[] {
+export function identityOf({ user, configuration }: CephClient): string[] {
   return ["--id", user, ...(configuration === null ? [] : ["--conf", configuration])];
 }
 
@@ -56,6 +56,14 @@ export async function run(
   const result = await attempt(target, program, args, limitMs, options);
   if (result.code !== 0) throw failure(target, program, result);
   return result.output;
+}
+
+/** The data that the image's pool holds, and can still take, without their replicas. null = there is no such pool. */
+export async function spaceOfPool(image: RbdImage): Promise<{ usedBytes: number; freeBytes: number } | null> {
+  type Usage = { pools: { name: string; stats: { stored: number; max_avail: number } }[] };
+  const { pools } = JSON.parse(await run(image, "ceph", ["df", "--format=json"])) as Usage;
+  const stats = pools.find(({ name }) => name === image.pool)?.stats;
+  return stats === undefined ? null : { usedBytes: stats.stored, freeBytes: stats.max_avail };
 }
 
 /**

@@ -13,6 +13,8 @@ import { RBD_PREFIX } from "../../../model/rbd.ts";
 import type { ImageName } from "../../../model/rbd.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import { createImage, inspectImage, scanDevices } from "../../devices.ts";
+import type { PlannedDisk } from "../pools/disks.ts";
+import { planDisk } from "../pools/disks.ts";
 import type { Work } from "../work.ts";
 import { requireSize, seenCopy, warnOfErasure } from "./losses.ts";
 
@@ -86,11 +88,15 @@ async function commandForImage(work: Work, input: AddInput): Promise<CommandOf<"
 
 export async function createDisk(work: Work, input: CreateInput): Promise<ProcedureOutcome> {
   const { name, copies: wanted, network, fileSystem, force, rbd } = input;
+  if (input.sizeBytes !== undefined && (rbd ?? wanted ?? input.cephUser ?? input.cephConf) === undefined)
+    return createInPool(work, input, input.sizeBytes);
+  if ((input.pool ?? input.nodes) !== undefined)
+    throw invalid("--size", "--pool and --nodes need a size, and no --copy or --rbd");
   const isForCeph = (rbd ?? input.sizeBytes ?? input.cephUser ?? input.cephConf) !== undefined;
   if (isForCeph && ((wanted ?? network) !== undefined || force === true))
     throw invalid("--rbd", "the options for Ceph cannot be combined with --copy, --network or --force");
   if (rbd !== undefined) return createOnCeph(work, input, rbd);
-  if (wanted === undefined) throw invalid("--copy", "give --copy NODE:DEVICE twice, or --rbd POOL with --size");
+  if (wanted === undefined) throw invalid("--copy", "give --size, or --copy NODE:DEVICE twice");
   const seen = await scan(work);
   const copies = copiesToCreate(seen, wanted, force === true);
   // The smaller copy sets the size.
@@ -101,6 +107,15 @@ export async function createDisk(work: Work, input: CreateInput): Promise<Proced
   const show = `muster disk show ${quoteWord(name)}`;
   const usable = `It can be used now, and can fail over when its second copy is complete: ${show}`;
   return work.dryRun ? outcome : { ...outcome, next: [...outcome.next!, usable] };
+}
+
+async function createInPool(work: Work, input: CreateInput, sizeBytes: number): Promise<ProcedureOutcome> {
+  if (input.force === true) throw invalid("--force", "a new disk of a pool is always empty");
+  const { nodes: preferred } = input;
+  return addAndFormat(
+    work,
+    await planDisk(work, { ...input, sizeBytes, preferred, isPinned: preferred !== undefined }),
+  );
 }
 
 async function createOnCeph(work: Work, input: CreateInput, rbd: string): Promise<ProcedureOutcome> {
@@ -128,24 +143,28 @@ async function createOnCeph(work: Work, input: CreateInput, rbd: string): Promis
 }
 
 /** Adds the disk, and starts and stops it once. That formats it, and proves that it can be taken. */
-async function addAndFormat(work: Work, command: CommandOf<"disk.add" | "disk.create">): Promise<ProcedureOutcome> {
+async function addAndFormat(
+  work: Work,
+  added: CommandOf<"disk.add" | "disk.create"> | PlannedDisk,
+): Promise<ProcedureOutcome> {
+  const [command, inPool] = "verb" in added ? [added, null] : [added.command, added];
   const { name } = command;
   const [start, stop] = [
     { verb: "resource.online", resource: name },
     { verb: "resource.offline", resource: name },
   ] as const;
   // A start that would be refused, as on hold, must not leave the disk half added.
-  const plan = await work.rehearse([command, start, stop]);
-  const isFormatted = command.verb === "disk.create" || command.uuid === undefined;
+  const plan = await work.rehearse([command, start, stop], { examine: inPool?.canBeExamined });
+  const isFormatted = command.verb !== "disk.add" || command.uuid === undefined;
   if (work.dryRun) {
-    const what = command.verb === "disk.add" ? command.id : command.copies.join(" and ");
+    const what = "id" in command ? command.id : "copies" in command ? command.copies.join(" and ") : "It";
     const message = `${what} would be ${isFormatted ? "formatted" : "added with the file system that it has"}.`;
     return work.outcome(name, { message, plan });
   }
   const quoted = quoteWord(name);
   const recovery = `muster resource start ${quoted} && muster resource stop ${quoted}`;
   await work.recordOperation({ title: `Add the disk '${name}'`, subject: name, recovery });
-  await work.command(command);
+  await (inPool?.create() ?? work.command(command));
   // A disk that fails to start stays, because `disk take-over` and `disk format` need it.
   work.keep();
   const stays = `The disk stays in ${AVAILABLE_STORAGE}`;

@@ -1,12 +1,13 @@
-import { describeDisks, describeNodes } from "../../../core/index.ts";
+import { describeDisks, describeNodes, diskSpecNamed, poolOfDisk } from "../../../core/index.ts";
 import type { ClusterState } from "../../../core/index.ts";
-import { diskOf, isReplicated } from "../../../model/disks.ts";
+import { isReplicated } from "../../../model/disks.ts";
 import type { DiskView, FileSystem } from "../../../model/disks.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { InputOf, OutcomeOf } from "../../../model/procedures/index.ts";
 import type { ImageOrder } from "../../../model/rbd.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import type { Rpc } from "../../../service/peers/rpc.ts";
+import { findPooled, growPooled, requireRoomInCeph } from "../pools/disks.ts";
 import type { Work } from "../work.ts";
 
 /**
@@ -22,20 +23,28 @@ export async function growDisk(work: Work, input: InputOf<"disk grow">): Promise
   if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name: wanted });
   const { name, id, ownerNode, mountPoint } = disk;
   const refuse = (reason: string): MusterError => new MusterError("MUSTER_DISK_NOT_GROWN", { name, reason });
+  const pooled = findPooled(work, name);
+  if (pooled !== null) {
+    if (newBytes === undefined) throw invalid("--size", `'${name}' is in a pool, so give its new size`);
+    const sizeBytes = await growPooled(work, pooled, newBytes);
+    return { ...work.outcome(name), sizeBytes };
+  }
   if (mountPoint === "") throw refuse("it has no MountPoint. Give it to a role first");
   if (disk.state !== "Online" || ownerNode === null) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name });
-  const { resources } = state.tables;
-  const spec = resources
-    .keys()
-    .map((key) => diskOf(resources.get(key)!))
-    .find((one) => one?.id === id)!;
+  const spec = diskSpecNamed(state, name);
   const grown = (sizeBytes: number): OutcomeOf<"disk grow"> => {
     work.step(`Grow the file system of disk '${name}' until it fills ${writeSize(sizeBytes)}`);
     return { ...work.outcome(name), sizeBytes };
   };
   if (newBytes !== undefined) {
     if (spec.driver !== "rbd")
-      throw invalid("size", "only a Ceph image can be enlarged here. Enlarge this disk at its storage");
+      throw invalid(
+        "size",
+        "only a disk of a pool or a Ceph image can be enlarged here. Enlarge this disk at its storage",
+      );
+    const pool = poolOfDisk(state, spec);
+    if (pool !== undefined)
+      await requireRoomInCeph(work, pool, (images) => newBytes - (images[id.replace(/^.*\//, "")] ?? 0));
     const enlarge: ImageOrder = { ...spec, action: "enlarge", sizeBytes: newBytes, dryRun };
     const answer = await rpc.ask(ownerNode, "rbdImage", enlarge);
     if (answer === null) throw refuse(`${ownerNode} does not answer`);

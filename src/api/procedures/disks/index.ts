@@ -1,11 +1,14 @@
 import { copyToReplace } from "../../../client/copy-choice.ts";
 import { findDisk } from "../../../client/disk-choice.ts";
+import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { diskProcedures } from "../../../model/procedures/disks.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { testFence } from "../../../service/fence-test.ts";
 import type { Handlers } from "../handlers.ts";
+import { eraseDisk, moveCopy } from "../pools/disks.ts";
+import { createSnapshot, deleteSnapshot } from "../pools/snapshots.ts";
 import type { Work } from "../work.ts";
 import { addDisk, createDisk, scan } from "./add.ts";
 import { growDisk } from "./grow.ts";
@@ -23,12 +26,15 @@ export const diskHandlers: Handlers<keyof typeof diskProcedures> = {
     return { ...work.outcome(test.name, { message: test.summary }), ...test };
   },
   "disk remove": removeDisk,
+  "disk snapshot create": createSnapshot,
+  "disk snapshot delete": deleteSnapshot,
 };
 
 async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<ProcedureOutcome> {
   const { from, force } = input;
   const disk = await findDisk(work.reader, input.resource);
   const { name } = disk;
+  if (disk.pool !== undefined && disk.copies.length > 0) return moveCopy(work, disk, input);
   const seen = await scan(work);
   const { node, copy } = copyToReplace(seen, disk, input.copy, from, force === true);
   const [old, device] = [disk.copies.find((one) => one.node === node)!, seenCopy(seen.nodes, copy)];
@@ -49,9 +55,16 @@ async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<
   });
 }
 
-async function removeDisk(work: Work, { resource }: InputOf<"disk remove">): Promise<ProcedureOutcome> {
+async function removeDisk(work: Work, { resource, erase }: InputOf<"disk remove">): Promise<ProcedureOutcome> {
   const disk = await findDisk(work.reader, resource);
   const { name, driver } = disk;
+  if (erase === true) return eraseDisk(work, disk);
+  // No command makes a disk of the volumes again, so this would only hide the data.
+  if (disk.pool !== undefined && disk.copies.length > 0)
+    throw invalid(
+      "--erase",
+      `'${name}' is in pool '${disk.pool}', and removing it erases its data. To do that, add --erase`,
+    );
   const complete = disk.copies.filter(({ isComplete }) => isComplete).map(({ node }) => node);
   if (complete.length === 1)
     work.warn(`Only the copy on ${complete[0]} is known to be complete. The cluster forgets that, so note it down.`);

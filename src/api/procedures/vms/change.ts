@@ -18,6 +18,7 @@ import { whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, hasRecords, unmountedDisksOf, withFiles } from "./files.ts";
 import { findVm, newMac, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
+import { reserveForChange } from "./pool.ts";
 import { permit, sharedDiskUrl, withdraw } from "./shared-disks.ts";
 
 /** Changes the hardware of a VM. A running one gets a medium at once, and the rest at its next start. */
@@ -45,6 +46,7 @@ export async function changeVm(work: Work, input: InputOf<"vm set">): Promise<Pr
   checkNotShared(work, spec);
   const mounted = clusterDisksOf(work, vm.name).map((disk) => String(disk.privateProperties["MountPoint"]));
   await checkNodes(work, { spec, images }, mounted, changes.force);
+  await reserveForChange(work, before, { spec, images });
   const attached = onlyIn(spec, before).filter((disk) => !created.includes(disk));
   const files = attached.filter(({ kind }) => kind === "file");
   const store = async (): Promise<void> => {

@@ -11,6 +11,7 @@ import type { VmDisk, VmSpec } from "../../../model/vms.ts";
 import { isOnVolume, volumesNamedIn } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { orderOn, refused, tryOrderOn } from "./nodes.ts";
+import { poolOfPath } from "./pool.ts";
 
 /** Checks that run before a VM is created or changed. All of them throw MusterError. */
 
@@ -80,7 +81,8 @@ export function clusterDisksOf(work: Work, role: string) {
 
 /** Warns if the guest could write more to these disks than their storage holds. Never throws. */
 export async function warnOfCapacity(work: Work, node: string, disks: readonly (readonly [VmDisk, bytes: number])[]) {
-  for (const [disk, sizeBytes] of disks) {
+  // The volume of a pool has grown for them, or would have.
+  for (const [disk, sizeBytes] of disks.filter(([{ source }]) => poolOfPath(work, source) === undefined)) {
     const answer = await tryOrderOn(work, node, "capacity", { disk });
     const capacity = answer !== null && "result" in answer ? answer.result : null;
     if (capacity !== null && capacity < sizeBytes)

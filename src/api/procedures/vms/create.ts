@@ -20,12 +20,14 @@ import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
 import { hasRecords } from "./files.ts";
 import { newMac, orderOn, tryOrderOn } from "./nodes.ts";
+import { prepareForGuest, withPool } from "./pool.ts";
 
 /** A VM to be, with its role. */
 export type Blueprint = VmPlan & Pick<NewRole, "name" | "preferredOwners" | "disks" | "force">;
 
 /** Creates a virtual machine, and starts it if asked to. @throws MusterError, after removing whatever it had created */
-export async function createVm(work: Work, input: InputOf<"vm create">): Promise<ProcedureOutcome> {
+export async function createVm(work: Work, given: InputOf<"vm create">): Promise<ProcedureOutcome> {
+  const { input, pool } = withPool(work, given);
   const { name, volume, clusterDisk, path, preferredOwners, force } = input;
   checkVmName(name);
   if ([volume, clusterDisk, path].filter((one) => one !== undefined).length > 1)
@@ -44,6 +46,11 @@ export async function createVm(work: Work, input: InputOf<"vm create">): Promise
   });
   if (input.image !== undefined && (input.userData ?? input.sshKeys?.[0]) === undefined)
     work.warn("Most cloud images allow no login without --ssh-key or --user-data.");
+  if (pool !== null) await work.rehearse([{ verb: "group.create", name, preferredOwners }], { examine: false });
+  if (pool !== null && !(await prepareForGuest(work, pool, plan))) {
+    for (const image of plan.images) work.step(imageStep(image));
+    return work.outcome(name, { message: "The nodes are asked whether they can run it when the volume exists." });
+  }
   await build(work, { ...plan, name, preferredOwners, disks, force });
   if (work.dryRun) return work.outcome(name);
   if (input.start !== true) return work.outcome(name, { next: [`To start it: muster vm start ${name}`] });

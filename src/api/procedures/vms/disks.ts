@@ -10,6 +10,7 @@ import { refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
 import { examineDisks, unmountedDisksOf, withFiles } from "./files.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
+import { poolOfPath, reserveForGuests } from "./pool.ts";
 
 /** Snapshots and resizing. All of them throw MusterError. */
 
@@ -120,6 +121,8 @@ export async function resizeDisk(
   };
   await (order.isRunning ? whileInPlace : whileStopped)(work, vm, plan, () =>
     withFiles(work, vm, async (node) => {
+      if (poolOfPath(work, disks[0]!.source) !== undefined)
+        await reserveForGuests(work, vm.hardware, sizeBytes - (await orderOn(work, node, "sizes", { disks })));
       await warnOfCapacity(work, node, [[disks[0]!, sizeBytes]]);
       await orderOn(work, node, "resize", order);
     }),

@@ -36,8 +36,8 @@ const DRIVERS: Readonly<Record<string, string>> = {
   plain: "No fence",
 };
 
-function subjectOf({ name, state, role, copies }: DiskView): Subject {
-  return { name, state, role, isReplicated: copies.length > 0 };
+function subjectOf({ name, state, role, copies, pool }: DiskView): Subject {
+  return { name, state, role, isReplicated: copies.length > 0, isInPool: pool !== undefined };
 }
 
 const COPY_LABELS = {
@@ -56,7 +56,7 @@ function copyBadge({ node, state }: CopyView, prefix = "") {
   return <Badge key={node} variant={variant} word={prefix + label} />;
 }
 
-function copiesOf({ copies }: DiskView) {
+export function copiesOf({ copies }: Pick<DiskView, "copies">) {
   if (copies.length === 0) return <span class="quiet">–</span>;
   const notable = copies.filter(({ state }) => state !== "Complete");
   if (notable.length === 0) return <Badge variant="good" word="2 of 2 complete" />;
@@ -131,6 +131,7 @@ export function One({ params: { name = "", tab } }: PageProps) {
             of={[
               ["Role", <Link key="role" kind="role" name={role} />],
               ["Type", DRIVERS[driver] ?? driver],
+              ["Pool", disk.pool !== undefined && <Link key="pool" kind="pool" name={disk.pool} />],
               ["ID", <code key="id">{id}</code>],
               ["File system", fileSystem],
               ["Mount point", mountPoint && <code key="mount">{mountPoint}</code>],

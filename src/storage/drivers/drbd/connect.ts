@@ -30,6 +30,7 @@ const Net = {
   sharedSecret: 1,
   cramHmacAlg: 2,
   verifyAlg: 4,
+  csumsAlg: 5,
   protocol: 6,
   connectInt: 7,
   timeout: 8,
@@ -65,12 +66,18 @@ const REFUSALS: Readonly<Record<number, string>> = {
   158: "its DRBD resource does not exist",
 };
 
-/** @param discards if both copies have changed, this one is overwritten @throws Error, as a clause */
+/**
+ * @param discards if both copies have changed, this one is overwritten
+ * @param isThin a resynchronization compares checksums and writes only what differs, so empty blocks stay unallocated.
+ *   DRBD's own option for that does not work on thin volumes (findings/drbd-thin-resync-disabled.sh)
+ * @throws Error, as a clause
+ */
 export async function connect(
   { resource }: DrbdNames,
   { local, remote }: Endpoints,
   secret: string,
   discards: boolean,
+  isThin = false,
 ): Promise<void> {
   const context = [
     attribute(Context.resource, text(resource)),
@@ -79,6 +86,7 @@ export async function connect(
   ];
   const net = [
     ...NET_OPTIONS,
+    ...(isThin ? [attribute(Net.csumsAlg, text("sha256"))] : []),
     attribute(Net.sharedSecret, text(secret)),
     attribute(Net.discardMyData, Buffer.of(Number(discards))),
   ];

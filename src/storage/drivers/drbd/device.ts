@@ -1,11 +1,15 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import type { FreshCopy } from "../../../model/disk-ledger.ts";
 import { describeContent } from "../../../model/disks.ts";
 import { isAttached } from "../../../model/drbd.ts";
 import { DEVICE_HUNG_MS } from "../../../model/fault-times.ts";
+import { METADATA_SUFFIX, volumeOfDevice } from "../../../model/pools.ts";
 import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { isInstalled, runTool } from "../../../platform/run.ts";
 import { contentOf } from "../../content.ts";
+import { findDevice, findWritableDevice } from "../../devices.ts";
 import { isInUse, numberOf } from "../../mounts.ts";
+import { followContent } from "../../renamed-devices.ts";
 import { silenceServersOn } from "../../shared/nfs/server.ts";
 import { killUsers } from "../../users.ts";
 import { forgetDevice, installHandler } from "./handler.ts";
@@ -21,8 +25,17 @@ const POLL_MS = 50;
 /** It zeroes a bitmap of 32 MiB for each TiB. */
 const METADATA_LIMIT_MS = 600_000;
 
-/** Without `c-min-rate 0`, one slow writer cuts the speed of a resynchronization to a tenth. */
-const DISK_OPTIONS = ["--fencing=resource-and-stonith", "--on-io-error=detach", "--c-min-rate=0", "--c-fill-target=2M"];
+const DISK_OPTIONS = ["--fencing=resource-and-stonith", "--on-io-error=detach", "--c-fill-target=2M"];
+const SECTOR_BYTES = 512;
+/** MDF_CONSISTENT and MDF_WAS_UP_TO_DATE of linux/drbd.h. */
+const UP_TO_DATE_FLAGS = "0x00000011";
+
+/** The devices of a copy. */
+export interface Backing {
+  readonly data: string;
+  /** null = DRBD's metadata are at the end of the data. */
+  readonly metadata: string | null;
+}
 
 /** Each as `ipv4:ADDRESS:PORT` or `ipv6:[ADDRESS]:PORT`. */
 export interface Endpoints {
@@ -80,16 +93,47 @@ export async function ownResources(): Promise<DrbdNames[]> {
     .filter(({ resource }) => resource.startsWith(RESOURCE_PREFIX));
 }
 
-function drbdmeta({ minor }: DrbdNames, backing: string, ...args: string[]): ReturnType<typeof runTool> {
-  const force = args[0] === "create-md" ? ["--force"] : [];
-  return runTool("drbdmeta", [...force, minor, "v08", backing, "internal", ...args], METADATA_LIMIT_MS);
+function drbdmeta({ minor }: DrbdNames, { data, metadata }: Backing, ...args: string[]): ReturnType<typeof runTool> {
+  const force = args[0] === "create-md" || args[0] === "restore-md" ? ["--force"] : [];
+  const place = metadata === null ? [data, "internal"] : [metadata, "flex-external"];
+  return runTool("drbdmeta", [...force, minor, "v08", ...place, ...args], METADATA_LIMIT_MS);
+}
+
+async function changeMetadata(names: DrbdNames, backing: Backing, ...args: string[]): Promise<void> {
+  const { code, errors } = await drbdmeta(names, backing, ...args);
+  if (code !== 0) throw new Error(`drbdmeta ${args[0]} failed: ${errors}`);
+}
+
+/**
+ * The devices of a copy that is not attached.
+ *
+ * @param id of its device, as in DiskCopies
+ * @param mark as for {@link initialize}
+ */
+export async function findBacking(names: DrbdNames, id: string, mark: string): Promise<Backing> {
+  if (((await configured(names))?.backing ?? null) === null)
+    await followContent(
+      id,
+      async (data) => !(await isInUse(data)) && (await markOf(names, { data, metadata: null })).startsWith(mark),
+    );
+  const metadata = volumeOfDevice(id) === null ? null : findWritableDevice(id + METADATA_SUFFIX).path;
+  return { data: findWritableDevice(id).path, metadata };
+}
+
+/**
+ * @param busyRate in MiB/s: a resynchronization slows down to this while the disk is in use, and is otherwise not
+ *   limited. null = DRBD's default limit, and no slowing down: its default for that lets one slow writer cut the speed
+ *   to a tenth
+ */
+export function rateOptions(busyRate: number | null): string[] {
+  return busyRate === null ? ["--c-min-rate=0"] : [`--c-min-rate=${busyRate}M`, "--c-max-rate=4000M"];
 }
 
 /**
  * A copy is known by the device UUID in its metadata: the digits of the disk's id, then the version of the ledger that
  * allowed its initialization.
  */
-async function markOf(names: DrbdNames, backing: string): Promise<string> {
+async function markOf(names: DrbdNames, backing: Backing): Promise<string> {
   const { code, output } = await drbdmeta(names, backing, "read-dev-uuid");
   return code === 0 ? output.trim().toLowerCase() : "";
 }
@@ -102,45 +146,69 @@ async function markOf(names: DrbdNames, backing: string): Promise<string> {
  */
 export async function initialize(
   names: DrbdNames,
-  backing: string,
+  backing: Backing,
   mark: string,
   { fresh, mayErase }: { readonly fresh: FreshCopy; readonly mayErase: boolean },
 ): Promise<boolean> {
   const wanted = mark + fresh.version.toString(16).padStart(8, "0");
   const attached = (await configured(names))?.backing ?? null;
   if (attached !== null) await drbdsetup("detach", names.minor);
-  if (await isInUse(backing)) throw new Error(`${backing} is in use. See: lsblk ${backing}`);
+  const { data } = backing;
+  if (await isInUse(data)) throw new Error(`${data} is in use. See: lsblk ${data}`);
   const found = await markOf(names, backing);
   if (found === wanted) return true;
   if (found.startsWith(mark) && !mayErase) return false;
   // A copy of this same disk is what the administrator has asked to rebuild.
-  const content = fresh.force || found.startsWith(mark) ? null : await contentOf(backing);
-  if (content !== null && content.kind !== "empty") throw new Error(`${backing} holds ${describeContent(content)}`);
-  await runTool("wipefs", ["--all", "--quiet", backing], LIMIT_MS);
-  for (const args of [["create-md"], ["write-dev-uuid", wanted]]) {
-    const { code, errors } = await drbdmeta(names, backing, ...args);
-    if (code !== 0) throw new Error(`drbdmeta ${args[0]} failed: ${errors}`);
-  }
+  const isOwn = found.startsWith(mark) || backing.metadata !== null;
+  const content = fresh.force || isOwn ? null : await contentOf(data);
+  if (content !== null && content.kind !== "empty") throw new Error(`${data} holds ${describeContent(content)}`);
+  await runTool("wipefs", ["--all", "--quiet", data], LIMIT_MS);
+  await changeMetadata(names, backing, "create-md");
+  if (fresh.isBlank === true) await declareEqual(names, backing, mark);
+  await changeMetadata(names, backing, "write-dev-uuid", wanted);
   return true;
 }
 
+/**
+ * Both copies get the same generation, whenever their nodes get to it. The size is recorded too: otherwise DRBD takes
+ * all of the device for new space, and marks it as out of sync (findings/drbd-set-gi-leaves-bitmap-dirty.sh).
+ */
+async function declareEqual(names: DrbdNames, backing: Backing, mark: string): Promise<void> {
+  const none = "0x0000000000000000;";
+  const text = [
+    'version "v08";',
+    `uuid { 0x${mark}00000010; ${none} ${none} ${none} flags ${UP_TO_DATE_FLAGS}; }`,
+    `la-size-sect ${findDevice(backing.data).sizeBytes / SECTOR_BYTES};`,
+    `bm-byte-per-bit 4096; device-uuid ${none} la-peer-max-bio-size 0; al-stripes 1; al-stripe-size-4k 8;`,
+    "bm { }\n",
+  ].join("\n");
+  const directory = mkdtempSync("/run/muster-metadata-");
+  try {
+    writeFileSync(`${directory}/dump`, text);
+    await changeMetadata(names, backing, "restore-md", `${directory}/dump`);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
 /** Creates the DRBD device if need be, and attaches the copy. @param mark as for {@link initialize} */
-export async function attach(names: DrbdNames, backing: string, mark: string): Promise<void> {
+export async function attach(names: DrbdNames, backing: Backing, mark: string, busyRate: number | null): Promise<void> {
+  const { data, metadata } = backing;
   const isThere = (await configured(names)) !== null;
   if (!isThere && statusOf(names) !== null) throw new Error(`${names.device} belongs to another DRBD resource`);
-  if (await isInUse(backing)) throw new Error(`${backing} is in use. See: lsblk ${backing}`);
+  if (await isInUse(data)) throw new Error(`${data} is in use. See: lsblk ${data}`);
   let found = await markOf(names, backing);
   // The metadata are at the end of the device, so they are not found after it has grown while it was detached.
   if (found === "" && (await drbdmeta(names, backing, "check-resize")).code === 0) found = await markOf(names, backing);
-  if (!found.startsWith(mark)) throw new Error(`${backing} holds no copy of this disk, or cannot be read`);
+  if (!found.startsWith(mark)) throw new Error(`${data} holds no copy of this disk, or cannot be read`);
   installHandler(names);
   if (!isThere) {
     await drbdsetup("new-resource", names.resource);
     await drbdsetup("new-minor", names.resource, names.minor, "0");
   }
-  const { code, errors } = await drbdmeta(names, backing, "apply-al");
-  if (code !== 0) throw new Error(`drbdmeta apply-al failed: ${errors}`);
-  await drbdsetup("attach", names.minor, backing, backing, "internal", ...DISK_OPTIONS);
+  await changeMetadata(names, backing, "apply-al");
+  const place = metadata === null ? [data, "internal"] : [metadata, "flexible"];
+  await drbdsetup("attach", names.minor, data, ...place, ...DISK_OPTIONS, ...rateOptions(busyRate));
 }
 
 /** Does not wait for the peer. */

@@ -1,0 +1,117 @@
+import { AVAILABLE_STORAGE } from "../../model/disks.ts";
+import { nodeOfCopy } from "../../model/ledger.ts";
+import { EXTENT_BYTES, drbdMetadataBytes, footprintOf, POOL_DISK_BYTES } from "../../model/pools.ts";
+import type { PoolMember } from "../../model/pools.ts";
+import { domainsOf } from "../placement/fault-domains.ts";
+import { isNodeUp, replicatedDisks } from "../state/disk-copies.ts";
+import { compareText } from "../state/order.ts";
+import { roomOn, takesCopies } from "../state/pools.ts";
+import type { PoolContents, PooledDisk } from "../state/pools.ts";
+import { findNode, groupOf } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/** Which nodes of a pool get the copies of a disk. */
+
+export interface Candidate {
+  readonly member: PoolMember;
+  /** What can still be promised there. */
+  readonly roomBytes: number;
+}
+
+/** The members that can take a copy now, those with the most room first. */
+export function candidatesOf(state: ClusterState, contents: PoolContents): Candidate[] {
+  return contents.pool.members
+    .filter((member) => takesCopies(member) && isNodeUp(state, member.node))
+    .map((member) => ({ member, roomBytes: roomOn(contents, member) }))
+    .sort((left, right) => right.roomBytes - left.roomBytes || compareText(left.member.node, right.member.node));
+}
+
+/** The size of the largest disk whose copy fits into this room. */
+export function largestDiskIn(roomBytes: number): number {
+  const bytes = Math.floor((roomBytes - drbdMetadataBytes(Math.max(0, roomBytes))) / EXTENT_BYTES) * EXTENT_BYTES;
+  return bytes < POOL_DISK_BYTES.min ? 0 : bytes;
+}
+
+/** How many sites, racks and chassis two nodes have in common. */
+function sharedDomains(state: ClusterState, one: string, other: string): number {
+  const [ofOne, ofOther] = [one, other].map((name) => domainsOf(state, findNode(state, name).id).map(({ id }) => id));
+  return ofOne!.filter((id) => ofOther!.includes(id)).length;
+}
+
+/** The candidate with the lowest scores, the first of which counts most. A tie goes to the one with more room. */
+function best<Item>(items: readonly Item[], scoresOf: (item: Item) => readonly number[]): Item | undefined {
+  const scored = items.map((item) => ({ item, scores: scoresOf(item) }));
+  const compare = (left: readonly number[], right: readonly number[]): number =>
+    left.map((score, at) => score - right[at]!).find((difference) => difference !== 0) ?? 0;
+  return scored.sort((left, right) => compare(left.scores, right.scores))[0]?.item;
+}
+
+/**
+ * The nodes for a new disk: preferred ones first, then those in different fault domains, then those with the most room.
+ *
+ * @param preferred names of nodes, best first
+ * @returns null = fewer than two have room
+ */
+export function placeCopies(
+  state: ClusterState,
+  contents: PoolContents,
+  sizeBytes: number,
+  preferred: readonly string[] = [],
+): readonly [string, string] | null {
+  const nodes = candidatesOf(state, contents)
+    .filter(({ roomBytes }) => roomBytes >= footprintOf(sizeBytes))
+    .map(({ member }) => member.node);
+  const rank = (node: string): number => (preferred.includes(node) ? preferred.indexOf(node) : preferred.length);
+  const pairs = nodes.flatMap((one, at) => nodes.slice(at + 1).map((other) => [one, other] as const));
+  const pair = best(pairs, ([one, other]) => [
+    rank(one) + rank(other),
+    sharedDomains(state, one, other),
+    nodes.indexOf(other),
+  ]);
+  return pair === undefined ? null : rank(pair[1]) < rank(pair[0]) ? [pair[1], pair[0]] : pair;
+}
+
+/**
+ * The node for a copy that replaces a lost one. A role can fail over only to a node that may run it and has all its
+ * disks, so that counts more than fault domains and room.
+ *
+ * @param kept the node of the other copy
+ * @returns undefined = none has room
+ */
+export function placeCopy(
+  state: ClusterState,
+  { resource, entry }: PooledDisk,
+  kept: string,
+  candidates: readonly Candidate[],
+): Candidate | undefined {
+  const role = groupOf(state, resource);
+  const ids = role.name === AVAILABLE_STORAGE ? [resource.id] : state.resourceIdsOf(role.id);
+  const siblings = replicatedDisks(state, role).filter((one) => ids.includes(one.resource.id));
+  const able = candidates.filter(
+    ({ member, roomBytes }) => member.node !== kept && roomBytes >= footprintOf(entry.sizeBytes),
+  );
+  return best(able, ({ member: { node } }) => {
+    const { id } = findNode(state, node);
+    return [
+      Number(ids.some((one) => state.tables.resources.get(one)!.possibleOwners?.includes(id) === false)),
+      siblings.filter(({ copies }) => !copies.map(nodeOfCopy).includes(node)).length,
+      sharedDomains(state, node, kept),
+    ];
+  });
+}
+
+/** The disks whose copies on this node could not all be rebuilt elsewhere. */
+export function disksWithoutRoom(state: ClusterState, contents: PoolContents, node: string): PooledDisk[] {
+  let candidates = candidatesOf(state, contents).filter(({ member }) => member.node !== node);
+  const own = contents.disks.filter(({ copies }) => copies.map(nodeOfCopy).includes(node));
+  return own.filter((disk) => {
+    const kept = disk.copies.map(nodeOfCopy).find((one) => one !== node)!;
+    // A disk whose other node is lost already has a problem of its own.
+    if (!isNodeUp(state, kept)) return false;
+    const target = placeCopy(state, disk, kept, candidates);
+    candidates = candidates
+      .map((one) => (one === target ? { ...one, roomBytes: one.roomBytes - footprintOf(disk.entry.sizeBytes) } : one))
+      .sort((left, right) => right.roomBytes - left.roomBytes);
+    return target === undefined;
+  });
+}

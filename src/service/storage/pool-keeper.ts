@@ -1,0 +1,154 @@
+import { finishedErasures, nextMemberSteps, reportOf } from "../../core/index.ts";
+import type { MemberPlan } from "../../core/index.ts";
+import { FINDING_TEXT_MAX } from "../../model/findings.ts";
+import type { MemberStep, MemberSurvey } from "../../model/pool-survey.ts";
+import { snapshotOfVolume } from "../../model/pools.ts";
+import type { MemberReport } from "../../model/pools.ts";
+import { monotonicMs } from "../../platform/clock.ts";
+import { changeMember, pathsOf, surveyMember } from "../../storage/pool/member.ts";
+
+export interface PoolKeeperOptions {
+  readonly poolName: string;
+  /** Resolves when the command is committed or refused. @param report undefined = the member is gone */
+  readonly send: (report: MemberReport | undefined, erased: readonly string[]) => Promise<unknown>;
+  readonly log: (line: string) => void;
+}
+
+const SURVEY_MS = 10_000;
+/** While snapshots can fill the thin pool, or data are being moved. */
+const CLOSE_SURVEY_MS = 2_000;
+const RETRY_MS = 5_000;
+/** DRBD closes a volume a moment after the log has given it up, so the first failures are no problem. */
+const REPORTED_AFTER_FAILURES = 2;
+/** One LVM command takes a fraction of a second. Checking the metadata of a large thin pool can take minutes. */
+const HUNG_MS = 30_000;
+const MOVE_REPORT_PERCENT = 5;
+const NOTHING = { capacityBytes: 0, usedBytes: 0, metadataPercent: 0, devices: [], volumes: [] };
+
+/** Keeps one member of a pool as the log wants it, and the log informed (core/storage/member-steps.ts). */
+export class PoolKeeper {
+  readonly #options: PoolKeeperOptions;
+  #work: Promise<void> | null = null;
+  /** A `pvmove` runs beside the other steps, because it can take hours. */
+  #move: Promise<void> | null = null;
+  #beganAtMs = 0;
+  #dueAtMs = 0;
+  #planText = "";
+  #survey: MemberSurvey | null = null;
+  /** The volumes, with their sizes, for which every step has been tried. */
+  #prepared = new Set<string>();
+  readonly #failures = new Map<string, { readonly text: string; readonly count: number; readonly retryAtMs: number }>();
+  #isHung = false;
+
+  constructor(options: PoolKeeperOptions) {
+    this.#options = options;
+  }
+
+  /** The newest; null = there is none yet. */
+  get survey(): MemberSurvey | null {
+    return this.#survey;
+  }
+
+  /** Whether the volume is as it should be, or cannot be made so. Until then DRBD is not attached to it. */
+  isPrepared(volume: string, sizeBytes: number): boolean {
+    return this.#isHung || this.#prepared.has(`${volume} ${sizeBytes}`);
+  }
+
+  /** Has the next tick survey the member, because something else has changed it. */
+  refresh(): void {
+    this.#planText = "";
+  }
+
+  /** @param recorded the report that the log has */
+  tick(plan: MemberPlan, recorded: MemberReport | undefined, nowMs: number): void {
+    if (this.#work !== null) return this.#watch(recorded, nowMs);
+    const planText = JSON.stringify(plan);
+    if (nowMs < this.#dueAtMs && planText === this.#planText) return;
+    [this.#planText, this.#beganAtMs] = [planText, nowMs];
+    this.#work = this.#pass(plan, recorded).finally(() => ([this.#work, this.#isHung] = [null, false]));
+  }
+
+  /** A command that waits for a dead device cannot be killed. No other is started beside it. */
+  #watch(recorded: MemberReport | undefined, nowMs: number): void {
+    if (this.#isHung || nowMs < this.#beganAtMs + HUNG_MS) return;
+    this.#isHung = true;
+    const problem = `LVM has not answered for ${HUNG_MS / 1_000} s. A device may hang. See: dmesg`;
+    this.#options.log(problem);
+    this.refresh();
+    void this.#options.send({ ...(recorded ?? NOTHING), fault: "failed", problem }, []);
+  }
+
+  /** Surveys the member, and takes one step or else reports. */
+  async #pass(plan: MemberPlan, recorded: MemberReport | undefined): Promise<void> {
+    const survey = await surveyMember(plan.member, this.#survey === null ? [] : pathsOf(this.#survey)).catch(
+      (error: Error) => error,
+    );
+    if (survey instanceof Error)
+      return this.#settle(plan, { ...(recorded ?? NOTHING), fault: "failed", problem: survey.message }, recorded, []);
+    this.#survey = survey;
+    const steps = nextMemberSteps(plan, survey);
+    const keys = steps.map((step) => JSON.stringify(step));
+    for (const key of this.#failures.keys()) if (!keys.includes(key)) this.#failures.delete(key);
+    const isDue = (step: MemberStep, at: number): boolean =>
+      monotonicMs() >= (this.#failures.get(keys[at]!)?.retryAtMs ?? 0) && (step.kind !== "move" || this.#move === null);
+    const step = steps.find(isDue);
+    if (step !== undefined) {
+      this.#dueAtMs = 0;
+      const done = this.#carryOut(plan, survey, step);
+      if (step.kind !== "move") return done;
+      this.#move = done.finally(() => ([this.#move, this.#dueAtMs] = [null, 0]));
+      return;
+    }
+    // Devices that cannot be seen may still hold the volumes.
+    const isGone =
+      plan.dissolves && steps.length === 0 && (survey.group === null) === (plan.member.volumeGroup === undefined);
+    if (isGone) return this.#settle(plan, undefined, recorded, []);
+    const failure = [...this.#failures.values()].find(
+      ({ count }) => count >= REPORTED_AFTER_FAILURES || survey.thinPool?.usage == null,
+    );
+    await this.#settle(plan, reportOf(plan, survey, failure?.text ?? null), recorded, finishedErasures(plan, survey));
+  }
+
+  async #carryOut({ member }: MemberPlan, survey: MemberSurvey, step: MemberStep): Promise<void> {
+    const { poolName, log } = this.#options;
+    const key = JSON.stringify(step);
+    const error = await changeMember(poolName, member.id, survey, step).catch((thrown: Error) => thrown);
+    const before = this.#failures.get(key);
+    // A step that succeeds without any effect must not be repeated at once either.
+    const text = error?.message ?? `the step ${step.kind} has had no effect`;
+    this.#failures.set(key, { text, count: (before?.count ?? 0) + 1, retryAtMs: monotonicMs() + RETRY_MS });
+    if (before?.text !== text) log(error?.message ?? `done: ${key}`);
+  }
+
+  async #settle(
+    plan: MemberPlan,
+    seen: MemberReport | undefined,
+    recorded: MemberReport | undefined,
+    erased: readonly string[],
+  ): Promise<void> {
+    this.#prepared = new Set(plan.volumes.map(({ name, sizeBytes }) => `${name} ${sizeBytes}`));
+    const report = seen && { ...seen, problem: seen.problem?.slice(0, FINDING_TEXT_MAX) ?? null };
+    const isChanging =
+      this.#move !== null || report?.volumes.some(({ name }) => snapshotOfVolume(name) !== null) === true;
+    this.#dueAtMs = monotonicMs() + (isChanging ? CLOSE_SURVEY_MS : this.#failures.size > 0 ? RETRY_MS : SURVEY_MS);
+    const isNews = report === undefined || recorded === undefined || this.#isHung || keyOf(report) !== keyOf(recorded);
+    // A report that is refused or lost is repeated, because the record still differs.
+    if (isNews || erased.length > 0) void this.#options.send(report, erased);
+  }
+}
+
+/** Each report is an entry of the log, so use counts only in whole percent. */
+function keyOf({
+  fault,
+  problem,
+  capacityBytes,
+  usedBytes,
+  metadataPercent,
+  movedPercent,
+  devices,
+  volumes,
+}: MemberReport): string {
+  const moved = Math.floor((movedPercent ?? -1) / MOVE_REPORT_PERCENT);
+  const seen = capacityBytes === 0 ? [] : [Math.floor((100 * usedBytes) / capacityBytes), volumes];
+  return JSON.stringify([fault, problem, capacityBytes, metadataPercent, moved, devices, seen]);
+}

@@ -1,0 +1,46 @@
+import type { CephUsage, PoolOrder } from "../../model/pool-orders.ts";
+import type { DiskSnapshotView } from "../../model/pools.ts";
+import { rbdImageOf } from "../../model/rbd.ts";
+import type { ImageName } from "../../model/rbd.ts";
+import { requirePrograms, run, spaceOfPool } from "../ceph/programs.ts";
+import { ask, watchersOf } from "../drivers/rbd/images.ts";
+
+/** What a pool of Ceph needs besides the images of drivers/rbd. Errors are clauses. */
+
+const REMOVE_LIMIT_MS = 800_000;
+
+/** As the order "cephUsage". */
+export async function cephUsage(name: ImageName): Promise<CephUsage> {
+  requirePrograms();
+  const image = rbdImageOf(name);
+  const space = await spaceOfPool(image);
+  if (space === null) throw new Error(`Ceph has no pool '${image.pool}'. See: ceph osd pool ls`);
+  type Listed = { image: string; size: number; snapshot?: string }[];
+  const listed = JSON.parse(await run(image, "rbd", ["list", "--long", "--format=json", image.pool])) as Listed;
+  const images = listed.filter(({ snapshot }) => snapshot === undefined).map((one) => [one.image, one.size] as const);
+  return { ...space, images: Object.fromEntries(images) };
+}
+
+/** Oldest first. */
+export async function cephSnapshots(name: ImageName): Promise<DiskSnapshotView[]> {
+  const image = rbdImageOf(name);
+  const snapshots = await ask<{ name: string; timestamp: string }[]>(image, ["snap", "list"]);
+  // Ceph writes the local time, which is also how it is read.
+  return snapshots.map((one) => ({
+    name: one.name,
+    node: null,
+    device: `${image.path}@${one.name}`,
+    createdAtWallMs: Date.parse(one.timestamp) || 0,
+  }));
+}
+
+/** As the order "cephRemove". */
+export async function cephRemove({ snapshot, ...name }: PoolOrder<"cephRemove">): Promise<void> {
+  const image = rbdImageOf(name);
+  const rbd = (...args: string[]) => run(image, "rbd", [...args, "--no-progress"], REMOVE_LIMIT_MS);
+  if (snapshot !== undefined) return void (await rbd("snap", "remove", `${image.path}@${snapshot}`));
+  const [watcher] = await watchersOf(image);
+  if (watcher !== undefined) throw new Error(`the image is open in the client ${watcher}`);
+  await rbd("snap", "purge", image.path);
+  await rbd("remove", image.path);
+}
