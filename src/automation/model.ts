@@ -369,13 +369,14 @@ export interface Disk {
   /** The nodes that reach it. */
   readonly ReachedBy: Collection<Node> & Indexed<Node>;
   /**
-   * Use the space that was added to a disk at the storage. Its role keeps running. `sizeBytes`: only for a Ceph image:
-   * enlarge it to this size first, such as 20G.
+   * Enlarge a disk, or use the space that was added to it at the storage. Its role keeps running. `sizeBytes`: for a
+   * disk of a pool or a Ceph image: its new size, such as 20G.
    */
   Grow(sizeBytes?: FieldsOf<"disk grow">["sizeBytes"]): Promise<ProcedureOutcome>;
   /**
-   * Replace or rebuild one copy of a replicated disk. Its role keeps running. `copy`: the new copy, as NODE:DEVICE; the
-   * present device of a copy rebuilds that copy. `force`: use the new device even if it holds data, which is lost.
+   * Replace or rebuild one copy of a replicated disk. Its role keeps running. `copy`: the new copy, as NODE:DEVICE, or
+   * in a pool as NODE; naming a present copy rebuilds it. `force`: use the new device even if it holds data, which is
+   * lost.
    */
   ReplaceCopy(
     copy: FieldsOf<"disk replace">["copy"],

@@ -1,5 +1,5 @@
 import type { ClusterDocument, DocumentChanges } from "./cluster-document.ts";
-import type { CommandOf } from "./commands/index.ts";
+import type { SavedPool } from "./pools.ts";
 import type { DatabaseValue } from "./objects.ts";
 
 /**
@@ -16,7 +16,7 @@ export interface ClusterBackup {
   /** The names of all its nodes; absent in older backups. */
   readonly nodes?: readonly string[];
   /** Absent = it has none. */
-  readonly pools?: readonly Omit<CommandOf<"pool.create">, "verb">[];
+  readonly pools?: readonly SavedPool[];
   /** The key-value store. */
   readonly database: Readonly<Record<string, DatabaseValue>>;
 }

@@ -61,6 +61,11 @@ export interface PoolRecord {
   readonly disks: Readonly<Record<string, PoolDisk>>;
 }
 
+/** A pool in a backup of the cluster's configuration. */
+export interface SavedPool extends PoolSettings, Omit<PoolRecord, "settings" | "members"> {
+  readonly members: readonly Pick<PoolMember, "id" | "node" | "devices" | "volumeGroup">[];
+}
+
 export interface CephPool {
   readonly pool: string;
   /** As in DiskSettings. */

@@ -570,14 +570,14 @@ class Disk(Thing):
         return Collection(self, Node, "node list", reads="reachedBy")
 
     def Grow(self, sizeBytes=None):
-        """Use the space that was added to a disk at the storage. Its role keeps running.
-        `sizeBytes`: only for a Ceph image: enlarge it to this size first, such as 20G."""
+        """Enlarge a disk, or use the space that was added to it at the storage. Its role keeps
+        running. `sizeBytes`: for a disk of a pool or a Ceph image: its new size, such as 20G."""
         return self._run("disk grow", {"sizeBytes": sizeBytes})
 
     def ReplaceCopy(self, copy, force=None):
         """Replace or rebuild one copy of a replicated disk. Its role keeps running. `copy`: the
-        new copy, as NODE:DEVICE; the present device of a copy rebuilds that copy. `force`: use
-        the new device even if it holds data, which is lost."""
+        new copy, as NODE:DEVICE, or in a pool as NODE; naming a present copy rebuilds it.
+        `force`: use the new device even if it holds data, which is lost."""
         return self._run("disk replace", {"copy": copy, "force": force})
 
     def Format(self, force=None):

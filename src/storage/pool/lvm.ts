@@ -83,5 +83,6 @@ export async function reportGroups(devices: readonly string[]): Promise<GroupRep
   const options = { directory: "/", environment: { PATH: TOOL_PATH, LC_ALL: "C" }, outputMax: REPORT_BYTES_MAX };
   const result = await runProgram("lvm", args, REPORT_LIMIT_MS, options);
   if (result.code !== 0) throw errorOf("lvm fullreport", result);
-  return (JSON.parse(result.output) as { report: GroupReport[] }).report;
+  const { report } = JSON.parse(result.output) as { report: Partial<GroupReport>[] };
+  return report.map(({ vg = [], pv = [], lv = [] }) => ({ vg, pv, lv }));
 }

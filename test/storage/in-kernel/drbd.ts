@@ -254,7 +254,7 @@ describe("drbd: the states of a copy", () => {
     await cut();
     await until("the link is reported down", () => b.keeper.report().fault === "disconnected");
     await b.shutDown();
-    await initialize(b.names, "/dev/mapper/b", "00c0ffee", {
+    await initialize(b.names, { data: "/dev/mapper/b", metadata: null }, "00c0ffee", {
       fresh: { copy: b.copy, force: true, version },
       mayErase: true,
     });
