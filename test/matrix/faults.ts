@@ -39,6 +39,16 @@ const DEVICE_MAPPER = "export DM_DISABLE_UDEV=1";
 export const FAULTS: readonly Fault[] = [
   { name: "power-off", words: "loses power", on: { host: powerOff } },
   { name: "reboot", words: "is rebooted", on: { host: reboot } },
+  {
+    name: "renumber",
+    words: "is rebooted, and its devices get other numbers",
+    on: {
+      deviceNames: async (target, { file }) => {
+        await script(target, `echo other$(date +%s) >> ${file}`);
+        return reboot(target);
+      },
+    },
+  },
   { name: "pause", words: "is paused", isPause: true, on: { host: pause } },
   {
     name: "unplug",
@@ -90,8 +100,8 @@ export const FAULTS: readonly Fault[] = [
     name: "rebuild",
     words: "is rebuilt",
     on: {
-      replica: async ({ site, host }, { disk, device }) => {
-        await site.muster(`disk replace ${disk} --copy ${host}:${device.replace("HOST", host)}`);
+      replica: async ({ site, host }, { disk }) => {
+        await site.muster(`disk replace ${disk} --copy ${host}`);
         return NOTHING;
       },
     },
@@ -126,7 +136,7 @@ export const FAULTS: readonly Fault[] = [
       },
     },
   },
-  { name: "full", words: "is full", on: { fileSystem: fill, memberDisk: fill, pools: fillCeph } },
+  { name: "full", words: "is full", on: { fileSystem: fill, memberDisk: fill, pools: fillCeph, pool: fillPool } },
   {
     name: "empty",
     words: "is emptied",
@@ -270,6 +280,26 @@ function fillCeph(target: Target): Promise<Repair> {
   const limits = (...ratios: number[]): string =>
     ["nearfull", "backfillfull", "full"].map((name, at) => `ceph osd set-${name}-ratio ${ratios[at]}`).join("; ");
   return script(target, limits(0.00001, 0.00002, 0.00003), limits(0.85, 0.9, 0.95));
+}
+
+/** A volume that is not Muster's takes all the space. The next write of the disk to a new block then fails. */
+async function fillPool(target: Target, { device, disk }: Parts["pool"]): Promise<Repair> {
+  const lvm = `lvm() { command lvm "$@" --devices ${device} --config 'activation { verify_udev_operations = 1 }'; }
+    pool=$(lvm lvs --noheadings -o lv_full_name -S segtype=thin-pool | tr -d ' ')`;
+  await script({ ...target, host: target.hosts.owner }, `sync -f /srv/${disk}; fstrim /srv/${disk}`);
+  const repair = await script(
+    target,
+    `${lvm}
+    lvm lvextend -l +100%FREE $pool || :
+    lvm lvcreate -V 4G -n filler --thinpool $pool
+    dd if=/dev/zero of=/dev/\${pool%/*}/filler bs=1M oflag=direct || :`,
+    `${lvm}; lvm lvremove --yes \${pool%/*}/filler`,
+  );
+  // The database may need no new block for a long time.
+  const file = `/srv/${disk}/new-blocks`;
+  const write = `dd if=/dev/urandom of=${file} bs=1M count=8 conv=fsync; rm ${file}`;
+  await script({ ...target, host: target.hosts.owner }, write);
+  return repair;
 }
 
 async function kill({ site, host }: Target, { pattern, restart }: Parts["daemon"]): Promise<Repair> {

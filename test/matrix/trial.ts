@@ -45,6 +45,8 @@ const NEED_WORKING_HOST: ReadonlySet<Part["kind"]> = new Set([
   "ext4",
   "heldMount",
   "replica",
+  "pool",
+  "deviceNames",
   "dataDirectory",
   "address",
   "sessions",

@@ -30,8 +30,12 @@ export interface Parts {
   readonly ext4: { readonly path: string };
   /** A mount that its role must remove before it can start again. */
   readonly heldMount: { readonly path: string; readonly role: string };
-  /** The host's copy of a replicated disk. HOST in `device` stands for its name. */
-  readonly replica: { readonly disk: string; readonly device: string; readonly tcpPort: number };
+  /** The host's copy of a disk of a pool. */
+  readonly replica: { readonly disk: string; readonly tcpPort: number };
+  /** The host's thin pool, and a disk that has a copy in it. */
+  readonly pool: { readonly device: string; readonly disk: string };
+  /** The numbers of the host's devices. At its boot, the devices named in the file come first. */
+  readonly deviceNames: { readonly file: string };
   /** The connections between the members of a replicated role, whose clients use the same port. */
   readonly replication: { readonly tcpPort: number };
   /** The file system of a member (member-disk.ts). */

@@ -6,6 +6,7 @@ import { footprintOf, inExtents, POOL_DEVICE_PREFIX, volumeDeviceId, volumePrefi
 import type { PoolDisk, PoolMember, PoolRecord } from "../../model/pools.ts";
 import { roundedSize, writeSize } from "../../model/sizes.ts";
 import { quote } from "../context/text.ts";
+import { runningDiskOperations } from "../operations/steps.ts";
 import { replicatedDisk } from "../state/disk-copies.ts";
 import { contentsOf, findPool, memberOfCopy, pooledDisk, poolOfDisk, roomOn } from "../state/pools.ts";
 import { takesCopies, volumeOfCopy } from "../state/pools.ts";
@@ -17,6 +18,7 @@ import { createDisk, diskCopiesHandlers, newDiskId } from "./disk-copies.ts";
 import { newUuid } from "./disks.ts";
 import { logChanged, NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+import { closeOperation } from "./operations.ts";
 import { checkSize } from "./pool-fields.ts";
 import { putPool, withErasure } from "./pools.ts";
 import { resourcesHandlers } from "./resources.ts";
@@ -90,7 +92,8 @@ function allocateDisk(configuring: Configuring, command: CommandOf<"disk.allocat
   return reaction;
 }
 
-function resizeDisk({ state }: Configuring, command: CommandOf<"disk.resize">): Reaction {
+function resizeDisk(configuring: Configuring, command: CommandOf<"disk.resize">): Reaction {
+  const { state } = configuring;
   const { resource, disk, pool, entry, copies, ledger } = findPooled(state, command.resource);
   const sizeBytes = inExtents(checkSize(command.sizeBytes));
   if (sizeBytes < entry.sizeBytes)
@@ -105,7 +108,13 @@ function resizeDisk({ state }: Configuring, command: CommandOf<"disk.resize">): 
       );
     requireRoom(state, pool, member, footprintOf(sizeBytes) - footprintOf(entry.sizeBytes));
   }
-  putPool(state, withEntry(pool, disk.id, { ...entry, sizeBytes, isGrowing: true }));
+  // DRBD does not grow during a verification, which can take hours. The pool repeats that afterwards.
+  const verification = runningDiskOperations(state).find(
+    (one) => one.kind === "disk.verify" && one.resource === resource.id,
+  );
+  if (verification !== undefined) closeOperation(configuring, verification, "cancelled", "The disk is growing.");
+  const verifiedAtWallMs = verification === undefined ? entry.verifiedAtWallMs : 0;
+  putPool(state, withEntry(pool, disk.id, { ...entry, sizeBytes, isGrowing: true, verifiedAtWallMs }));
   return (context) => {
     const text = `Disk '${resource.name}' grows to ${writeSize(sizeBytes)}.`;
     logChanged(context, groupOf(state, resource).name, text, resource.name);

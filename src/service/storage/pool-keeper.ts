@@ -117,7 +117,7 @@ export class PoolKeeper {
     // A step that succeeds without any effect must not be repeated at once either.
     const text = error?.message ?? `the step ${step.kind} has had no effect`;
     this.#failures.set(key, { text, count: (before?.count ?? 0) + 1, retryAtMs: monotonicMs() + RETRY_MS });
-    if (before?.text !== text) log(error?.message ?? `done: ${key}`);
+    if (before?.text !== text) log(error?.message ?? Object.values(step).join(" "));
   }
 
   async #settle(

@@ -15,6 +15,8 @@ import type { Command } from "../../model/inputs.ts";
 import { copyOn } from "../../model/ledger.ts";
 import type { MemberSurvey } from "../../model/pool-survey.ts";
 import type { PoolMember, PoolRecord } from "../../model/pools.ts";
+import { propertyOf } from "../../model/properties.ts";
+import { physicalDiskProperties } from "../../model/properties/physical-disk.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import { growFileSystem } from "../../storage/grow.ts";
@@ -113,7 +115,7 @@ export class Pools {
       );
     this.#growths.set(disk.id, { name, lane });
     lane.run(nowMs, async () => {
-      const fileSystem = resource.privateProperties["FileSystem"] as FileSystem;
+      const fileSystem = propertyOf(physicalDiskProperties, resource.privateProperties, "FileSystem") as FileSystem;
       const { problem } = await growFileSystem({
         disk,
         fileSystem,

@@ -16,19 +16,28 @@ import {
 import type { Position, Victim } from "../victims.ts";
 import { startWitness, useWitness, WITNESS_VICTIMS } from "./witness.ts";
 
-const DISK_BYTES = 256 * 1024 ** 2;
-/** Like a logical volume. Its table makes the faults of the disk. */
+const DISK_BYTES = 512 * 1024 ** 2;
+/** The device of the pool. Its table makes the faults of the disk. */
 const COPY = { kind: "device", mapping: "copy", table: `0 ${DISK_BYTES / 512} linear /dev/ubdb 0` } as const;
+
+const RENAME_FILE = "/var/lib/muster/other-devices";
 
 function disk(at: Position): Victim {
   const states = { errors: /The copy on \S+ is .*its device has failed/ };
   return { ...localStorage("data"), name: `${at}-disk`, title: `The ${at}'s disk`, at, part: COPY, states };
 }
 
+function pool(at: Position): Victim {
+  const states = { full: /Pool 'main' on \S+ is full/ };
+  const part = { kind: "pool", device: `/dev/mapper/${COPY.mapping}`, disk: "data" } as const;
+  return { ...localStorage("data"), name: `${at}-pool`, title: `The ${at}'s part of the pool`, at, part, states };
+}
+
 export const drbd: Deployment = {
   name: "drbd",
   title: "Two nodes and a witness, with PostgreSQL on DRBD",
-  description: "`db` is PostgreSQL on a replicated disk. The clients and the witness use the first of two networks.",
+  description:
+    "`db` is PostgreSQL on a replicated disk of a pool. The clients and the witness use the first of two networks.",
   lab: { hosts: ["n1", "n2", "witness"], kernel: { storage: "drbd", disks: [DISK_BYTES], needsGate: true } },
   needs: [...HOST_PROGRAMS, "curl", "python3", "mkfs.ext4", "pg_createcluster"],
   workloads: [{ role: "db", protocol: "postgresql", address: ADDRESS, startAllowanceMs: 15_000 }],
@@ -39,7 +48,14 @@ export const drbd: Deployment = {
       cable(at, 1),
       ...clusterDaemons(at),
       disk(at),
+      pool(at),
     ]),
+    {
+      ...node("owner"),
+      name: "owner-devices",
+      title: "The owner",
+      part: { kind: "deviceNames", file: RENAME_FILE },
+    },
     ...WITNESS_VICTIMS,
     linkToOwner("standby", 0),
     {
@@ -78,7 +94,7 @@ export const drbd: Deployment = {
       ...linkToOwner("standby", 0),
       name: "standby-copy",
       title: "The standby's copy",
-      part: { kind: "replica", disk: "data", device: "LVM-HOST", tcpPort: 7800 },
+      part: { kind: "replica", disk: "data", tcpPort: 7800 },
       states: { disconnect: /outdated .*its link is down/, rebuild: /is partly copied \(\d+ %\)/ },
     },
     mount("data", "/srv/data"),
@@ -93,14 +109,20 @@ export const drbd: Deployment = {
 
   prepare(host, site) {
     if (host.name === "witness") return startWitness(host, site);
-    const create = `dmsetup create ${COPY.mapping} --uuid LVM-${host.name} --table '${COPY.table}'`;
-    return sh(host, `modprobe dm-mod; DM_DISABLE_UDEV=1 ${create}`);
+    return sh(
+      host,
+      `modprobe dm-mod; export DM_DISABLE_UDEV=1
+      # Other devices take the first numbers.
+      for name in $(cat ${RENAME_FILE} 2> /dev/null); do dmsetup create $name --table '0 2048 error'; done
+      dmsetup create ${COPY.mapping} --table '${COPY.table}'`,
+    );
   },
 
   async setUp(site) {
     await useWitness(site);
-    const copies = site.nodes.map((name) => `--copy ${name}:LVM-${name}`);
-    await site.muster(`disk create data ${copies.join(" ")}`);
+    const devices = site.nodes.map((name) => `--device ${name}:/dev/mapper/${COPY.mapping}`);
+    await site.muster(`pool create main ${devices.join(" ")}`);
+    await site.muster("disk create data --size 256M");
     await site.muster(`role create db --template postgresql --disk data --address ${ADDRESS}`);
     await createTable(site.lab, (await site.placement()).hosts.owner);
   },

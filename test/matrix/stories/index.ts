@@ -17,6 +17,10 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/file-clients": "file-clients.ts",
   "stories/migration/ceph": "migration-ceph.ts",
   "stories/migration/nfs": "migration-nfs.ts",
+  "stories/migration/pool": "migration-nfs.ts --pool --migrations 4",
+  "stories/pool/rebuild": "pool-rebuild.ts",
+  "stories/pool/interruptions": "pool-interruptions.ts",
+  "stories/pool/ceph": "pool-ceph.ts",
 };
 
 const STORY_LIMIT_MS = 3_600_000;

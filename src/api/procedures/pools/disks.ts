@@ -168,6 +168,7 @@ export async function growPooled(
       copies.map(nodeOfCopy),
       `Disk '${name}' has not grown yet`,
       () => findPooled(work, name)?.entry.isGrowing !== true,
+      "growth",
     );
   return sizeBytes;
 }

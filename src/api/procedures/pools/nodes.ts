@@ -1,5 +1,6 @@
 import { findPool } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
+import type { FindingCode } from "../../../model/findings.ts";
 import type { PoolAnswer, PoolOrder, PoolOrderName, PoolResult } from "../../../model/pool-orders.ts";
 import type { PoolRecord } from "../../../model/pools.ts";
 import { pollUntil } from "../../../platform/clock.ts";
@@ -9,7 +10,7 @@ import type { Work } from "../work.ts";
 
 const CHANGES: readonly PoolOrderName[] = ["label", "snapshot", "cephRemove"];
 const POLL_MS = 100;
-/** A new incarnation of a node reports within this time, so an older problem is not taken for the answer. */
+/** A node repeats a failed step twice in this time. */
 const PROBLEM_LASTS_MS = 15_000;
 
 /** @param field that an error names */
@@ -37,6 +38,7 @@ export function poolNow(work: Work, { name }: PoolRecord): PoolRecord | undefine
  *
  * @param what is waited for, as a clause: "disk 'data' is not ready"
  * @param nodes it gives up early if one of these keeps reporting a problem
+ * @param findingCode or if a node keeps reporting such a finding
  */
 export async function untilDone(
   work: Work,
@@ -44,13 +46,19 @@ export async function untilDone(
   nodes: readonly string[],
   what: string,
   isDone: () => boolean,
+  findingCode?: FindingCode,
 ): Promise<void> {
   if (work.dryRun) return;
   const problem = (): string | undefined => {
     const member = findPool(work.state, pool).members.find(
       ({ node, report }) => nodes.includes(node) && report?.problem,
     );
-    return member && `On ${member.node}, ${member.report!.problem}.`;
+    if (member !== undefined) return `On ${member.node}, ${member.report!.problem}.`;
+    const { findings } = work.state.tables;
+    return findings
+      .keys()
+      .flatMap((key) => findings.get(key)!.findings)
+      .find(({ code }) => code === findingCode)?.text;
   };
   let polls = 0;
   const isOver = (): boolean =>

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { formCluster } from "../../../src/cli/lab-cluster.ts";
+import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
+import type { DiskSnapshotView, PoolView } from "../../../src/model/pools.ts";
+import { LabCluster } from "../../lab/support/cluster.ts";
+import { withLab } from "../../lab/support/with-lab.ts";
+import { sh } from "../../storage/rounds/commands.ts";
+import { report } from "./pool-site.ts";
+
+/** A pool of Ceph gives disks by their size, takes snapshots, refuses to promise too much, and erases images. */
+
+await withLab({ hosts: ["n1"], kernel: { storage: "ceph", needsGate: true } }, async (lab) => {
+  const [cluster, host] = [new LabCluster(lab), lab.host("n1")];
+  const muster = (line: string): Promise<string> => cluster.muster("n1", ...line.split(" "));
+  await formCluster(lab, "slow");
+  await assert.rejects(muster("pool create fast --rbd missing"), /Ceph has no pool 'missing'/);
+  await muster(`pool create fast --rbd ${CEPH_POOL}`);
+  await assert.rejects(muster("disk create huge --size 100T"), /can promise only/);
+  assert.match(await muster("role create app --size 64M --dry-run --json -- sleep infinity"), /as rbd:/);
+  await muster("role create app --size 64M --timeout 3m -- sleep infinity");
+  await muster("disk grow app-data --size 128M");
+  report("the role has its image");
+
+  await sh(host, "echo before > /srv/app/marker");
+  await muster("disk snapshot create app-data nightly");
+  const [snapshot] = await cluster.json<DiskSnapshotView[]>("n1", "disk", "snapshot", "list", "app-data");
+  const seen = await sh(
+    host,
+    `echo after > /srv/app/marker; sync -f /srv/app; rbd --id muster export --no-progress ${snapshot!.device} /tmp/image
+    e2fsck -fn /tmp/image > /dev/null 2>&1; debugfs -R 'cat marker' /tmp/image 2> /dev/null`,
+  );
+  assert.equal(seen, "before\n");
+  await muster("disk snapshot delete app-data nightly");
+  await muster("disk snapshot create app-data second");
+  const pool = await cluster.json<PoolView>("n1", "pool", "show", "fast");
+  assert.deepEqual(pool.disks, [{ name: "app-data", sizeBytes: 128 * 1024 ** 2, copies: [] }]);
+
+  await assert.rejects(muster("disk remove app-data --erase"));
+  await muster("role stop app");
+  await muster("role delete app --force");
+  await muster("disk remove app-data --erase");
+  assert.equal(await sh(host, `rbd --id muster list ${CEPH_POOL}`), "");
+  await muster("pool delete fast");
+  report("the image is erased");
+});
