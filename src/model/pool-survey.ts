@@ -55,4 +55,6 @@ export type MemberStep =
     }
   | { readonly kind: "extendData" | "extendMetadata"; readonly sizeBytes: number; readonly paths: readonly string[] }
   | { readonly kind: "create" | "extend"; readonly name: string; readonly sizeBytes: number }
-  | { readonly kind: "activate" | "erase"; readonly name: string };
+  | { readonly kind: "activate" | "erase"; readonly name: string }
+  /** As `erase`, after its readers have been stopped. */
+  | { readonly kind: "dropSnapshot"; readonly name: string };

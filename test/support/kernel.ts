@@ -5,6 +5,8 @@ export interface WithKernelOptions {
   /** Sizes in bytes of /dev/ubdb, /dev/ubdc and so on. */
   readonly disks?: readonly number[];
   readonly memoryMb?: number;
+  /** More of Debian's packages. */
+  readonly packages?: readonly string[];
   /** Adds a storage host with Ceph. The host then keeps its network. */
   readonly storage?: "ceph";
 }

@@ -31,6 +31,8 @@ interface Rebuild {
   readonly disk: string;
   /** On the new machine; null = none was named. */
   readonly device: string | null;
+  /** Its pool, which builds the copy; absent = it is in none. */
+  readonly pool?: string;
 }
 
 /** `muster node replace`. Each step begins with what the cluster and the machine report, so it can be repeated. */
@@ -93,10 +95,12 @@ function rebuildsOf(disks: readonly DiskView[], node: string, args: readonly str
     if (name === undefined) throw invalid("--copy", `write '${word}' as DISK=DEVICE, such as data=/dev/sdb`);
     const disk = own.find((one) => same(one.name, name));
     if (disk === undefined) throw invalid("--copy", `${node} has no copy of a disk '${name}'. See: muster disk list`);
+    if (disk.pool !== undefined)
+      throw invalid("--copy", `pool '${disk.pool}' rebuilds the copy of '${disk.name}'. Leave it out`);
     if (devices.has(disk.name)) throw invalid("--copy", `'${disk.name}' is listed twice`);
     devices.set(disk.name, device!);
   }
-  return own.map(({ name }) => ({ disk: name, device: devices.get(name) ?? null }));
+  return own.map(({ name, pool }) => ({ disk: name, device: devices.get(name) ?? null, ...(pool && { pool }) }));
 }
 
 /** @returns null = the machine is in no cluster @throws MusterError if it is anything but this node */
@@ -122,9 +126,12 @@ function notesOn({ name, properties }: NodeAnswer, rebuilds: readonly Rebuild[])
   const fence =
     `The fence agent of ${name} must control the new machine. If it still controls the old one, a role can run ` +
     `twice. Check its FenceParameters: muster node show ${name} --json`;
-  const left = ({ disk }: Rebuild): string =>
-    `Disk '${disk}' has one copy until you name a device on the new machine: ` +
-    `muster disk replace ${quoteWord(disk)} --copy ${name}:DEVICE`;
+  const left = ({ disk, pool }: Rebuild): string =>
+    pool === undefined
+      ? `Disk '${disk}' has one copy until you name a device on the new machine: ` +
+        `muster disk replace ${quoteWord(disk)} --copy ${name}:DEVICE`
+      : `Disk '${disk}' has one copy until its pool rebuilds the other. To give the pool a device of the new machine: ` +
+        `muster pool add-device ${pool} --device ${name}:DEVICE`;
   return [...(properties["FenceAgent"] ? [fence] : []), ...rebuilds.filter(({ device }) => device === null).map(left)];
 }
 

@@ -96,7 +96,7 @@ export function nextMemberSteps(plan: MemberPlan, survey: MemberSurvey): MemberS
     ...survey.volumes.filter(({ name }) => isDoomed(plan, name)).map(({ name }) => ({ kind: "erase", name }) as const),
     ...ofDevices,
     ...growth,
-    ...(growth.length === 0 && !mustWait ? snapshotToDrop(plan, survey) : []),
+    ...snapshotToDrop(plan, survey),
     // A size is promised only when its space has been taken from the volume group.
     ...(mustWait ? [] : ofVolumes),
   ];
@@ -180,7 +180,7 @@ function snapshotToDrop(plan: MemberPlan, { thinPool, volumes }: MemberSurvey): 
   const [oldest] = volumes
     .filter(({ name }) => snapshotOfVolume(name) !== null && !isDoomed(plan, name))
     .sort((left, right) => left.createdAtWallMs - right.createdAtWallMs);
-  return oldest === undefined ? [] : [{ kind: "erase", name: oldest.name }];
+  return oldest === undefined ? [] : [{ kind: "dropSnapshot", name: oldest.name }];
 }
 
 /** The erasures that the survey shows to be complete. It must have begun after the plan was read. */

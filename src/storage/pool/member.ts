@@ -1,8 +1,11 @@
+import { existsSync } from "node:fs";
 import type { MemberStep, MemberSurvey, SurveyedDevice, ThinPoolUsage } from "../../model/pool-survey.ts";
 import type { PoolMember } from "../../model/pools.ts";
 import { POOL_DEVICE_PREFIX } from "../../model/pools.ts";
 import { blockDevices } from "../devices.ts";
 import { configured, drbdsetup, ownResources } from "../drivers/drbd/device.ts";
+import { numberOf } from "../mounts.ts";
+import { unmountEverywhere } from "../unmount.ts";
 import { lvm, reportGroups, whyNoLvm } from "./lvm.ts";
 import type { GroupReport } from "./lvm.ts";
 
@@ -125,6 +128,7 @@ export async function changeMember(
   step: MemberStep,
 ): Promise<void> {
   if (step.kind === "deactivate") await detachCopies(memberId);
+  if (step.kind === "dropSnapshot") await unmountSnapshot(survey.volumes.find(({ name }) => name === step.name)!.path!);
   const group = survey.group?.name ?? `muster_${poolName}_${memberId}`;
   for (const command of commandsOf(group, memberId, survey, step)) await lvm(command, pathsOf(survey));
 }
@@ -194,8 +198,13 @@ function commandsOf(group: string, memberId: string, survey: MemberSurvey, step:
     case "activate":
       return [["lvchange", "--activate=y", "--ignoreactivationskip", "--poll=n", volume(step.name)]];
     case "erase":
+    case "dropSnapshot":
       return [["lvremove", "--yes", volume(step.name)]];
   }
+}
+
+async function unmountSnapshot(path: string): Promise<void> {
+  if (existsSync(path)) await unmountEverywhere(numberOf(path), path, () => undefined);
 }
 
 /** DRBD notices a failed thin pool only when it writes. Until then it keeps the volumes open. */

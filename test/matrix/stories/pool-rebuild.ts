@@ -31,7 +31,7 @@ async function statusText(site: Site): Promise<string> {
 async function checkSnapshot(site: Site, owner: string): Promise<void> {
   const host = site.lab.host(owner);
   await sh(host, "echo before > /srv/data/marker");
-  const { object } = JSON.parse(await site.muster("disk snapshot create data-data nightly --json"));
+  const object = JSON.parse(await site.muster("disk snapshot create data-data nightly --json"));
   const seen = await sh(
     host,
     `echo after > /srv/data/marker; sync -f /srv/data; mkdir -p /mnt/snapshot; mount -o ro ${object.device} /mnt/snapshot

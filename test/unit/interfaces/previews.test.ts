@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { nodesOf } from "../../../src/client/where.ts";
-import { describeRoles } from "../../../src/core/index.ts";
+import { describePools, describeRoles } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { Plan } from "../../../src/model/explanations.ts";
@@ -27,6 +27,9 @@ const VM = ["vm create web --rbd pool --size 1G", "vm stop web", "vm snapshot cr
 const RUNNING_VM = [...VM, "vm start web"];
 const DISK = ["disk add data wwn:shared"];
 const COPIES = ["disk create data --copy n1:/dev/sdb --copy n2:/dev/sdb"];
+const DEVICES = ["n1", "n2", "n3"].map((node) => `--device ${node}:/dev/sdd`).join(" ");
+const POOL = [`pool create main ${DEVICES}`];
+const POOLED = [...POOL, "disk create data --size 1G", "disk snapshot create data nightly"];
 const VOLUME = [...DISK, "volume add data"];
 const USED_VOLUME = [...VOLUME, "role create app --volume data -- /srv/app"];
 const SHARE = [
@@ -61,6 +64,19 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
   "disk remove": [
     [DISK, "data"],
     [[...DISK, "role create app --disk data -- /srv/app"], "data"],
+    [POOLED, "data --erase"],
+  ],
+  "disk snapshot delete": [[POOLED, "data nightly"]],
+  "pool create": [[[], "main --device n1:/dev/used --device n2:/dev/sdd --force"]],
+  "pool add-device": [[POOL, "main --device n1:/dev/used --force"]],
+  "pool remove-device": [
+    [POOL, "main n3"],
+    [POOLED, "main n3 --force"],
+  ],
+  "pool erase": [[[...POOLED, "resource delete data"], "main UNUSED"]],
+  "pool delete": [
+    [POOL, "main"],
+    [POOLED, "main"],
   ],
   "replica promote": [[ALONE, "orders n1 --force"]],
   "replica rebuild": [[[], "orders n1"]],
@@ -130,7 +146,7 @@ async function compare(name: string, [before, args]: Case, isDegraded: boolean):
     );
   const [summary, expected] = [site.summary(), roles()];
   const refusalOf = (error: unknown): MusterError => MusterError.from(error);
-  const line = `${name} ${args}`;
+  const line = `${name} ${args.replace("UNUSED", () => describePools(site.facade.state())[0]!.unusedVolumes[0]!.volume)}`;
   const preview = await muster(`${line} --dry-run --json`).catch(refusalOf);
   assert.deepEqual([site.summary(), roles()], [summary, expected], `the dry run of ${line} has changed something`);
   const real = await muster(`${line} --timeout 1s`).catch(refusalOf);

@@ -1,4 +1,6 @@
+import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
 import { domainRows } from "./domain-rows.ts";
+import { poolRows } from "./pool-rows.ts";
 import { replicaRows } from "./replica-rows.ts";
 import { file } from "./rows.ts";
 import type { Row, Rows } from "./rows.ts";
@@ -348,7 +350,7 @@ const roleRows: Rows = {
   ],
 };
 
-export const rows: Rows = {
+const otherRows: Rows = {
   ...roleRows,
   ...replicaRows,
   ...vmRows,
@@ -357,3 +359,7 @@ export const rows: Rows = {
   ...volumeRows,
   ...domainRows,
 };
+
+export const rows: Rows = Object.fromEntries(
+  PROCEDURE_NAMES.map((name) => [name, [...(otherRows[name] ?? []), ...(poolRows[name] ?? [])]]),
+);

@@ -34,6 +34,8 @@ const comparable = (durable: string): string =>
     .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, "UUID")
     .replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC")
     .replace(/\b[\da-f]{64}\b/g, "HASH")
+    .replace(/Muster-[\da-f-]{31}/g, "LABEL")
+    .replace(/(pool:|"id\\*":\\*")[\da-f]{8}/g, "$1MEMBER")
     .replace(/sealed:[^"\\]+/g, "SECRET")
     .replace(/(WallMs\\*":)\d+/g, "$1TIME");
 

@@ -4,7 +4,10 @@ import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { describeVolumes, replicaSets } from "../../../src/core/index.ts";
+import type { PoolOrder } from "../../../src/model/pool-orders.ts";
+import { snapshotVolume } from "../../../src/model/pools.ts";
 import type { VmOrder, VmSnapshot } from "../../../src/model/vm-requests.ts";
+import { DEVICE_BYTES, PoolNodes } from "../../support/pool-nodes.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { confirmChanges } from "../api/servers.ts";
 import { capturePrinted } from "../cli/in-process.ts";
@@ -45,7 +48,7 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
   };
   const snapshots: VmSnapshot[] = [];
   const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
-  const results: Readonly<Record<string, unknown>> = { support, snapshots, leaveLibvirt: [] };
+  const results: Readonly<Record<string, unknown>> = { support, snapshots, leaveLibvirt: [], sizes: 0 };
   answers.machineQuery = (node, { name }) => {
     if (name === "wake") calls.push(`wake on ${node}`);
     return { result: results[name] ?? null } as never;
@@ -58,11 +61,29 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
   };
 }
 
+/** Each node has the empty devices /dev/sdd and /dev/sde, and all share /dev/sdc. */
+function simulatePools({ answers }: FacadeOfCore, pools: PoolNodes, calls: string[]): void {
+  const labels = new Map<string, string>();
+  answers.poolQuery = (node, { order }) => {
+    const { device: path } = order as PoolOrder<"inspect">;
+    const [id, holds] = [path === "/dev/sdc" ? "wwn:shared" : null, path === "/dev/used" ? "ext4 1234" : null];
+    return { result: { path, sizeBytes: DEVICE_BYTES, id, holds, physicalVolume: labels.get(node + path) } };
+  };
+  answers.poolChange = (node, { name, order }) => {
+    const { device, uuid, disk, name: snapshot } = order as PoolOrder<"label"> & PoolOrder<"snapshot">;
+    calls.push(`${name} on ${node}`);
+    if (name === "label") labels.set(node + device, uuid);
+    else pools.lvmOn(node).volumes.set(snapshotVolume(disk.id, snapshot), GIB);
+    pools.follow();
+    return { result: null };
+  };
+}
+
 /** The commands after which nodes mount or unmount volumes. */
 const FOLLOWED = /^(group\.(online|offline|move)|resource\.offline|volume\.add)$/;
 
 /** The nodes react within each command. Ids are made from the log position, so nothing may depend on a timer. */
-function reactAtOnce(facade: FacadeOfCore, calls: string[]): void {
+function reactAtOnce(facade: FacadeOfCore, pools: PoolNodes, calls: string[]): void {
   const send = facade.command.bind(facade);
   facade.command = async (command, ...rest) => {
     if (command.verb === "audit.record") return { error: null, note: null, at: { epoch: 1, index: 0 } };
@@ -72,6 +93,7 @@ function reactAtOnce(facade: FacadeOfCore, calls: string[]): void {
     if (command.verb === "disk.consent" && command.repair === "safe") calls.push(`repair of ${command.resource}`);
     if (command.verb === "resource.set" && replicaSets(facade.state()).length > 0) reportAll(facade);
     if (command.verb === "replica.choose") facade.passTime(20_000);
+    if (/^(pool|disk)\./.test(command.verb) && facade.state().tables.pools.size > 0) pools.follow();
     if (FOLLOWED.test(command.verb)) facade.followVolumes();
     return outcome;
   };
@@ -97,9 +119,16 @@ export function openSite() {
   const facade = (current = new FacadeOfCore());
   const calls: string[] = [];
   simulateNodes(facade, calls);
-  reactAtOnce(facade, calls);
+  const send = facade.command.bind(facade);
+  const pools = new PoolNodes(
+    () => facade.state(),
+    (command) => void send(command, 0).catch(() => undefined),
+  );
+  simulatePools(facade, pools, calls);
+  reactAtOnce(facade, pools, calls);
   return {
     facade,
+    pools,
     url,
     calls,
     client: new ClusterClient({ url, token: TOKEN }),
