@@ -206,5 +206,5 @@ export type { PoolContents, PooledDisk } from "./state/pools.ts";
 export { finishedErasures, nextMemberSteps, planOfMember, reportOf } from "./storage/member-steps.ts";
 export type { MemberPlan } from "./storage/member-steps.ts";
 export { poolDuties, sizeLimitOf, userOfDisk } from "./storage/pool-duties.ts";
-export { disksWithoutRoom, placeCopies } from "./storage/pool-placement.ts";
+export { currentReport, disksWithoutRoom, placeCopies } from "./storage/pool-placement.ts";
 export { diskSpecNamed } from "./state/disks.ts";

@@ -116,7 +116,7 @@ export const MEMBER_FAULTS = ["full", "missing", "failed"] as const;
 export type MemberFault = (typeof MEMBER_FAULTS)[number];
 
 /** What a node sees of its member. */
-export interface MemberReport {
+export interface MemberState {
   readonly fault: MemberFault | null;
   /** A clause. Without a fault, it is a step that has failed. null = there is none. */
   readonly problem: string | null;
@@ -129,6 +129,11 @@ export interface MemberReport {
   readonly devices: readonly PoolDevice[];
   /** Copies and snapshots. */
   readonly volumes: readonly PoolVolume[];
+}
+
+export interface MemberReport extends MemberState {
+  /** Of its node. A report from before a reboot says nothing about the devices now. */
+  readonly incarnation: number;
 }
 
 export interface PoolDevice {

@@ -115,7 +115,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const operations = runOperations(options, incarnation);
   const ports = lease && keepPorts(options, incarnation);
   const links = ports && watchLinks(options, activeState, ports);
-  const pools = ports && new Pools({ nodeName: self.name, node, log });
+  const pools = ports && new Pools({ nodeName: self.name, incarnation: incarnation.member.incarnation, node, log });
   const list: readonly (Subsystem | null)[] = [
     watchWitness(options, incarnation),
     lease && copyToWitness(incarnation),

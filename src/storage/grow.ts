@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import type { DiskSpec, FileSystem } from "../model/disks.ts";
-import { withinMs } from "../platform/clock.ts";
+import { pollUntil, withinMs } from "../platform/clock.ts";
 import { runTool } from "../platform/run.ts";
 import { attributeOf, devicesWithId, findDevice, isMultipath } from "./devices.ts";
 import { drbdsetup } from "./drivers/drbd/device.ts";
@@ -10,6 +10,7 @@ import { namesOf } from "./drivers/drbd/status.ts";
 /** Using the space that the storage has added to a disk. */
 
 const LIMIT_MS = 20_000;
+const POLL_MS = 100;
 const GROW_LIMIT_MS = 110_000;
 
 /**
@@ -52,8 +53,14 @@ export async function growFileSystem({ disk, fileSystem, mountPoint, zeroedUpToB
   const problem =
     replicated && (await drbdsetup("resize", replicated.minor, ...options).catch((error: Error) => error));
   if (problem instanceof Error) return { problem: problem.message };
-  const { path, number, sizeBytes } = findDevice(replicated?.device ?? disk.id);
-  if (sizeBytes < (zeroedUpToBytes ?? 0)) return { problem: "DRBD has not taken the new size. See: dmesg" };
+  const device = () => findDevice(replicated?.device ?? disk.id);
+  // DRBD takes the size when its peer has answered.
+  const hasGrown = await pollUntil(() => device().sizeBytes >= (zeroedUpToBytes ?? 0), {
+    everyMs: POLL_MS,
+    limitMs: LIMIT_MS,
+  });
+  if (!hasGrown) return { problem: "DRBD has not taken the new size. See: dmesg" };
+  const { path, number } = device();
   const command = fileSystem === "ext4" ? ["resize2fs", path] : ["xfs_growfs", "."];
   // If the role had just moved, resize2fs would write to the device itself. The working directory holds the mount.
   const script = `cd "$1" && [ "$(mountpoint -d .)" = "$2" ] || { echo "it is not mounted" >&2; exit 1; }

@@ -284,7 +284,7 @@ function fillCeph(target: Target): Promise<Repair> {
 
 /** A volume that is not Muster's takes all the space. The next write of the disk to a new block then fails. */
 async function fillPool(target: Target, { device, disk }: Parts["pool"]): Promise<Repair> {
-  const lvm = `lvm() { command lvm "$@" --devices ${device} --config 'activation { verify_udev_operations = 1 }'; }
+  const lvm = `lvm() { command lvm "$@" --devices ${device} --config 'activation { verify_udev_operations = 1 monitoring = 0 }'; }
     pool=$(lvm lvs --noheadings -o lv_full_name -S segtype=thin-pool | tr -d ' ')`;
   await script({ ...target, host: target.hosts.owner }, `sync -f /srv/${disk}; fstrim /srv/${disk}`);
   const repair = await script(

@@ -144,7 +144,9 @@ export class PoolNodes {
     for (let taken = 0; ; taken++) {
       const survey = lvm.survey(plan.member);
       const [step] = core.nextMemberSteps(plan, survey);
-      const report = plan.dissolves ? undefined : core.reportOf(plan, survey, null);
+      const report = plan.dissolves
+        ? undefined
+        : { ...core.reportOf(plan, survey, null), incarnation: core.incarnationOf(this.#state(), plan.member.node)! };
       if (step === undefined)
         return void this.#send({
           verb: "pool.report",

@@ -14,7 +14,7 @@ import { allPools, contentsOf, dueErasures, findPool, poolOfDisk, promisedOn, un
 import type { PoolContents, PooledDisk } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isGivenUp, lostCopyOf, nextRebuildStep } from "../storage/pool-duties.ts";
-import { candidatesOf, disksWithoutRoom, largestDiskIn } from "../storage/pool-placement.ts";
+import { candidatesOf, currentReport, disksWithoutRoom, largestDiskIn } from "../storage/pool-placement.ts";
 import { byName } from "./describe.ts";
 
 /** Pools as people see them, with their problems and risks. Reads only. */
@@ -45,7 +45,7 @@ function viewOf(state: ClusterState, pool: PoolRecord): PoolView {
   ];
   const busy = members.filter((one) => one.state !== "Ready").map(({ node }) => node);
   const healthy =
-    busy.length > 0 ? `It is being changed on ${busy.join(", ")}.` : "Every disk has two complete copies.";
+    busy.length > 0 ? `It is not ready yet on ${busy.join(", ")}.` : "Every disk has two complete copies.";
   return {
     name: pool.name,
     kind: "lvm",
@@ -106,7 +106,8 @@ function memberView(state: ClusterState, contents: PoolContents, member: PoolMem
 }
 
 function stateOfMember(state: ClusterState, member: PoolMember): PoolMemberView["state"] {
-  const { node, report, isNew, isLeaving, leavingDevices } = member;
+  const { node, isNew, isLeaving, leavingDevices } = member;
+  const report = currentReport(state, member);
   if (!isNodeUp(state, node)) return "NodeDown";
   if (report?.fault) return report.fault === "full" ? "Full" : "Failed";
   if (isLeaving === true) return "Leaving";
@@ -147,7 +148,7 @@ function problemsOf(state: ClusterState, contents: PoolContents): HealthLine[] {
 }
 
 function problemOfMember(state: ClusterState, contents: PoolContents, member: PoolMember): HealthLine | null {
-  const { node, report, volumeGroup } = member;
+  const [{ node, volumeGroup }, report] = [member, currentReport(state, member)];
   const { name } = contents.pool;
   const where = `Pool '${name}' on ${node}`;
   if (!state.nodeIds().some((id) => state.tables.nodes.get(String(id))!.name === node))
@@ -156,7 +157,7 @@ function problemOfMember(state: ClusterState, contents: PoolContents, member: Po
       command: `muster pool remove-device ${name} ${node} --force --dry-run`,
     };
   // A node that is down is reported as such.
-  if (report === undefined || !isNodeUp(state, node)) return null;
+  if (report === undefined) return null;
   const { fault, problem, capacityBytes, usedBytes, metadataPercent, volumes } = report;
   const command = `muster pool show ${name}`;
   const add = `muster pool add-device ${name} --device ${node}:DEVICE`;

@@ -86,7 +86,7 @@ export function checkReport(value: MemberReport): MemberReport {
   const isValid =
     [null, ...MEMBER_FAULTS].includes(fault) &&
     (problem === null || (typeof problem === "string" && problem.length <= FINDING_TEXT_MAX)) &&
-    [capacityBytes, usedBytes, metadataPercent, movedPercent].every(isCount) &&
+    [report.incarnation, capacityBytes, usedBytes, metadataPercent, movedPercent].every(isCount) &&
     isListOf(devices, MEMBER_DEVICES_MAX, (one) => isCount(one.sizeBytes) && isCount(one.usedBytes)) &&
     isListOf(volumes, MEMBER_VOLUMES_MAX, (one) => matches(VOLUME_NAME, one.name) && isCount(one.sizeBytes));
   if (!isValid) throw invalid("report", "it is not the report of a pool's member");

@@ -2,7 +2,7 @@ import type { MemberStep, MemberSurvey, SurveyedVolume } from "../../model/pool-
 import { drbdMetadataBytes, EXTENT_BYTES, footprintOf, inExtents, isErasedBy } from "../../model/pools.ts";
 import { MEMBER_DEVICES_MAX, MEMBER_VOLUMES_MAX, METADATA_SUFFIX, RESERVED_SHARE } from "../../model/pools.ts";
 import { snapshotOfVolume, USE_PERCENT, VOLUME_NAME } from "../../model/pools.ts";
-import type { Erasure, MemberReport, PoolMember } from "../../model/pools.ts";
+import type { Erasure, MemberReport, MemberState, PoolMember } from "../../model/pools.ts";
 import { copiesOnMember, dueErasures, volumeOfCopy } from "../state/pools.ts";
 import type { PoolContents } from "../state/pools.ts";
 
@@ -193,7 +193,7 @@ export function finishedErasures({ erasures }: MemberPlan, { thinPool, volumes }
 }
 
 /** @param failure of a step, as a clause; null = none has failed */
-export function reportOf(plan: MemberPlan, survey: MemberSurvey, failure: string | null): MemberReport {
+export function reportOf(plan: MemberPlan, survey: MemberSurvey, failure: string | null): MemberState {
   const { thinPool, devices, volumes, movedPercent } = survey;
   const [fault, problem] = faultOf(plan, survey, failure);
   const isStillMember = (one: (typeof devices)[number]): boolean =>

@@ -4,7 +4,7 @@ import { nodeOfCopy } from "../../model/ledger.ts";
 import { footprintOf, guestVolumeOf, inExtents, POOL_DISK_BYTES, verifyIntervalMs } from "../../model/pools.ts";
 import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
-import { copyViews } from "../state/copy-states.ts";
+import { copyViews, isPartlyCopied } from "../state/copy-states.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { allPools, contentsOf, memberOfCopy, roomOn, volumeOfCopy } from "../state/pools.ts";
@@ -59,7 +59,7 @@ export function userOfDisk({ tables }: ClusterState, { resource }: PooledDisk): 
 function synchronizingNodes(state: ClusterState, { disks }: PoolContents): string[] {
   return disks
     .filter((disk) => lostCopyOf(state, disk) === undefined)
-    .filter((disk) => copyViews(state, disk).some((copy) => copy.state === "PartlyCopied"))
+    .filter((disk) => disk.copies.some((copy) => isPartlyCopied(disk.ledger, copy)))
     .flatMap(({ copies }) => copies.map(nodeOfCopy));
 }
 

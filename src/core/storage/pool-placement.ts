@@ -1,7 +1,8 @@
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { nodeOfCopy } from "../../model/ledger.ts";
 import { EXTENT_BYTES, drbdMetadataBytes, footprintOf, POOL_DISK_BYTES } from "../../model/pools.ts";
-import type { PoolMember } from "../../model/pools.ts";
+import type { MemberReport, PoolMember } from "../../model/pools.ts";
+import { incarnationOf } from "../operations/procedures.ts";
 import { domainsOf } from "../placement/fault-domains.ts";
 import { isNodeUp, replicatedDisks } from "../state/disk-copies.ts";
 import { compareText } from "../state/order.ts";
@@ -18,10 +19,15 @@ export interface Candidate {
   readonly roomBytes: number;
 }
 
+/** undefined = its node is down, or has not reported since it joined. */
+export function currentReport(state: ClusterState, { node, report }: PoolMember): MemberReport | undefined {
+  return isNodeUp(state, node) && report?.incarnation === incarnationOf(state, node) ? report : undefined;
+}
+
 /** The members that can take a copy now, those with the most room first. */
 export function candidatesOf(state: ClusterState, contents: PoolContents): Candidate[] {
   return contents.pool.members
-    .filter((member) => takesCopies(member) && isNodeUp(state, member.node))
+    .filter((member) => takesCopies(member) && currentReport(state, member) !== undefined)
     .map((member) => ({ member, roomBytes: roomOn(contents, member) }))
     .sort((left, right) => right.roomBytes - left.roomBytes || compareText(left.member.node, right.member.node));
 }

@@ -3,14 +3,14 @@ import type { MemberPlan } from "../../core/index.ts";
 import { FINDING_TEXT_MAX } from "../../model/findings.ts";
 import type { MemberStep, MemberSurvey } from "../../model/pool-survey.ts";
 import { snapshotOfVolume } from "../../model/pools.ts";
-import type { MemberReport } from "../../model/pools.ts";
+import type { MemberState } from "../../model/pools.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import { changeMember, pathsOf, surveyMember } from "../../storage/pool/member.ts";
 
 export interface PoolKeeperOptions {
   readonly poolName: string;
   /** Resolves when the command is committed or refused. @param report undefined = the member is gone */
-  readonly send: (report: MemberReport | undefined, erased: readonly string[]) => Promise<unknown>;
+  readonly send: (report: MemberState | undefined, erased: readonly string[]) => Promise<unknown>;
   readonly log: (line: string) => void;
 }
 
@@ -59,8 +59,8 @@ export class PoolKeeper {
     this.#planText = "";
   }
 
-  /** @param recorded the report that the log has */
-  tick(plan: MemberPlan, recorded: MemberReport | undefined, nowMs: number): void {
+  /** @param recorded the report that the log has from this incarnation */
+  tick(plan: MemberPlan, recorded: MemberState | undefined, nowMs: number): void {
     if (this.#work !== null) return this.#watch(recorded, nowMs);
     const planText = JSON.stringify(plan);
     if (nowMs < this.#dueAtMs && planText === this.#planText) return;
@@ -69,7 +69,7 @@ export class PoolKeeper {
   }
 
   /** A command that waits for a dead device cannot be killed. No other is started beside it. */
-  #watch(recorded: MemberReport | undefined, nowMs: number): void {
+  #watch(recorded: MemberState | undefined, nowMs: number): void {
     if (this.#isHung || nowMs < this.#beganAtMs + HUNG_MS) return;
     this.#isHung = true;
     const problem = `LVM has not answered for ${HUNG_MS / 1_000} s. A device may hang. See: dmesg`;
@@ -79,7 +79,7 @@ export class PoolKeeper {
   }
 
   /** Surveys the member, and takes one step or else reports. */
-  async #pass(plan: MemberPlan, recorded: MemberReport | undefined): Promise<void> {
+  async #pass(plan: MemberPlan, recorded: MemberState | undefined): Promise<void> {
     const survey = await surveyMember(plan.member, this.#survey === null ? [] : pathsOf(this.#survey)).catch(
       (error: Error) => error,
     );
@@ -122,8 +122,8 @@ export class PoolKeeper {
 
   async #settle(
     plan: MemberPlan,
-    seen: MemberReport | undefined,
-    recorded: MemberReport | undefined,
+    seen: MemberState | undefined,
+    recorded: MemberState | undefined,
     erased: readonly string[],
   ): Promise<void> {
     this.#prepared = new Set(plan.volumes.map(({ name, sizeBytes }) => `${name} ${sizeBytes}`));
@@ -147,7 +147,7 @@ function keyOf({
   movedPercent,
   devices,
   volumes,
-}: MemberReport): string {
+}: MemberState): string {
   const moved = Math.floor((movedPercent ?? -1) / MOVE_REPORT_PERCENT);
   const seen = capacityBytes === 0 ? [] : [Math.floor((100 * usedBytes) / capacityBytes), volumes];
   return JSON.stringify([fault, problem, capacityBytes, metadataPercent, moved, devices, seen]);

@@ -1,6 +1,7 @@
 import {
   allPools,
   contentsOf,
+  currentReport,
   memberOfCopy,
   planOfMember,
   poolDuties,
@@ -25,6 +26,7 @@ import { PoolKeeper } from "./pool-keeper.ts";
 
 export interface PoolsOptions {
   readonly nodeName: string;
+  readonly incarnation: number;
   readonly node: ClusterNode;
   readonly log: (line: string) => void;
 }
@@ -63,7 +65,7 @@ export class Pools {
     for (const id of this.#keepers.keys()) if (!own.some(({ member }) => member.id === id)) this.#keepers.delete(id);
     const growing = own.flatMap(({ pool, member }) => {
       const contents = contentsOf(state, pool);
-      this.#keeperOf(pool, member).tick(planOfMember(contents, member), member.report, nowMs);
+      this.#keeperOf(pool, member).tick(planOfMember(contents, member), currentReport(state, member), nowMs);
       return contents.disks.filter((disk) => isReadyToGrow(state, disk, nodeName));
     });
     for (const id of this.#growths.keys()) if (!growing.some(({ disk }) => disk.id === id)) this.#growths.delete(id);
@@ -96,9 +98,11 @@ export class Pools {
   #keeperOf({ name: pool }: PoolRecord, { id: member }: PoolMember): PoolKeeper {
     const known = this.#keepers.get(member);
     if (known !== undefined) return known;
+    const { incarnation } = this.#options;
     const keeper = new PoolKeeper({
       poolName: pool,
-      send: (report, erased) => this.#send({ verb: "pool.report", pool, member, report, erased }),
+      send: (seen, erased) =>
+        this.#send({ verb: "pool.report", pool, member, report: seen && { ...seen, incarnation }, erased }),
       log: (line) => this.#options.log(`pool ${pool}: ${line}`),
     });
     this.#keepers.set(member, keeper);

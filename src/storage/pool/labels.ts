@@ -6,7 +6,7 @@ import type { InspectedDevice, PoolOrder } from "../../model/pool-orders.ts";
 import { EXTENT_BYTES } from "../../model/pools.ts";
 import { runTool } from "../../platform/run.ts";
 import { contentOf } from "../content.ts";
-import { attributeOf, blockDevices, isPartOfPool } from "../devices.ts";
+import { attributeOf, blockDevices, isPartOfPool, kernelPathOf } from "../devices.ts";
 import { whyNoDrbd } from "../drivers/drbd/device.ts";
 import { isInUse } from "../mounts.ts";
 import { lvm, reportGroups, whyNoLvm } from "./lvm.ts";
@@ -23,7 +23,7 @@ export async function inspectDevice(word: string): Promise<InspectedDevice> {
   if (problem !== null) throw new Error(problem);
   const path = blockDevices().find(({ id }) => id === word)?.path ?? word;
   const isDevice = path.startsWith("/") && existsSync(path) && statSync(path).isBlockDevice();
-  return isDevice ? (await inspect(realpathSync(path))).device : inspectGroup(word.replace(/^\/dev\//, ""), word);
+  return isDevice ? (await inspect(kernelPathOf(path))).device : inspectGroup(word.replace(/^\/dev\//, ""), word);
 }
 
 async function whyNoThinPools(): Promise<string | null> {

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import type { MemberStep, MemberSurvey, SurveyedDevice, ThinPoolUsage } from "../../model/pool-survey.ts";
 import type { PoolMember } from "../../model/pools.ts";
 import { POOL_DEVICE_PREFIX } from "../../model/pools.ts";
-import { blockDevices } from "../devices.ts";
+import { blockDevices, kernelPathOf } from "../devices.ts";
 import { configured, drbdsetup, ownResources } from "../drivers/drbd/device.ts";
 import { numberOf } from "../mounts.ts";
 import { unmountEverywhere } from "../unmount.ts";
@@ -204,7 +204,7 @@ function commandsOf(group: string, memberId: string, survey: MemberSurvey, step:
 }
 
 async function unmountSnapshot(path: string): Promise<void> {
-  if (existsSync(path)) await unmountEverywhere(numberOf(path), path, () => undefined);
+  if (existsSync(path)) await unmountEverywhere(numberOf(kernelPathOf(path)), path, () => undefined);
 }
 
 /** DRBD notices a failed thin pool only when it writes. Until then it keeps the volumes open. */

@@ -6,7 +6,7 @@ import { afterEach, before, test } from "node:test";
 import type { MemberPlan } from "../../../src/core/index.ts";
 import { labelOf } from "../../../src/model/pool-orders.ts";
 import { volumeDeviceId } from "../../../src/model/pools.ts";
-import type { MemberReport } from "../../../src/model/pools.ts";
+import type { MemberState } from "../../../src/model/pools.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { PoolKeeper } from "../../../src/service/storage/pool-keeper.ts";
 import { findDevice } from "../../../src/storage/devices.ts";
@@ -26,13 +26,13 @@ const MIB = 1024 ** 2;
 const VOLUME = "00c0ffee_0001";
 const DISKS = ["/dev/ubdb", "/dev/ubdc", "/dev/ubdd"] as const;
 /** The host has no udev. */
-const LVM = `lvm() { command lvm "$@" --config 'activation { verify_udev_operations = 1 }'; }; export DM_DISABLE_UDEV=1`;
+const LVM = `lvm() { command lvm "$@" --config 'activation { verify_udev_operations = 1 monitoring = 0 }'; }; export DM_DISABLE_UDEV=1`;
 
 /** Plays the log for one member. */
 class Member {
   plan: MemberPlan;
   /** null = it is gone. */
-  report: MemberReport | null | undefined;
+  report: MemberState | null | undefined;
   #keeper!: PoolKeeper;
 
   constructor(identity: Pick<MemberPlan["member"], "devices" | "volumeGroup">) {
@@ -51,16 +51,12 @@ class Member {
   }
 
   restartService(): void {
-    const send = async (report: MemberReport | undefined): Promise<void> => void (this.report = report ?? null);
+    const send = async (report: MemberState | undefined): Promise<void> => void (this.report = report ?? null);
     this.#keeper = new PoolKeeper({ poolName: "main", send, log: console.log });
   }
 
   /** Runs the keeper until a new report is as wanted. */
-  async until(
-    what: string,
-    isTrue: (report: MemberReport) => boolean,
-    change: Partial<MemberPlan> = {},
-  ): Promise<void> {
+  async until(what: string, isTrue: (report: MemberState) => boolean, change: Partial<MemberPlan> = {}): Promise<void> {
     this.plan = { ...this.plan, ...change };
     this.report = undefined;
     this.#keeper.refresh();
@@ -106,7 +102,7 @@ before(() => shHere("modprobe -a dm-mod drbd; mkdir -p /mnt/test"));
 afterEach(async () => {
   await removeMaps();
   await shHere(
-    `for disk in ${DISKS.join(" ")}; do wipefs -qaf $disk; dd if=/dev/zero of=$disk bs=1M count=4 status=none; done`,
+    `rm -rf /dev/muster_* /dev/host /dev/guest; for disk in ${DISKS.join(" ")}; do wipefs -qaf $disk; dd if=/dev/zero of=$disk bs=1M count=4 status=none; done`,
   );
 });
 
@@ -130,7 +126,7 @@ test("a member finds its devices by their labels after a reboot, and a new volum
   await member.create(100);
   // This allocates a chunk that the first volume has had.
   await writeWord(member.path, "new");
-  assert.equal(await shHere(`grep -c secret ${member.path} || :`), "0\n");
+  assert.equal(await shHere(`grep -c secret ${member.path} || :`), "0");
   await member.dissolve();
   assert.equal(await succeeds(`blkid -p ${DISKS[0]}`), false);
 });
@@ -239,7 +235,7 @@ test("a move to another device continues after a reboot", async () => {
     { member: { ...member.plan.member, devices } },
   );
   await shHere(
-    `${LVM}; timeout -s KILL 2 lvm pvmove --interval 60 --config 'activation { verify_udev_operations = 1 }' ${DISKS[0]} || :`,
+    `${LVM}; timeout -s KILL 2 lvm pvmove --interval 60 --config 'activation { verify_udev_operations = 1 monitoring = 0 }' ${DISKS[0]} || :`,
   );
   await removeMaps();
   member.restartService();

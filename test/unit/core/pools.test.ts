@@ -146,6 +146,18 @@ test("a lost copy is rebuilt after the delay, and its old volume is erased only 
   assert.deepEqual([rig.nodes.lvmOn("node2").volumes.size, rig.problems], [0, ""]);
 });
 
+test("a node that has just returned gets no copy until it has seen its devices", () => {
+  const rig = new Rig();
+  rig.add("db", 100);
+  rig.driver.down(3);
+  rig.nodes.lvmOn("node2").isMissing = true;
+  rig.pass(DAY_MS);
+  rig.up(3);
+  assert.deepEqual(core.poolDuties(rig.driver.state, rig.driver.now, 0), []);
+  rig.pass(0);
+  assert.equal(rig.copies(), "node1:Complete node3:Complete");
+});
+
 test("the delay counts from the start of the orderer at the earliest", () => {
   const rig = new Rig();
   rig.add("db", 100);
