@@ -17,8 +17,8 @@ import type { Position, Victim } from "../victims.ts";
 import { startWitness, useWitness, WITNESS_VICTIMS } from "./witness.ts";
 
 const DISK_BYTES = 512 * 1024 ** 2;
-/** The device of the pool. Its table makes the faults of the disk. */
-const COPY = { kind: "device", mapping: "copy", table: `0 ${DISK_BYTES / 512} linear /dev/ubdb 0` } as const;
+/** The device of the pool. Its table makes the faults of the disk. The offset hides its label on the disk below. */
+const COPY = { kind: "device", mapping: "copy", table: `0 ${DISK_BYTES / 512 - 2048} linear /dev/ubdb 2048` } as const;
 
 const RENAME_FILE = "/var/lib/muster/other-devices";
 

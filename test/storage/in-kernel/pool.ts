@@ -23,6 +23,7 @@ import { nextClaimant, readWord, shHere, succeeds, until, work, writeWord } from
 /** The keeper of a pool's member on real LVM, without a cluster. */
 
 const MIB = 1024 ** 2;
+const MAP_SECTORS = (500 * MIB) / 512;
 const VOLUME = "00c0ffee_0001";
 const DISKS = ["/dev/ubdb", "/dev/ubdc", "/dev/ubdd"] as const;
 /** The host has no udev. */
@@ -89,10 +90,10 @@ async function labeled(device: string): Promise<string> {
   return uuid;
 }
 
-/** A device without an id, on top of a disk. */
+/** A device without an id, on top of a disk. It has an offset, so that LVM does not find its label on the disk too. */
 function map(name: string, disk: string): Promise<string> {
   return shHere(
-    `${LVM}; dmsetup create ${name} --table "0 $(blockdev --getsz ${disk}) linear ${disk} 0"; dmsetup info -c --noheadings -o blkdevname ${name}`,
+    `${LVM}; dmsetup create ${name} --table "0 ${MAP_SECTORS} linear ${disk} 2048"; dmsetup info -c --noheadings -o blkdevname ${name}`,
   ).then((text) => `/dev/${text.trim()}`);
 }
 
@@ -213,11 +214,12 @@ test("a thin pool whose device had errors is checked and activated again", async
   await writeWord(member.path, "kept");
   await shHere(`sync ${member.path}`);
   const load = (target: string) =>
-    shHere(`${LVM}; dmsetup load flaky --table "0 $(blockdev --getsz ${DISKS[0]}) ${target}"; dmsetup resume flaky`);
+    shHere(`${LVM}; dmsetup load flaky --table "0 ${MAP_SECTORS} ${target}"; dmsetup resume flaky`);
   await load("error");
   assert.equal(await succeeds(`dd if=/dev/zero of=${member.path} bs=1M seek=50 count=1 conv=fsync`), false);
+  assert.match(await shHere("dmsetup status --target thin-pool; dmsetup status --target thin-pool"), /Fail|Error/);
   await member.until("it is missing", ({ fault }) => fault === "missing");
-  await load(`linear ${DISKS[0]} 0`);
+  await load(`linear ${DISKS[0]} 2048`);
   await member.works();
   assert.equal(await readWord(member.path), "kept");
   await shHere(`dd if=/dev/zero of=${member.path} bs=1M seek=60 count=1 conv=fsync status=none`);
