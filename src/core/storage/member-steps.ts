@@ -84,7 +84,8 @@ export function nextMemberSteps(plan: MemberPlan, survey: MemberSurvey): MemberS
     if (survey.debris.length > 0) return [{ kind: "removeDebris", names: survey.debris }];
     return [{ kind: "createThinPool", sizeBytes: 4 * EXTENT_BYTES, metadataBytes, paths }];
   }
-  if (thinPool.usage === null) return [{ kind: "activateThinPool" }, ...ofDevices];
+  if (thinPool.usage === null)
+    return [{ kind: "activateThinPool" }, ...ofDevices.filter(({ kind }) => kind !== "move")];
   if (thinPool.usage.mode === "failed") return [{ kind: "deactivate" }];
   const growth = growthSteps(plan, survey);
   const mustWait = [...ofDevices, ...growth].some(({ kind }) => kind === "extendGroup" || kind === "extendData");

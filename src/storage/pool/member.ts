@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import type { MemberStep, MemberSurvey, SurveyedDevice, ThinPoolUsage } from "../../model/pool-survey.ts";
 import type { PoolMember } from "../../model/pools.ts";
 import { POOL_DEVICE_PREFIX } from "../../model/pools.ts";
+import { runTool } from "../../platform/run.ts";
 import { blockDevices, kernelPathOf } from "../devices.ts";
 import { configured, drbdsetup, ownResources } from "../drivers/drbd/device.ts";
 import { numberOf } from "../mounts.ts";
@@ -16,6 +17,7 @@ type Volume = GroupReport["lv"][number];
 
 /** Zeroing costs up to one chunk for each first write. With this size, a thin pool can hold 63 TiB. */
 const CHUNK = "256K";
+const RESUME_LIMIT_MS = 30_000;
 /** The positions in lv_attr, see lvs(8). */
 const Attribute = { type: 0, state: 4, health: 8 } as const;
 
@@ -130,76 +132,82 @@ export async function changeMember(
   if (step.kind === "deactivate") await detachCopies(memberId);
   if (step.kind === "dropSnapshot") await unmountSnapshot(survey.volumes.find(({ name }) => name === step.name)!.path!);
   const group = survey.group?.name ?? `muster_${poolName}_${memberId}`;
-  for (const command of commandsOf(group, memberId, survey, step)) await lvm(command, pathsOf(survey));
+  const run = () => lvm(commandOf(group, memberId, survey, step), pathsOf(survey));
+  if (step.kind !== "activateThinPool" || survey.movedPercent === null) return run();
+  // After a reboot in the middle of a move, LVM loads the move's mapping, and reads the thin pool before it has resumed
+  // that (findings/lvm-pvmove-blocks-thin-pool.sh).
+  await run().catch(async () => {
+    await runTool("dmsetup", ["resume", "--noudevsync", `${group.replaceAll("-", "--")}-pvmove0`], RESUME_LIMIT_MS);
+    await run();
+  });
 }
 
-function commandsOf(group: string, memberId: string, survey: MemberSurvey, step: MemberStep): string[][] {
+function commandOf(group: string, memberId: string, survey: MemberSurvey, step: MemberStep): string[] {
   const pool = `${group}/${thinPoolName(memberId)}`;
   const volume = (name: string): string => `${group}/${logicalVolumeName(memberId, name)}`;
   switch (step.kind) {
     case "createGroup":
-      return [["vgcreate", "--setautoactivation=n", group, ...step.paths]];
+      return ["vgcreate", "--setautoactivation=n", group, ...step.paths];
     case "extendGroup":
-      return [["vgextend", group, ...step.paths]];
+      return ["vgextend", group, ...step.paths];
     case "resizeDevice":
-      return [["pvresize", step.path]];
+      return ["pvresize", step.path];
     case "move":
       // Without arguments it continues the move that was interrupted.
-      return [["pvmove", "--interval=5", ...(survey.movedPercent === null ? [step.path, ...step.paths] : [])]];
+      return ["pvmove", "--interval=5", ...(survey.movedPercent === null ? [step.path, ...step.paths] : [])];
     case "reduceGroup":
-      return [["vgreduce", group, step.path]];
+      return ["vgreduce", group, step.path];
     case "dropMissing":
-      return [["vgreduce", "--removemissing", group]];
+      return ["vgreduce", "--removemissing", group];
     case "unlabel":
-      return [["pvremove", step.path]];
+      return ["pvremove", step.path];
     case "removeGroup":
-      return [["vgremove", group]];
+      return ["vgremove", group];
     case "removeDebris":
-      return [["lvremove", "--yes", ...step.names.map((name) => `${group}/${name}`)]];
+      return ["lvremove", "--yes", ...step.names.map((name) => `${group}/${name}`)];
     case "createThinPool": {
       const sizes = [`--size=${step.sizeBytes}b`, `--poolmetadatasize=${step.metadataBytes}b`, `--chunksize=${CHUNK}`];
       return [
-        [
-          "lvcreate",
-          "--yes",
-          "--type=thin-pool",
-          "--zero=y",
-          ...sizes,
-          `--name=${thinPoolName(memberId)}`,
-          group,
-          ...step.paths,
-        ],
+        "lvcreate",
+        "--yes",
+        "--type=thin-pool",
+        "--zero=y",
+        ...sizes,
+        `--name=${thinPoolName(memberId)}`,
+        group,
+        ...step.paths,
       ];
     }
     case "removeThinPool":
-      return [["lvremove", "--yes", pool]];
+      return ["lvremove", "--yes", pool];
     case "activateThinPool":
-      return [["lvchange", "--activate=y", "--poll=n", pool]];
+      return ["lvchange", "--activate=y", "--poll=n", pool];
     case "deactivate":
-      return [["lvchange", "--activate=n", ...survey.volumes.map(({ name }) => volume(name)), pool]];
+      return ["lvchange", "--activate=n", ...survey.volumes.map(({ name }) => volume(name)), pool];
     case "extendData":
       return [
-        ["lvextend", `--size=${step.sizeBytes - (step.sizeBytes % survey.group!.extentBytes)}b`, pool, ...step.paths],
+        "lvextend",
+        `--size=${step.sizeBytes - (step.sizeBytes % survey.group!.extentBytes)}b`,
+        pool,
+        ...step.paths,
       ];
     case "extendMetadata":
-      return [["lvextend", `--poolmetadatasize=${step.sizeBytes}b`, pool, ...step.paths]];
+      return ["lvextend", `--poolmetadatasize=${step.sizeBytes}b`, pool, ...step.paths];
     case "create":
       return [
-        [
-          "lvcreate",
-          "--yes",
-          `--virtualsize=${step.sizeBytes}b`,
-          `--name=${logicalVolumeName(memberId, step.name)}`,
-          `--thinpool=${pool}`,
-        ],
+        "lvcreate",
+        "--yes",
+        `--virtualsize=${step.sizeBytes}b`,
+        `--name=${logicalVolumeName(memberId, step.name)}`,
+        `--thinpool=${pool}`,
       ];
     case "extend":
-      return [["lvextend", `--size=${step.sizeBytes}b`, volume(step.name)]];
+      return ["lvextend", `--size=${step.sizeBytes}b`, volume(step.name)];
     case "activate":
-      return [["lvchange", "--activate=y", "--ignoreactivationskip", "--poll=n", volume(step.name)]];
+      return ["lvchange", "--activate=y", "--ignoreactivationskip", "--poll=n", volume(step.name)];
     case "erase":
     case "dropSnapshot":
-      return [["lvremove", "--yes", volume(step.name)]];
+      return ["lvremove", "--yes", volume(step.name)];
   }
 }
 
