@@ -5,6 +5,7 @@ import { sleepMs } from "../src/platform/clock.ts";
 import type { Site } from "../test/matrix/site.ts";
 import { createPool, diskNamed, GIB, isRedundant, untilPool, withPoolSite } from "../test/matrix/stories/pool-site.ts";
 import { sh, until } from "../test/storage/rounds/commands.ts";
+import { WITHOUT_UDEV } from "../test/support/lvm.ts";
 import { goal, print, summarize } from "./report.ts";
 import { cleanUpAfterExit } from "./support/cleanup.ts";
 import { chosen, needRoot, printNote, readOptions } from "./support/options.ts";
@@ -43,13 +44,14 @@ async function setUpByHand({ lab }: Site): Promise<void> {
   ] as const)
     await sh(
       lab.host(own),
-      `lvm() { command lvm "$@" --config 'activation { verify_udev_operations = 1 monitoring = 0 }'; }
+      `${WITHOUT_UDEV}
       lvm vgcreate hand /dev/ubdc; lvm lvcreate --type thin-pool -L 600M -c 256K -Zy -n pool hand
       lvm lvcreate -V 256M -n data --thinpool hand/pool; lvm lvcreate -V 4M -n metadata --thinpool hand/pool
       # DRBD's events for other resources go to drbdadm, which has no configuration.
       ln -s /bin/true /usr/local/sbin/drbdadm
       drbdmeta --force 1 v08 /dev/hand/metadata flex-external create-md
-      drbdsetup new-resource hand; drbdsetup new-minor hand 1 0; drbdmeta 1 v08 /dev/hand/metadata flex-external apply-al
+      drbdsetup new-resource hand; drbdsetup new-minor hand 1 0
+    drbdmeta 1 v08 /dev/hand/metadata flex-external apply-al
       drbdsetup attach 1 /dev/hand/data /dev/hand/metadata flexible
       drbdsetup connect hand ${addressOf(own)} ${addressOf(peer)} --protocol=C`,
     );
@@ -86,7 +88,7 @@ async function volumePause(site: Site) {
   for (let trial = 1; trial <= (trials ?? 3); trial++) {
     const coordinator = (await diskNamed(site, "files")).ownerNode!;
     const script =
-      "while :; do dd if=/dev/zero of=/ClusterStorage/files/file bs=4k count=1 conv=fsync status=none && echo; sleep 0.1; done";
+      "while :; do date | dd of=/ClusterStorage/files/file conv=fsync status=none && echo; sleep 0.1; done";
     const other = site.lab.host(site.nodes.find((node) => node !== coordinator)!);
     const writer = other.spawn(["sh", "-c", `echo $$ > /run/writer; ${script}`], {
       stdio: ["ignore", "pipe", "ignore"],

@@ -2,7 +2,7 @@
 # DRBD 8.4.11 in Linux 6.1 (Debian 12, user-mode-linux 6.1um4), drbd-utils 9.22.0-1
 #
 # Guess:  rs-discard-granularity exists to keep a thin volume thin during a resynchronization, so it does that on dm-thin.
-# Real:   the attach succeeds, but the kernel sets the option to 0, and says so only in its log. The resynchronization of an
+# Real:   the attach succeeds, but the kernel sets the option to 0, and reports that only in its log. The resynchronization of an
 #         empty volume then allocates all of it. With csums-alg instead, it allocates nothing.
 # Consequence: a rebuild onto an overcommitted thin pool can fill it, although the disk holds almost no data.
 #

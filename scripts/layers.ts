@@ -61,6 +61,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "which node may write to a disk, and what each must do for a shared volume",
     isPure: true,
   },
+  "core/pools": {
+    uses: [...CORE_STATE, "core/context", "core/placement", "core/operations"],
+    about: "storage pools: where copies go, when they are rebuilt, and the next step of a node",
+    isPure: true,
+  },
   "core/roles": {
     uses: CORE_ROLES,
     about: "a role's lifecycle: start, move, fail, fail back, wait, be held",
@@ -78,12 +83,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "core/commands": {
-    uses: [...CORE_ROLES, "core/roles", "core/nodes", "core/inputs", "core/operations"],
+    uses: [...CORE_ROLES, "core/roles", "core/nodes", "core/inputs", "core/operations", "core/pools"],
     about: "command handlers, one file per noun",
     isPure: true,
   },
   "core/answers": {
-    uses: [...CORE_ROLES, "core/roles", "core/votes", "core/operations", "core"],
+    uses: [...CORE_ROLES, "core/roles", "core/votes", "core/operations", "core/pools", "core"],
     about: "queries: describe, why, what-if",
     isPure: true,
   },

@@ -1,6 +1,6 @@
 import type { ClusterDocument, DocumentChanges } from "./cluster-document.ts";
-import type { SavedPool } from "./pools.ts";
 import type { DatabaseValue } from "./objects.ts";
+import type { SavedPool } from "./pools.ts";
 
 /**
  * What administrators and programs keep in the Cluster Database. Secrets are encrypted with the key of the cluster,

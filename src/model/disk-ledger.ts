@@ -208,7 +208,7 @@ function changeCopies(
     }
     case "confirm":
       if (!isComplete || change.version !== copies.version) return "the list of complete copies has changed meanwhile";
-      return next({ fresh: copies.fresh.map(({ isUnconfirmed: _, ...confirmed }) => confirmed) });
+      return next({ fresh: copies.fresh.map(({ isUnconfirmed: _unconfirmed, ...confirmed }) => confirmed) });
     case "alone":
       if (!isComplete) return whyNotComplete(copies, own)!;
       // The version rises even if the list stays: an observation from before the cut must not be accepted after it.

@@ -1,6 +1,6 @@
 import type { PoolDevice, PoolVolume } from "./pools.ts";
 
-/** What LVM shows of a pool's member, and the changes that its node can make (core/storage/member-steps.ts). */
+/** What LVM shows of a pool's member, and the changes that its node can make (core/pools/member-steps.ts). */
 
 export interface MemberSurvey {
   /** null = it is not found. */

@@ -132,7 +132,7 @@ export interface MemberState {
 }
 
 export interface MemberReport extends MemberState {
-  /** Of its node. A report from before a reboot says nothing about the devices now. */
+  /** Of its node. A report from before a reboot proves nothing about the devices now. */
   readonly incarnation: number;
 }
 

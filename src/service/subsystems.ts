@@ -98,7 +98,7 @@ export type Subsystems = ReturnType<typeof createSubsystems>;
  * @param onDiskDead this node must leave the cluster
  */
 export function createSubsystems(options: SubsystemOptions, incarnation: Parts, onDiskDead: (reason: string) => void) {
-  const { node: self, engines, secrets, alerts, log } = options;
+  const { node: self, engines, alerts, log } = options;
   const { node, lease } = incarnation;
   const isActive = (): boolean => node.replica.status.phase === "active";
   const activeState = (): ClusterState | null => (isActive() ? node.stateMachine.state : null);
@@ -111,11 +111,10 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const transfers = engines.ports && watchTransfers(options, incarnation, engines.ports.datagrams);
   const separate = new SeparateMonitors(incarnation, self.name, options.report);
   const watchdog = followWatchdog(options, incarnation);
-  const certificate = new CertificateWatch();
   const operations = runOperations(options, incarnation);
   const ports = lease && keepPorts(options, incarnation);
   const links = ports && watchLinks(options, activeState, ports);
-  const pools = ports && new Pools({ nodeName: self.name, incarnation: incarnation.member.incarnation, node, log });
+  const { pools = null, replicas = null } = ports === null ? {} : keepCopies(options, incarnation, ports);
   const list: readonly (Subsystem | null)[] = [
     watchWitness(options, incarnation),
     lease && copyToWitness(incarnation),
@@ -134,16 +133,12 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     ports,
     links,
     pools,
-    ports && new Replicas({ nodeName: self.name, node, secrets, pools: pools!, protect: ports.protect, log }),
+    replicas,
     ports && followVolumes(options, incarnation, ports),
     ports && new ScaleOutKeeper({ self: self.id, state: activeState, protect: ports.protect, log }),
     operations,
     transfers ?? null,
-    // All nodes have the same certificate, so only the orderer reports it.
-    {
-      findings: () =>
-        node.replica.isOrderer ? certificate.findings(node.stateMachine.state, secrets, Date.now()) : [],
-    },
+    watchCertificate(options, incarnation),
     { findings: () => finding("alerts", alerts.problem, alerts.next) },
     { findings: () => typeFindings(self, node.stateMachine.state, options.types()) },
     peers && { tick: (nowMs) => peers.tick(nowMs, Date.now()), findings: (nowMs) => peers.found(nowMs) },
@@ -232,6 +227,19 @@ function keepPorts({ configuration, node: self, log }: SubsystemOptions, { node 
     isActive: () => node.replica.status.phase === "active",
     log,
   });
+}
+
+function keepCopies({ node: self, secrets, log }: SubsystemOptions, { member, node }: Parts, { protect }: PortKeeper) {
+  const pools = new Pools({ nodeName: self.name, incarnation: member.incarnation, node, log });
+  return { pools, replicas: new Replicas({ nodeName: self.name, node, secrets, pools, protect, log }) };
+}
+
+/** All nodes have the same certificate, so only the orderer reports it. */
+function watchCertificate({ secrets }: SubsystemOptions, { node }: Parts): Subsystem {
+  const watch = new CertificateWatch();
+  return {
+    findings: () => (node.replica.isOrderer ? watch.findings(node.stateMachine.state, secrets, Date.now()) : []),
+  };
 }
 
 function watchUnits({ node: self }: SubsystemOptions, incarnation: Parts): UnitWatch {

@@ -13,9 +13,14 @@ export const NEVER_DISKS = /^(ram|zram|sr|fd|drbd|rbd)\d/;
  *
  * @param id nothing is done unless it is a path
  * @param hasContent reads a device. It is asked for each one that has no id
+ * @param searches false = only forget a device that no longer has the content
  * @throws Error, as a clause, if several have the content and none of them is at the path
  */
-export async function followContent(id: string, hasContent: (path: string) => Promise<boolean>): Promise<void> {
+export async function followContent(
+  id: string,
+  hasContent: (path: string) => Promise<boolean>,
+  searches = true,
+): Promise<void> {
   if (!id.startsWith("/")) return;
   const link = linkOfRenamed(id);
   const has = async (path: string): Promise<boolean> => existsSync(path) && hasContent(path).catch(() => false);
@@ -24,7 +29,7 @@ export async function followContent(id: string, hasContent: (path: string) => Pr
   // A disk that cannot be read now may still be mounted, and its release must find it.
   if (known === link && hasFileSystemMounted(basename(realpathSync(link)))) return;
   rmSync(link, { force: true });
-  if (known === link && (await has(id))) return;
+  if (!searches || (known === link && (await has(id)))) return;
   const found: string[] = [];
   for (const { name, path, id: own } of blockDevices())
     if (own === null && !NEVER_DISKS.test(name) && (await has(path))) found.push(path);

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { CutSelection } from "../../src/lab/lab.ts";
 import { expectExit, SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { sh } from "../storage/rounds/commands.ts";
+import { WITHOUT_UDEV } from "../support/lvm.ts";
 import { GuestClient } from "../vms/support/guest-client.ts";
 import { holdDisk } from "./member-disk.ts";
 import type { Hosts, Site } from "./site.ts";
@@ -283,8 +284,8 @@ function fillCeph(target: Target): Promise<Repair> {
 }
 
 /** A volume that is not Muster's takes all the space. The next write of the disk to a new block then fails. */
-async function fillPool(target: Target, { device, disk }: Parts["pool"]): Promise<Repair> {
-  const lvm = `lvm() { command lvm "$@" --devices ${device} --config 'activation { verify_udev_operations = 1 monitoring = 0 }'; }
+async function fillPool(target: Target, { disk }: Parts["pool"]): Promise<Repair> {
+  const lvm = `${WITHOUT_UDEV}
     pool=$(lvm lvs --noheadings -o lv_full_name -S segtype=thin-pool | tr -d ' ')`;
   await script({ ...target, host: target.hosts.owner }, `sync -f /srv/${disk}; fstrim /srv/${disk}`);
   const repair = await script(

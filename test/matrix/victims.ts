@@ -33,7 +33,7 @@ export interface Parts {
   /** The host's copy of a disk of a pool. */
   readonly replica: { readonly disk: string; readonly tcpPort: number };
   /** The host's thin pool, and a disk that has a copy in it. */
-  readonly pool: { readonly device: string; readonly disk: string };
+  readonly pool: { readonly disk: string };
   /** The numbers of the host's devices. At its boot, the devices named in the file come first. */
   readonly deviceNames: { readonly file: string };
   /** The connections between the members of a replicated role, whose clients use the same port. */

@@ -1,9 +1,11 @@
 import { commandsToStart, newDiskOf, roleOf } from "../../client/new-role.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { adviceOnDatabase, POSTGRESQL_ROOT } from "../../model/database-templates.ts";
+import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers.ts";
 import type { UnitFix } from "../../model/findings.ts";
+import { same } from "../../model/identifiers.ts";
 import { ISCSI_TARGET_SERVER } from "../../model/iscsi.ts";
 import { newRole } from "../../model/new-role.ts";
 import type { NewRole } from "../../model/new-role.ts";
@@ -62,11 +64,10 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
   if (fix) await leaveToCluster(work, unit!);
   if (work.dryRun) return work.outcome(name, { plan, next: adviceOn(role) });
   if (fix) await rehearse(all);
-  const [last, removal] = [all.at(-1)!, `muster role delete ${quoteWord(name)} --force`];
-  const subject = disk?.command.name ?? name;
-  const recovery = disk === null ? removal : `${removal}; muster disk remove ${quoteWord(subject)} --erase`;
+  const [last, recovery] = [all.at(-1)!, `muster role delete ${quoteWord(name)} --force`];
   const creates = last.verb === "resource.create" && !joinsDomain ? last.name : undefined;
-  if (all.length > 1) await work.recordOperation({ title: `Create the role '${name}'`, subject, creates, recovery });
+  if (all.length > 1)
+    await work.recordOperation({ title: `Create the role '${name}'`, subject: name, creates, recovery });
   await disk?.create();
   await create(work, name, all);
   if (joinsDomain) {
@@ -87,11 +88,17 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
 /** Its copies go to the nodes that have the role's other disks, or else to its preferred owners. */
 async function planDiskOf(work: Work, { name, sizeBytes, pool }: Input, role: NewRole): Promise<PlannedDisk | null> {
   if (sizeBytes === undefined) return null;
-  const others = (await work.reader.ask("disk list")).filter((one) =>
-    role.disks?.some((disk) => disk.name === one.name),
-  );
+  const [disks, own] = [await work.reader.ask("disk list"), newDiskOf(name)];
+  // It outlasts its role, and an interrupted creation of that.
+  if (disks.some((one) => same(one.name, own.name) && one.role === AVAILABLE_STORAGE))
+    throw invalid(
+      "--size",
+      `there is already a disk '${own.name}'. To use it, give --disk ${quoteWord(`${own.name}:${own.mountPoint}`)} ` +
+        `instead. To erase it: muster disk remove ${quoteWord(own.name)} --erase`,
+    );
+  const others = disks.filter((one) => role.disks?.some((disk) => disk.name === one.name));
   const nodes = others.find(({ copies }) => copies.length > 0)?.copies.map(({ node }) => node);
-  return planDisk(work, { name: newDiskOf(name).name, sizeBytes, pool, preferred: nodes ?? role.preferredOwners });
+  return planDisk(work, { name: own.name, sizeBytes, pool, preferred: nodes ?? role.preferredOwners });
 }
 
 async function create(work: Work, name: string, [group, ...resources]: readonly Command[]): Promise<void> {

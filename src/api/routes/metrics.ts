@@ -26,8 +26,8 @@ import { version } from "../../model/version.ts";
 import { probeSpace } from "../../platform/file-probe.ts";
 import { diskSpacesHere } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { poolsWithFigures } from "../../service/pool-figures.ts";
 import { replicaSetsWithFigures } from "../../service/replica-figures.ts";
-import { poolsWithFigures } from "../../service/storage/pool-figures.ts";
 import { clusterMetricsText } from "../metrics.ts";
 import type { ClusterFigures } from "../metrics.ts";
 

@@ -52,9 +52,8 @@ import { same } from "../../model/identifiers.ts";
 import { version } from "../../model/version.ts";
 import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { poolsWithFigures, snapshotsOf } from "../../service/pool-figures.ts";
 import { describePostgresql, replicaSetsWithFigures, replicaSetWithFigures } from "../../service/replica-figures.ts";
-import { poolsWithFigures } from "../../service/storage/pool-figures.ts";
-import { snapshotsOf } from "../procedures/pools/snapshots.ts";
 import { NameSchema, ReadQuerySchema, responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
@@ -107,7 +106,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "disk snapshots": (facade, name) => {
     const disk = describeDisks(facade.state()).find((one) => same(one.name, name));
     if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name });
-    return snapshotsOf({ facade }, disk);
+    return snapshotsOf(facade, disk);
   },
   "pool list": (facade) => poolsWithFigures(facade.state(), facade.rpc, facade.nodeName),
   "pool show": async (facade, wanted) => {

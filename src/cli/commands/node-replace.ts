@@ -130,7 +130,7 @@ function notesOn({ name, properties }: NodeAnswer, rebuilds: readonly Rebuild[])
     pool === undefined
       ? `Disk '${disk}' has one copy until you name a device on the new machine: ` +
         `muster disk replace ${quoteWord(disk)} --copy ${name}:DEVICE`
-      : `Disk '${disk}' has one copy until its pool rebuilds the other. To give the pool a device of the new machine: ` +
+      : `Disk '${disk}' has one copy until its pool rebuilds the other. To give it a device of the new machine: ` +
         `muster pool add-device ${pool} --device ${name}:DEVICE`;
   return [...(properties["FenceAgent"] ? [fence] : []), ...rebuilds.filter(({ device }) => device === null).map(left)];
 }

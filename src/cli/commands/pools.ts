@@ -67,7 +67,8 @@ function textOf(pool: PoolView): string {
     ...(pool.kind === "ceph"
       ? []
       : [
-          `Lost copies are rebuilt after ${writeDuration(settings.rebuildAfterMs)}, at ${settings.rebuildRate} MiB/s while in use. Copies are ${verification}.`,
+          `Lost copies are rebuilt after ${writeDuration(settings.rebuildAfterMs)}, ` +
+            `at ${settings.rebuildRate} MiB/s while in use. Copies are ${verification}.`,
         ]),
     ...section(
       ["NODE", "STATE", "SIZE", "USED", "PROMISED", "METADATA", "DEVICES"],

@@ -8,13 +8,13 @@ import type { UnusedVolumeView } from "../../model/pools.ts";
 import { roundedSize } from "../../model/sizes.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { quote, quoted } from "../context/text.ts";
+import { isGivenUp, lostCopyOf, nextRebuildStep } from "../pools/duties.ts";
+import { candidatesOf, currentReport, disksWithoutSpace, largestDiskIn } from "../pools/placement.ts";
 import { copyViews, isDegraded } from "../state/copy-states.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { allPools, contentsOf, dueErasures, findPool, poolOfDisk, promisedOn, unusedVolumes } from "../state/pools.ts";
 import type { PoolContents, PooledDisk } from "../state/pools.ts";
 import type { ClusterState } from "../state/state.ts";
-import { isGivenUp, lostCopyOf, nextRebuildStep } from "../storage/pool-duties.ts";
-import { candidatesOf, currentReport, disksWithoutRoom, largestDiskIn } from "../storage/pool-placement.ts";
 import { byName } from "./describe.ts";
 
 /** Pools as people see them, with their problems and risks. Reads only. */
@@ -55,7 +55,7 @@ function viewOf(state: ClusterState, pool: PoolRecord): PoolView {
     sizeBytes: sum("sizeBytes"),
     usedBytes: sum("usedBytes"),
     promisedBytes: sum("promisedBytes"),
-    availableBytes: largestDiskIn(candidatesOf(state, contents)[1]?.roomBytes ?? 0),
+    availableBytes: largestDiskIn(candidatesOf(state, contents)[1]?.leftBytes ?? 0),
     settings: pool.settings,
     members,
     disks: contents.disks
@@ -210,7 +210,8 @@ export function keptVolumes(state: ClusterState): HealthLine[] {
       unusedVolumes(contents, member).filter(({ name }) => !member.erasures?.some((one) => isErasedBy(one, name))),
     );
     if (kept.length === 0) return [];
-    const text = `Pool '${pool.name}' keeps ${kept.length} ${kept.length === 1 ? "volume" : "volumes"} that no disk uses.`;
+    const count = kept.length === 1 ? "a volume" : `${kept.length} volumes`;
+    const text = `Pool '${pool.name}' keeps ${count} that no disk uses.`;
     return [{ text, command: `muster pool show ${pool.name}` }];
   });
 }
@@ -222,13 +223,13 @@ export function rebuildRisks(state: ClusterState): (HealthLine & { readonly grou
     if (members.length < 3) return [];
     const contents = contentsOf(state, pool);
     const losses = members.flatMap(({ node }) =>
-      disksWithoutRoom(state, contents, node).map((disk) => ({ node, disk })),
+      disksWithoutSpace(state, contents, node).map((disk) => ({ node, disk })),
     );
     return [...Map.groupBy(losses, ({ disk }) => disk.resource)].map(([{ name, group }, some]) => ({
       group,
       text:
-        `If ${some.map(({ node }) => node).join(" or ")} is lost, pool '${pool.name}' has no room to rebuild the copy ` +
-        `of disk '${name}'. Add a device.`,
+        `If ${some.map(({ node }) => node).join(" or ")} is lost, pool '${pool.name}' has no space to rebuild the ` +
+        `copy of disk '${name}'. Add a device.`,
       command: `muster pool show ${pool.name}`,
     }));
   });

@@ -7,13 +7,13 @@ import type { PoolDisk, PoolMember, PoolRecord } from "../../model/pools.ts";
 import { roundedSize, writeSize } from "../../model/sizes.ts";
 import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
+import { whyHeld } from "../pools/duties.ts";
 import { replicatedDisk } from "../state/disk-copies.ts";
-import { contentsOf, findPool, memberOfCopy, pooledDisk, poolOfDisk, roomOn } from "../state/pools.ts";
+import { contentsOf, findPool, memberOfCopy, pooledDisk, poolOfDisk, spaceLeftOn } from "../state/pools.ts";
 import { takesCopies, volumeOfCopy } from "../state/pools.ts";
 import type { PooledDisk } from "../state/pools.ts";
 import { findNode, findResource, groupOf, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { whyHeld } from "../storage/pool-duties.ts";
 import { createDisk, diskCopiesHandlers, newDiskId } from "./disk-copies.ts";
 import { newUuid } from "./disks.ts";
 import { logChanged, NO_REACTION } from "./handler.ts";
@@ -23,7 +23,7 @@ import { checkSize } from "./pool-fields.ts";
 import { putPool, withErasure } from "./pools.ts";
 import { resourcesHandlers } from "./resources.ts";
 
-/** The disks of pools. The log says which volumes each node is to have, and the nodes follow it (docs/safety.md). */
+/** The disks of pools. The log specifies which volumes each node is to have (docs/safety.md, "Pools"). */
 
 export const poolDisksHandlers = {
   "disk.allocate": allocateDisk,
@@ -45,13 +45,13 @@ function withEntry(pool: PoolRecord, id: string, entry: PoolDisk): PoolRecord {
 }
 
 /** @param bytes what is to be promised in addition */
-function requireRoom(state: ClusterState, pool: PoolRecord, member: PoolMember, bytes: number): void {
-  const roomBytes = roomOn(contentsOf(state, pool), member);
-  if (roomBytes >= bytes) return;
+function requireSpace(state: ClusterState, pool: PoolRecord, member: PoolMember, bytes: number): void {
+  const leftBytes = spaceLeftOn(contentsOf(state, pool), member);
+  if (leftBytes >= bytes) return;
   throw invalid(
     "sizeBytes",
     `pool '${pool.name}' needs ${roundedSize(bytes)} for it on ${member.node}, and can promise only ` +
-      `${roundedSize(Math.max(0, roomBytes))} more. See: muster pool show ${pool.name}`,
+      `${roundedSize(Math.max(0, leftBytes))} more. See: muster pool show ${pool.name}`,
   );
 }
 
@@ -67,7 +67,7 @@ function newCopy(
   const member = pool.members.find((one) => one.node === name);
   if (member === undefined || !takesCopies(member))
     throw invalid("node", `pool '${pool.name}' takes no copies on ${name}. See: muster pool show ${pool.name}`);
-  requireRoom(state, pool, member, footprintOf(sizeBytes));
+  requireSpace(state, pool, member, footprintOf(sizeBytes));
   const taken = pool.members.flatMap(({ report, erasures = [] }) => [
     ...(report?.volumes ?? []).map((one) => one.name),
     ...erasures.map(({ prefix }) => prefix),
@@ -106,7 +106,7 @@ function resizeDisk(configuring: Configuring, command: CommandOf<"disk.resize">)
         "resource",
         `its copy on ${nodeOfCopy(copy)} is not complete. See: muster disk show ${quote(resource.name)}`,
       );
-    requireRoom(state, pool, member, footprintOf(sizeBytes) - footprintOf(entry.sizeBytes));
+    requireSpace(state, pool, member, footprintOf(sizeBytes) - footprintOf(entry.sizeBytes));
   }
   // DRBD does not grow during a verification, which can take hours. The pool repeats that afterwards.
   const verification = runningDiskOperations(state).find(
@@ -147,7 +147,9 @@ function relocateCopy(configuring: Configuring, command: CommandOf<"disk.relocat
     context.event("PoolRebuildStarted", {
       group: groupOf(state, resource).name,
       resource: resource.name,
-      text: `Disk '${resource.name}' has given up its copy on ${from}. A new one is being built on ${nodeOfCopy(copy)}.`,
+      text:
+        `Disk '${resource.name}' has given up its copy on ${from}. ` +
+        `A new one is being built on ${nodeOfCopy(copy)}.`,
       next: `muster disk show ${quote(resource.name)}`,
     });
     return null;

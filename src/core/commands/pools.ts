@@ -43,7 +43,7 @@ export function withErasure(member: PoolMember, erasure: Erasure): PoolMember {
   };
 }
 
-/** A pool of members ends with the last of them. */
+/** A pool of members is removed with the last of them. */
 function dropMember(state: ClusterState, pool: PoolRecord, { id }: PoolMember): void {
   const members = pool.members.filter((one) => one.id !== id);
   if (members.length > 0) putPool(state, { ...pool, members });

@@ -113,7 +113,7 @@ export function promisedOn(contents: PoolContents, member: PoolMember): number {
 }
 
 /** What can still be promised on a member; negative = it has promised too much. */
-export function roomOn(contents: PoolContents, member: PoolMember): number {
+export function spaceLeftOn(contents: PoolContents, member: PoolMember): number {
   return promisableBytes(member.report?.capacityBytes ?? 0, contents.pool.settings) - promisedOn(contents, member);
 }
 

@@ -55,7 +55,7 @@ export const diskProcedures = {
       name: newName,
       sizeBytes: imageSize("its size in a pool, or that of the Ceph image, such as 10G"),
       pool: poolField,
-      nodes: optional(names("the two nodes of the pool that get its copies; default: by fault domain and room", 2)),
+      nodes: optional(names("the two nodes of the pool that get its copies; default: by fault domain and space", 2)),
       copies: optional(as("copy", repeated(copy("replicate it with DRBD on two devices, such as n1:/dev/sdb")))),
       network: optional(shownAs("names", line("for the replication, in this order: A,B; default: the links"))),
       rbd: optional(shownAs("pool[/image]", line("create a Ceph image, as POOL or POOL/IMAGE; default: POOL/NAME"))),

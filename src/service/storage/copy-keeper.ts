@@ -230,7 +230,7 @@ export class CopyKeeper {
 
   async #carryOut(step: Exclude<CopyStep, { kind: "answer" }>, plan: CopyPlan): Promise<void> {
     const { names, commit } = this.#options;
-    const backing = () => findBacking(names, deviceOfCopy(plan.own), plan.mark);
+    const backing = () => findBacking(names, deviceOfCopy(plan.own), plan.mark, step.kind === "initialize");
     switch (step.kind) {
       case "record":
         return void (await commit(step.change));

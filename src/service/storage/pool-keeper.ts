@@ -25,7 +25,7 @@ const HUNG_MS = 30_000;
 const MOVE_REPORT_PERCENT = 5;
 const NOTHING = { capacityBytes: 0, usedBytes: 0, metadataPercent: 0, devices: [], volumes: [] };
 
-/** Keeps one member of a pool as the log wants it, and the log informed (core/storage/member-steps.ts). */
+/** Keeps one member of a pool as the log wants it, and the log informed (core/pools/member-steps.ts). */
 export class PoolKeeper {
   readonly #options: PoolKeeperOptions;
   #work: Promise<void> | null = null;
@@ -99,7 +99,7 @@ export class PoolKeeper {
       this.#move = done.finally(() => ([this.#move, this.#dueAtMs] = [null, 0]));
       return;
     }
-    // Devices that cannot be seen may still hold the volumes.
+    // An existing volume group that cannot be seen may still have the thin pool.
     const isGone =
       plan.dissolves && steps.length === 0 && (survey.group === null) === (plan.member.volumeGroup === undefined);
     if (isGone) return this.#settle(plan, undefined, recorded, []);

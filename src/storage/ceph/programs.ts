@@ -58,7 +58,7 @@ export async function run(
   return result.output;
 }
 
-/** The data that the image's pool holds, and can still take, without their replicas. null = there is no such pool. */
+/** The data that the image's pool holds, and can still take, without their replicas. null = not known. */
 export async function spaceOfPool(image: RbdImage): Promise<{ usedBytes: number; freeBytes: number } | null> {
   type Usage = { pools: { name: string; stats: { stored: number; max_avail: number } }[] };
   const { pools } = JSON.parse(await run(image, "ceph", ["df", "--format=json"])) as Usage;

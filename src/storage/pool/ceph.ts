@@ -13,10 +13,10 @@ const REMOVE_LIMIT_MS = 800_000;
 export async function cephUsage(name: ImageName): Promise<CephUsage> {
   requirePrograms();
   const image = rbdImageOf(name);
-  const space = await spaceOfPool(image);
-  if (space === null) throw new Error(`Ceph has no pool '${image.pool}'. See: ceph osd pool ls`);
   type Listed = { image: string; size: number; snapshot?: string }[];
   const listed = JSON.parse(await run(image, "rbd", ["list", "--long", "--format=json", image.pool])) as Listed;
+  const space = await spaceOfPool(image);
+  if (space === null) throw new Error(`Ceph reports no space for '${image.pool}'. Check its managers: ceph status`);
   const images = listed.filter(({ snapshot }) => snapshot === undefined).map((one) => [one.image, one.size] as const);
   return { ...space, images: Object.fromEntries(images) };
 }

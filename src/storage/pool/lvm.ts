@@ -12,7 +12,7 @@ const ERROR_MAX = 400;
  * Overrides what a pool depends on in the host's lvm.conf.
  *
  * - The disks of roles are not scanned. A frozen one would hang the scan, and what is on them is not the host's.
- * - A full thin pool fails writes at once. If it queued them, the owner would have to be rebooted (docs/how-to/drbd.md).
+ * - A full thin pool fails writes at once. If it queued them, the owner would need a reboot (docs/how-to/drbd.md).
  * - Muster extends thin pools itself, so dmeventd is not needed. Nor is udev.
  */
 const CONFIGURATION = [

@@ -29,7 +29,7 @@ function disk(at: Position): Victim {
 
 function pool(at: Position): Victim {
   const states = { full: /Pool 'main' on \S+ is full/ };
-  const part = { kind: "pool", device: `/dev/mapper/${COPY.mapping}`, disk: "data" } as const;
+  const part = { kind: "pool", disk: "data" } as const;
   return { ...localStorage("data"), name: `${at}-pool`, title: `The ${at}'s part of the pool`, at, part, states };
 }
 

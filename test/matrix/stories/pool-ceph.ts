@@ -9,11 +9,20 @@ import { report } from "./pool-site.ts";
 
 /** A pool of Ceph gives disks by their size, takes snapshots, refuses to promise too much, and erases images. */
 
-await withLab({ hosts: ["n1"], kernel: { storage: "ceph", needsGate: true } }, async (lab) => {
+await withLab({ hosts: ["n1"], kernel: { storage: "ceph", packages: ["ceph-mgr"], needsGate: true } }, async (lab) => {
   const [cluster, host] = [new LabCluster(lab), lab.host("n1")];
   const muster = (line: string): Promise<string> => cluster.muster("n1", ...line.split(" "));
   await formCluster(lab, "slow");
-  await assert.rejects(muster("pool create fast --rbd missing"), /Ceph has no pool 'missing'/);
+  await assert.rejects(muster("pool create fast --rbd missing"), /missing/);
+  await assert.rejects(muster(`pool create fast --rbd ${CEPH_POOL}`), /Check its managers/);
+  // Only a manager knows the space, and the lab has none.
+  await sh(
+    lab.host("storage"),
+    `mkdir -p /var/lib/ceph/mgr/ceph-a
+    ceph auth get-or-create mgr.a mon 'allow profile mgr' osd 'allow *' -o /var/lib/ceph/mgr/ceph-a/keyring
+    setsid --fork ceph-mgr --id a --foreground < /dev/null > /dev/null 2>&1
+    until ceph df --format=json | grep -q '"max_avail":[1-9]'; do sleep 2; done`,
+  );
   await muster(`pool create fast --rbd ${CEPH_POOL}`);
   await assert.rejects(muster("disk create huge --size 100T"), /can promise only/);
   assert.match(await muster("role create app --size 64M --dry-run --json -- sleep infinity"), /as rbd:/);

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { PoolView } from "../../../src/model/pools.ts";
 import { sh, until } from "../../storage/rounds/commands.ts";
+import { WITHOUT_UDEV } from "../../support/lvm.ts";
 import { checkSafety } from "../../support/safety.ts";
 import type { Site } from "../site.ts";
 import { createPool, diskNamed, GIB, isRedundant, POOL, report, untilPool, withPoolSite } from "./pool-site.ts";
@@ -45,7 +46,7 @@ class Round {
     await command;
   }
 
-  /** @returns the pool when it has settled */
+  /** Waits until the pool has settled, and compares its volumes with those of LVM. */
   async check(isDone: (pool: PoolView) => boolean): Promise<void> {
     const site = this.#site;
     const isSettled = (one: PoolView): boolean => one.state === "Healthy" && one.unusedVolumes.length === 0;
@@ -81,7 +82,8 @@ await withPoolSite(["n1", "n2"], { disks: [2 * GIB] }, async (site) => {
   for (const node of site.nodes)
     await sh(
       site.lab.host(node),
-      `cd /usr/local/sbin; cat > lvm; chmod +x lvm; for name in drbdmeta drbdsetup resize2fs; do cp lvm $name; done; sync`,
+      `cd /usr/local/sbin; cat > lvm; chmod +x lvm
+    for name in drbdmeta drbdsetup resize2fs; do cp lvm $name; done; sync`,
       { input: wrapper(site.shared) },
     );
   const round = new Round(site);
@@ -117,10 +119,7 @@ await withPoolSite(["n1", "n2"], { disks: [2 * GIB] }, async (site) => {
   const { node, device } = copies.find((copy) => copy.node !== ownerNode)!;
   await site.powerOff(node);
   await site.lab.powerOn(node);
-  await sh(
-    site.lab.host(node),
-    `/usr/sbin/lvremove --yes --config 'activation { verify_udev_operations = 1 }' -S lv_name=${device.replace("pool:", "muster_")}`,
-  );
+  await sh(site.lab.host(node), `${WITHOUT_UDEV}; lvm lvremove --yes -S lv_name=${device.replace("pool:", "muster_")}`);
   await site.cluster.try(node, "node", "start");
   await round.run(node, `pool set ${POOL} --rebuild-after 1s`, [...creation.slice(1), "create-md", "drbdsetup attach"]);
   await site.muster(`pool set ${POOL} --rebuild-after 30m`);

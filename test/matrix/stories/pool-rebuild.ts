@@ -34,8 +34,10 @@ async function checkSnapshot(site: Site, owner: string): Promise<void> {
   const object = JSON.parse(await site.muster("disk snapshot create data-data nightly --json"));
   const seen = await sh(
     host,
-    `echo after > /srv/data/marker; sync -f /srv/data; mkdir -p /mnt/snapshot; mount -o ro ${object.device} /mnt/snapshot
-    cat /mnt/snapshot/marker; umount /mnt/snapshot; e2fsck -fn ${object.device} > /dev/null; blockdev --getro ${object.device}`,
+    `echo after > /srv/data/marker; sync -f /srv/data
+    mkdir -p /mnt/snapshot; mount -o ro ${object.device} /mnt/snapshot
+    cat /mnt/snapshot/marker; umount /mnt/snapshot
+    e2fsck -fn ${object.device} > /dev/null; blockdev --getro ${object.device}`,
   );
   assert.equal(seen, "before\n1\n");
   await site.muster("disk snapshot delete data-data nightly");

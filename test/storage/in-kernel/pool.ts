@@ -18,6 +18,7 @@ import { unblockVolume } from "../../../src/storage/file-system.ts";
 import { whileFrozen } from "../../../src/storage/freeze.ts";
 import { numberOf } from "../../../src/storage/mounts.ts";
 import { inspectDevice, labelDevice } from "../../../src/storage/pool/labels.ts";
+import { WITHOUT_UDEV } from "../../support/lvm.ts";
 import { nextClaimant, readWord, shHere, succeeds, until, work, writeWord } from "./support.ts";
 
 /** The keeper of a pool's member on real LVM, without a cluster. */
@@ -26,10 +27,8 @@ const MIB = 1024 ** 2;
 const MAP_SECTORS = (500 * MIB) / 512;
 const VOLUME = "00c0ffee_0001";
 const DISKS = ["/dev/ubdb", "/dev/ubdc", "/dev/ubdd"] as const;
-/** The host has no udev. */
-const LVM = `lvm() { command lvm "$@" --config 'activation { verify_udev_operations = 1 monitoring = 0 }'; }; export DM_DISABLE_UDEV=1`;
 
-/** Plays the log for one member. */
+/** Simulates the log for one member. */
 class Member {
   plan: MemberPlan;
   /** null = it is gone. */
@@ -93,17 +92,20 @@ async function labeled(device: string): Promise<string> {
 /** A device without an id, on top of a disk. It has an offset, so that LVM does not find its label on the disk too. */
 function map(name: string, disk: string): Promise<string> {
   return shHere(
-    `${LVM}; dmsetup create ${name} --table "0 ${MAP_SECTORS} linear ${disk} 2048"; dmsetup info -c --noheadings -o blkdevname ${name}`,
+    `${WITHOUT_UDEV}; dmsetup create ${name} --table "0 ${MAP_SECTORS} linear ${disk} 2048"
+    dmsetup info -c --noheadings -o blkdevname ${name}`,
   ).then((text) => `/dev/${text.trim()}`);
 }
 
-const removeMaps = () => shHere(`${LVM}; umount /mnt/test 2> /dev/null || :; dmsetup remove_all`);
+const removeMaps = () => shHere(`${WITHOUT_UDEV}; umount /mnt/test 2> /dev/null || :; dmsetup remove_all`);
 
 before(() => shHere("modprobe -a dm-mod drbd; mkdir -p /mnt/test"));
 afterEach(async () => {
   await removeMaps();
   await shHere(
-    `rm -rf /dev/muster_* /dev/host /dev/guest; for disk in ${DISKS.join(" ")}; do wipefs -qaf $disk; dd if=/dev/zero of=$disk bs=1M count=4 status=none; done`,
+    `rm -rf /dev/muster_* /dev/host /dev/guest
+    for disk in ${DISKS.join(" ")}; do wipefs -qaf $disk
+    dd if=/dev/zero of=$disk bs=1M count=4 status=none; done`,
   );
 });
 
@@ -134,7 +136,7 @@ test("a member finds its devices by their labels after a reboot, and a new volum
 
 test("a device with data, in use, or of LVM is refused with what it holds", async () => {
   await shHere(
-    `${LVM}; mkfs.ext4 -q ${DISKS[0]}; lvm vgcreate -q host ${DISKS[1]}; lvm lvcreate -qy -L 8M -n root host`,
+    `${WITHOUT_UDEV}; mkfs.ext4 -q ${DISKS[0]}; lvm vgcreate -q host ${DISKS[1]}; lvm lvcreate -qy -L 8M -n root host`,
   );
   assert.match((await inspectDevice(DISKS[0])).holds!, /^ext4 /);
   await assert.rejects(labelDevice({ device: DISKS[0], uuid: labelOf("0".repeat(26)), force: false }), /holds ext4/);
@@ -147,9 +149,11 @@ test("a device with data, in use, or of LVM is refused with what it holds", asyn
 });
 
 test("partitions, software RAID and encrypted devices work", async () => {
-  await shHere(`${LVM}; echo ',200M' | sfdisk -q ${DISKS[0]}; echo ',200M\n,200M' | sfdisk -q ${DISKS[1]}
-    modprobe -a raid1 dm-crypt; mdadm --create /dev/md0 --run --quiet --level=1 --raid-devices=2 --assume-clean ${DISKS[1]}1 ${DISKS[1]}2
-    head -c 64 /dev/urandom > /tmp/key; cryptsetup open --type plain -c aes-xts-plain64 -s 512 -d /tmp/key ${DISKS[2]} vault`);
+  await shHere(`${WITHOUT_UDEV}; echo ',200M' | sfdisk -q ${DISKS[0]}; echo ',200M\n,200M' | sfdisk -q ${DISKS[1]}
+    modprobe -a raid1 dm-crypt
+    mdadm --create /dev/md0 --run --quiet --level=1 --raid-devices=2 --assume-clean ${DISKS[1]}1 ${DISKS[1]}2
+    head -c 64 /dev/urandom > /tmp/key
+    cryptsetup open --type plain -c aes-xts-plain64 -s 512 -d /tmp/key ${DISKS[2]} vault`);
   assert.match((await inspectDevice(DISKS[0])).holds!, /partition table/);
   const member = await Member.on(`${DISKS[0]}1`, "/dev/md0", "/dev/mapper/vault");
   await member.create(700);
@@ -162,7 +166,7 @@ test("partitions, software RAID and encrypted devices work", async () => {
 });
 
 test("in an existing volume group it takes only what is promised, and leaves the other volumes alone", async () => {
-  await shHere(`${LVM}; lvm vgcreate -q host ${DISKS[0]}; lvm lvcreate -qy -L 100M -n root host`);
+  await shHere(`${WITHOUT_UDEV}; lvm vgcreate -q host ${DISKS[0]}; lvm lvcreate -qy -L 100M -n root host`);
   const member = new Member({ devices: [], volumeGroup: (await inspectDevice("host")).volumeGroup! });
   await member.create(100);
   assert.ok((await inspectDevice("host")).sizeBytes > 200 * MIB);
@@ -184,11 +188,13 @@ test("a snapshot that is being read is deleted before it fills the thin pool", a
   const member = await Member.on(DISKS[0]);
   await member.create(300);
   const name = `muster_${member.plan.member.id}_00c0ffee`;
-  await shHere(`${LVM}; dd if=/dev/zero of=${member.path} bs=1M count=300 oflag=direct status=none; mkfs.ext4 -q -E nodiscard ${member.path}
+  await shHere(`${WITHOUT_UDEV}; dd if=/dev/zero of=${member.path} bs=1M count=300 oflag=direct status=none
+    mkfs.ext4 -q -E nodiscard ${member.path}
     lvm lvcreate -q --snapshot --permission r --name ${name}_snap_old /dev/muster_*/${name}_0001`);
   await member.until("it is listed", ({ volumes }) => volumes.length === 2);
   await shHere(`mount -o ro ${member.report!.volumes.find(({ path }) => path)!.path} /mnt/test
-    (cd /mnt/test; setsid --fork sleep 600 > /dev/null 2>&1); dd if=/dev/zero of=${member.path} bs=1M count=130 oflag=direct status=none`);
+    (cd /mnt/test; setsid --fork sleep 600 > /dev/null 2>&1)
+    dd if=/dev/zero of=${member.path} bs=1M count=130 oflag=direct status=none`);
   await member.until("it is gone", ({ volumes, fault }) => volumes.length === 1 && fault === null);
 });
 
@@ -200,7 +206,8 @@ test("full metadata are extended", async () => {
   await shHere(`python3 - <<'END'
 import subprocess
 for first in range(100, 9000):
-    if subprocess.run(["dmsetup", "message", "${pool}", "0", f"create_thin {first}"], stderr=subprocess.DEVNULL).returncode: break
+    message = ["dmsetup", "message", "${pool}", "0", f"create_thin {first}"]
+    if subprocess.run(message, stderr=subprocess.DEVNULL).returncode: break
 END`);
   assert.match(await shHere(`dmsetup status ${pool}`), / ro /);
   await member.works();
@@ -214,7 +221,7 @@ test("a thin pool whose device had errors is checked and activated again", async
   await writeWord(member.path, "kept");
   await shHere(`sync ${member.path}`);
   const load = (target: string) =>
-    shHere(`${LVM}; dmsetup load flaky --table "0 ${MAP_SECTORS} ${target}"; dmsetup resume flaky`);
+    shHere(`${WITHOUT_UDEV}; dmsetup load flaky --table "0 ${MAP_SECTORS} ${target}"; dmsetup resume flaky`);
   await load("error");
   assert.equal(await succeeds(`dd if=/dev/zero of=${member.path} bs=1M seek=50 count=1 conv=fsync`), false);
   assert.match(await shHere("dmsetup status --target thin-pool; dmsetup status --target thin-pool"), /Fail|Error/);
@@ -237,7 +244,8 @@ test("a move to another device continues after a reboot", async () => {
     { member: { ...member.plan.member, devices } },
   );
   await shHere(
-    `${LVM}; timeout -s KILL 2 lvm pvmove --interval 60 --config 'activation { verify_udev_operations = 1 monitoring = 0 }' ${DISKS[0]} || :`,
+    `${WITHOUT_UDEV}
+    timeout -s KILL 2 pvmove --interval 60 --config activation/verify_udev_operations=1 ${DISKS[0]} || :`,
   );
   await removeMaps();
   member.restartService();
@@ -249,10 +257,11 @@ test("a move to another device continues after a reboot", async () => {
 test("the host's LVM does not see a volume group inside a guest's image on a disk", async () => {
   const member = await Member.on(DISKS[0]);
   await member.create(100);
-  await shHere(`${LVM}; mkfs.ext4 -q ${member.path}; mount ${member.path} /mnt/test
+  await shHere(`${WITHOUT_UDEV}; mkfs.ext4 -q ${member.path}; mount ${member.path} /mnt/test
     lvm vgcreate -q guest ${DISKS[1]}; lvm lvcreate -qy -an -Zn -L 8M -n root guest
-    dd if=${DISKS[1]} of=/mnt/test/image bs=1M count=16 conv=fsync status=none; wipefs -qa ${DISKS[1]}; umount /mnt/test`);
-  assert.doesNotMatch(await shHere(`${LVM}; lvm vgchange -ay; lvm vgs; dmsetup ls`), /guest/);
+    dd if=${DISKS[1]} of=/mnt/test/image bs=1M count=16 conv=fsync status=none
+    wipefs -qa ${DISKS[1]}; umount /mnt/test`);
+  assert.doesNotMatch(await shHere(`${WITHOUT_UDEV}; lvm vgchange -ay; lvm vgs; dmsetup ls`), /guest/);
 });
 
 test("a disk and a copy without a serial number are found by their content", async () => {
@@ -270,12 +279,14 @@ test("a disk and a copy without a serial number are found by their content", asy
   assert.equal(backing.data, first);
   await attach(names, backing, "00c0ffee", null);
   await takeDown(names);
+  const replacement = await map("third", DISKS[2]);
+  assert.equal((await findBacking(names, replacement, "00c0ffee", true)).data, replacement);
 });
 
 const isFrozen = async (): Promise<boolean> =>
   !(await succeeds("fsfreeze --freeze /mnt/test && fsfreeze --unfreeze /mnt/test"));
 
-test("a file system thaws if the service is killed during a snapshot, if that hangs, or if the script is killed too", async () => {
+test("a file system thaws if the service is killed during a snapshot that hangs, or the script stops", async () => {
   await shHere(`mkfs.ext4 -q ${DISKS[0]}; mount ${DISKS[0]} /mnt/test`);
   const mount = { mountPoint: "/mnt/test", number: numberOf(DISKS[0]) };
   const hanging = ["sh", "-c", "echo $PPID > /tmp/script; until [ -e /tmp/release ]; do sleep 0.1; done"];

@@ -98,7 +98,7 @@ class Rig {
   }
 }
 
-test("copies go to different fault domains, then to the nodes with the most room, unless nodes are preferred", () => {
+test("copies go to preferred nodes, then to different fault domains, then to the most free space", () => {
   const rig = new Rig(4);
   rig.add("db", 1_000);
   assert.deepEqual(rig.place(100), ["node3", "node4"]);
@@ -183,7 +183,7 @@ for (const [why, command] of [
     assert.match(rig.problems, new RegExp(`cannot be rebuilt now, because ${why}`));
   });
 
-test("the last complete copy is not given up by a rebuild, a move, or the removal or replacement of its devices", () => {
+test("the last complete copy is not given up by a rebuild, a move, or the removal of its devices", () => {
   const rig = new Rig();
   rig.add("db", 100);
   rig.driver.down(2);
@@ -209,12 +209,24 @@ test("a role leaves the node whose device is lost before its copy does", () => {
   assert.equal(core.describeGroup(rig.driver.state, "db").ownerNode, "node2");
 });
 
+test("a copy on a missing device is rebuilt also if DRBD has not noticed that, because the disk is idle", () => {
+  const rig = new Rig();
+  rig.add("db", 100);
+  const { id: member, report } = rig.contents.pool.members[1]!;
+  rig.driver.do({ verb: "pool.report", pool: "main", member, report: { ...report!, fault: "missing" } });
+  for (const waitMs of [0, 30 * MINUTE_MS]) {
+    rig.driver.wait(waitMs);
+    for (const duty of core.poolDuties(rig.driver.state, rig.driver.now, 0)) rig.driver.do(duty);
+  }
+  assert.equal(rig.copies(), "node1:Complete node3:PartlyCopied");
+});
+
 test("with two nodes, new devices get the copies back at once", () => {
   const rig = new Rig(2);
   rig.add("db", 100);
   rig.nodes.lvmOn("node2").isMissing = true;
   rig.pass(0);
-  assert.match(rig.problems, /no other node has room/);
+  assert.match(rig.problems, /no other node has space/);
   rig.driver.do({ verb: "pool.extend", pool: "main", member: memberOn(2, 9) });
   rig.pass(0);
   assert.deepEqual([rig.copies(), rig.problems], ["node1:Complete node2:Complete", ""]);
@@ -247,7 +259,7 @@ test("from three nodes on, it is a risk if a lost copy could not be rebuilt", ()
   three.add("mail", 1_000, ["node1", "node3"]);
   assert.match(
     risks(three),
-    /If node1 or node2 is lost, pool 'main' has no room to rebuild the copy of disk 'db-data'/,
+    /If node1 or node2 is lost, pool 'main' has no space to rebuild the copy of disk 'db-data'/,
   );
 });
 
@@ -364,15 +376,15 @@ function randomCommand(rig: Rig, random: Random, number: number): Command {
   ]);
 }
 
-test("under random commands, losses and interruptions, each disk keeps a complete copy, and every volume is listed", () => {
+test("under random commands and faults, each disk keeps a complete copy, and every volume is listed", () => {
   for (let seed = SEED * 1_000; seed < SEED * 1_000 + caseCount(10); seed++) {
     const [rig, random] = [new Rig(4), new Random(seed)];
     const started = new Set<string>();
     for (let number = 0; number < 60; number++) {
       rig.refusal(randomCommand(rig, random, number));
       const node = random.integer(2, 4);
-      if (random.chance(0.2))
-        rig.driver.up.has(node) ? rig.driver.up.size === 4 && rig.driver.down(node) : rig.up(node);
+      if (!rig.driver.up.has(node) && random.chance(0.5)) rig.up(node);
+      else if (rig.driver.up.size === 4 && random.chance(0.2)) rig.driver.down(node);
       if (random.chance(0.1)) for (const lvm of rig.nodes.lvms.values()) lvm.isMissing = random.chance(0.25);
       rig.nodes.synchronizes = random.chance(0.6);
       if (random.chance(0.3)) rig.pass(random.integer(0, 40) * MINUTE_MS);

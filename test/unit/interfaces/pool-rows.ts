@@ -92,7 +92,7 @@ export const poolRows: Rows = {
       line: "data --size 9G",
       form: [null, { name: "data", size: "9G" }],
       input: { name: "data", sizeBytes: 9 * GIB },
-      error: /has room for a disk of 3.5 GiB/,
+      error: /has space for a disk of 3.5 GiB/,
     },
   ],
   "disk grow": [

@@ -146,7 +146,8 @@ async function compare(name: string, [before, args]: Case, isDegraded: boolean):
     );
   const [summary, expected] = [site.summary(), roles()];
   const refusalOf = (error: unknown): MusterError => MusterError.from(error);
-  const line = `${name} ${args.replace("UNUSED", () => describePools(site.facade.state())[0]!.unusedVolumes[0]!.volume)}`;
+  const unused = (): string => describePools(site.facade.state())[0]!.unusedVolumes[0]!.volume;
+  const line = `${name} ${args.replace("UNUSED", unused)}`;
   const preview = await muster(`${line} --dry-run --json`).catch(refusalOf);
   assert.deepEqual([site.summary(), roles()], [summary, expected], `the dry run of ${line} has changed something`);
   const real = await muster(`${line} --timeout 1s`).catch(refusalOf);

@@ -7,7 +7,7 @@ import type { InputOf, OutcomeOf } from "../../../model/procedures/index.ts";
 import type { ImageOrder } from "../../../model/rbd.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import type { Rpc } from "../../../service/peers/rpc.ts";
-import { findPooled, growPooled, requireRoomInCeph } from "../pools/disks.ts";
+import { findPooled, growPooled, requireSpaceInCeph } from "../pools/disks.ts";
 import type { Work } from "../work.ts";
 
 /**
@@ -44,7 +44,7 @@ export async function growDisk(work: Work, input: InputOf<"disk grow">): Promise
       );
     const pool = poolOfDisk(state, spec);
     if (pool !== undefined)
-      await requireRoomInCeph(work, pool, (images) => newBytes - (images[id.replace(/^.*\//, "")] ?? 0));
+      await requireSpaceInCeph(work, pool, (images) => newBytes - (images[id.replace(/^.*\//, "")] ?? 0));
     const enlarge: ImageOrder = { ...spec, action: "enlarge", sizeBytes: newBytes, dryRun };
     const answer = await rpc.ask(ownerNode, "rbdImage", enlarge);
     if (answer === null) throw refuse(`${ownerNode} does not answer`);

@@ -30,9 +30,9 @@ interface Device extends InspectedDevice {
 const FIELD = "--device";
 
 /** @param pool whose lost members may be replaced */
-async function inspectAll(work: Work, words: readonly string[], force: boolean, pool?: PoolRecord): Promise<Device[]> {
+async function inspectAll(work: Work, args: readonly string[], force: boolean, pool?: PoolRecord): Promise<Device[]> {
   const devices = await Promise.all(
-    words.map(async (word): Promise<Device> => {
+    args.map(async (word): Promise<Device> => {
       const [name, device] = [nodeOfCopy(word), deviceOfCopy(word)];
       if (name === "" || device === "") throw invalid(FIELD, `write '${word}' as NODE:DEVICE, such as n1:/dev/sdb`);
       const node = work.nodes.find((one) => same(one, name));
@@ -138,16 +138,16 @@ async function join(
   );
 }
 
-function roomText(work: Work, pool: string): string {
-  return `It has room for a disk of ${roundedSize(describePool(work.state, pool).availableBytes!)}.`;
+function spaceText(work: Work, pool: string): string {
+  return `It has space for a disk of ${roundedSize(describePool(work.state, pool).availableBytes!)}.`;
 }
 
 export async function createPool(work: Work, input: InputOf<"pool create">): Promise<ProcedureOutcome> {
-  const { name, devices: words = [], force = false, rbd, cephUser: user, cephConf: conf, ...settings } = input;
+  const { name, devices: args = [], force = false, rbd, cephUser: user, cephConf: conf, ...settings } = input;
   const next = ["Next: muster role create db --template postgresql --size 10G --address ADDRESS"];
   if (rbd !== undefined) {
     if (
-      words.length > 0 ||
+      args.length > 0 ||
       force ||
       (settings.rebuildAfterMs ?? settings.rebuildRate ?? settings.verifyDays) !== undefined
     )
@@ -161,9 +161,9 @@ export async function createPool(work: Work, input: InputOf<"pool create">): Pro
     return work.outcome(name, work.dryRun ? {} : { message: `Created pool '${name}'.`, next });
   }
   if ((user ?? conf) !== undefined) throw invalid("--rbd", "--ceph-user and --ceph-conf are only for a pool of Ceph");
-  if (new Set(words.map((word) => nodeOfCopy(word).toLowerCase())).size < 2)
+  if (new Set(args.map((word) => nodeOfCopy(word).toLowerCase())).size < 2)
     throw invalid(FIELD, "give devices on at least two nodes, such as --device n1:/dev/sdb --device n2:/dev/sdb");
-  const devices = await inspectAll(work, words, force);
+  const devices = await inspectAll(work, args, force);
   await join(
     work,
     name,
@@ -173,7 +173,7 @@ export async function createPool(work: Work, input: InputOf<"pool create">): Pro
   );
   if (work.dryRun) return work.outcome(name);
   return work.outcome(name, {
-    message: `Created pool '${name}'. ${roomText(work, name)}`,
+    message: `Created pool '${name}'. ${spaceText(work, name)}`,
     next,
     object: describePool(work.state, name),
   });
@@ -190,7 +190,7 @@ export async function addDevices(work: Work, input: InputOf<"pool add-device">):
   await join(work, name, devices, commands, input.force === true);
   if (work.dryRun) return work.outcome(name);
   return work.outcome(name, {
-    message: `Extended pool '${name}'. ${roomText(work, name)}`,
+    message: `Extended pool '${name}'. ${spaceText(work, name)}`,
     object: describePool(work.state, name),
   });
 }

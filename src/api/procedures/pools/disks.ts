@@ -12,13 +12,12 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { roundedSize, writeSize } from "../../../model/sizes.ts";
-import { imageIn, promisesOf } from "../../../service/storage/pool-figures.ts";
+import { imageIn, promisesOf, snapshotsOf } from "../../../service/pool-figures.ts";
 import { createImage } from "../../devices.ts";
 import { requireSize } from "../disks/losses.ts";
 import type { Work } from "../work.ts";
 import { askNode, untilDone } from "./nodes.ts";
 import { untilErased } from "./removal.ts";
-import { snapshotsOf } from "./snapshots.ts";
 
 /** The disks of pools, for every procedure that takes a size. All of these throw MusterError. */
 
@@ -29,7 +28,7 @@ export interface WantedDisk {
   readonly pool?: string | undefined;
   readonly fileSystem?: FileSystem | undefined;
   readonly network?: string | undefined;
-  /** The copies go to these nodes as far as they have room. */
+  /** The copies go to these nodes as far as they have space. */
   readonly preferred?: readonly string[] | undefined;
   /** Both copies must be on the preferred nodes. */
   readonly isPinned?: boolean;
@@ -55,16 +54,17 @@ export async function planDisk(work: Work, wanted: WantedDisk): Promise<PlannedD
   const nodes = placeCopies(work.state, contentsOf(work.state, pool), sizeBytes, preferred);
   if (nodes === null) {
     const { availableBytes, reason, state } = describePool(work.state, pool.name);
-    const room =
-      availableBytes === 0 ? "no two working nodes with room" : `room for a disk of ${roundedSize(availableBytes!)}`;
+    const space =
+      availableBytes === 0 ? "no two working nodes with space" : `space for a disk of ${roundedSize(availableBytes!)}`;
     const why = state === "Healthy" ? "" : ` ${reason}`;
     throw invalid(
       "--size",
-      `pool '${pool.name}' has ${room}, and ${writeSize(sizeBytes)} are needed.${why} See: muster pool show ${pool.name}`,
+      `pool '${pool.name}' has ${space}, and ${writeSize(sizeBytes)} are needed.${why} ` +
+        `See: muster pool show ${pool.name}`,
     );
   }
   if (wanted.isPinned === true && (preferred.length !== 2 || !nodes.every((node) => preferred.includes(node))))
-    throw invalid("--nodes", `give two nodes on which the pool has room. See: muster pool show ${pool.name}`);
+    throw invalid("--nodes", `give two nodes on which the pool has space. See: muster pool show ${pool.name}`);
   const command = {
     verb: "disk.allocate",
     name,
@@ -98,7 +98,7 @@ function remainder(name: string): string {
 }
 
 /** @param bytes what is to be promised in addition */
-export async function requireRoomInCeph(
+export async function requireSpaceInCeph(
   work: Work,
   pool: PoolRecord,
   bytes: (images: Readonly<Record<string, number>>) => number,
@@ -120,7 +120,7 @@ async function planImage(
   if (network !== undefined || isPinned === true)
     throw invalid("--pool", "Ceph chooses the networks and nodes of its images");
   const image = imageIn(pool, name.replace(/[^\w.-]/g, "_"));
-  await requireRoomInCeph(work, pool, () => sizeBytes);
+  await requireSpaceInCeph(work, pool, () => sizeBytes);
   await createImage(work.facade, image, sizeBytes, true);
   const settings = Object.entries(image.settings).map((pair) => pair.join("="));
   const command = {
@@ -218,7 +218,7 @@ export async function eraseDisk(work: Work, view: DiskView): Promise<ProcedureOu
   const { settings } = diskSpecNamed(work.state, name);
   const command = { verb: pool.ceph === undefined ? "disk.erase" : "resource.delete", resource: name } as const;
   const plan = await work.rehearse([command], { examine: false });
-  const snapshots = (await snapshotsOf(work, view)).map((one) => one.name);
+  const snapshots = (await snapshotsOf(work.facade, view)).map((one) => one.name);
   const what =
     pool.ceph === undefined
       ? `its copies of ${writeSize(promisedBytes!)} on ${copies.map(({ node }) => node).join(" and ")}`

@@ -15,7 +15,7 @@ const PROBLEM_LASTS_MS = 15_000;
 
 /** @param field that an error names */
 export async function askNode<Name extends PoolOrderName>(
-  { facade }: Pick<Work, "facade">,
+  { facade }: Work,
   field: string,
   node: string,
   name: Name,

@@ -2,7 +2,7 @@ import {
   contentsOf,
   copiesOnMember,
   describePool,
-  disksWithoutRoom,
+  disksWithoutSpace,
   findPool,
   userOfDisk,
 } from "../../../core/index.ts";
@@ -117,21 +117,21 @@ async function moveOffDevice(
 async function giveUpNode(work: Work, pool: PoolRecord, member: PoolMember): Promise<ProcedureOutcome> {
   const { node } = member;
   for (const { disk } of copiesOnMember(contentsOf(work.state, pool), member))
-    work.warn(`Disk '${disk.resource.name}' has only one copy until another node with room gets a new one.`);
+    work.warn(`Disk '${disk.resource.name}' has only one copy until another node with space gets a new one.`);
   work.step(`Give up the devices on ${node}, and erase nothing on them`);
   await work.command({ verb: "pool.reduce", pool: pool.name, node, isLost: true });
   return work.outcome(
     pool.name,
-    work.dryRun ? {} : { message: `Pool '${pool.name}' has no devices on ${node} any more.` },
+    work.dryRun ? {} : { message: `Pool '${pool.name}' no longer has devices on ${node}.` },
   );
 }
 
 async function evacuateNode(work: Work, pool: PoolRecord, member: PoolMember): Promise<ProcedureOutcome> {
   const { node } = member;
   const contents = contentsOf(work.state, pool);
-  const [stuck] = disksWithoutRoom(work.state, contents, node);
+  const [stuck] = disksWithoutSpace(work.state, contents, node);
   if (stuck !== undefined)
-    throw invalid(FIELD, `no other node has room for the copy of disk '${stuck.resource.name}'. Add a device first`);
+    throw invalid(FIELD, `no other node has space for the copy of disk '${stuck.resource.name}'. Add a device first`);
   const command = { verb: "pool.reduce", pool: pool.name, node } as const;
   await work.rehearse([command], { examine: false });
   const disks = copiesOnMember(contents, member).map(({ disk }) => disk);
@@ -150,7 +150,7 @@ async function evacuateNode(work: Work, pool: PoolRecord, member: PoolMember): P
   const left = ({ erasures = [], ...now }: PoolMember): number =>
     copiesOnMember(contentsOf(work.state, findPool(work.state, pool.name)), now).length + erasures.length;
   await follow(work, pool, member, (now) => Math.max(0, 1 - left(now) / Math.max(1, disks.length)));
-  return work.outcome(pool.name, { message: `Pool '${pool.name}' has no devices on ${node} any more. ${NOT_WIPED}` });
+  return work.outcome(pool.name, { message: `Pool '${pool.name}' no longer has devices on ${node}. ${NOT_WIPED}` });
 }
 
 export async function eraseVolume(
@@ -193,7 +193,8 @@ export async function deletePool(work: Work, input: InputOf<"pool delete">): Pro
   if (lost !== undefined && disks.length === 0)
     throw invalid(
       "pool",
-      `${lost.node} cannot give its devices back. To leave them as they are: muster pool remove-device ${name} ${quoteWord(lost.node)} --force`,
+      `${lost.node} cannot give its devices back. To leave them as they are: ` +
+        `muster pool remove-device ${name} ${quoteWord(lost.node)} --force`,
     );
   for (const { node } of members) work.step(`Remove the pool's thin pool and labels on ${node}`);
   if (pool.ceph !== undefined) work.step(`Forget Ceph's pool '${pool.ceph.pool}'. Its images and cluster disks stay`);

@@ -1,6 +1,5 @@
 import { findDisk } from "../../../client/disk-choice.ts";
-import { describePool, diskSpecNamed, poolOfDisk } from "../../../core/index.ts";
-import type { DiskView } from "../../../model/disks.ts";
+import { describePool, diskSpecNamed } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import {
   MEMBER_SNAPSHOTS_MAX,
@@ -9,12 +8,11 @@ import {
   snapshotVolume,
   USE_PERCENT,
 } from "../../../model/pools.ts";
-import { volumePrefixOf } from "../../../model/pools.ts";
-import type { DiskSnapshotView, PoolRecord } from "../../../model/pools.ts";
+import type { PoolRecord } from "../../../model/pools.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
-import type { ServiceFacade } from "../../../service/facade.ts";
+import { requirePool, snapshotsOf } from "../../../service/pool-figures.ts";
 import type { Work } from "../work.ts";
 import { askNode, untilDone } from "./nodes.ts";
 import { untilErased } from "./removal.ts";
@@ -23,37 +21,12 @@ import { untilErased } from "./removal.ts";
 
 type Input = InputOf<"disk snapshot create">;
 
-function requirePool(facade: ServiceFacade, disk: DiskView): PoolRecord {
-  const pool = poolOfDisk(facade.state(), disk);
-  if (pool === undefined) throw invalid("resource", `'${disk.name}' is not in a pool, so it has no snapshots`);
-  return pool;
-}
-
-/** Oldest first. Those on a node that is down are from its last report. */
-export async function snapshotsOf(
-  { facade }: Pick<Work, "facade">,
-  disk: DiskView,
-): Promise<readonly DiskSnapshotView[]> {
-  const pool = requirePool(facade, disk);
-  const { id, settings } = diskSpecNamed(facade.state(), disk.name);
-  if (pool.ceph !== undefined)
-    return askNode({ facade }, "resource", facade.nodeName, "cephSnapshots", { id, settings });
-  return pool.members
-    .flatMap(({ node, report }) =>
-      (report?.volumes ?? []).flatMap(({ name: volume, createdAtWallMs, path = "" }) => {
-        const name = volume.startsWith(volumePrefixOf(id)) ? snapshotOfVolume(volume) : null;
-        return name === null ? [] : [{ name, node, device: path, createdAtWallMs }];
-      }),
-    )
-    .sort((left, right) => left.createdAtWallMs - right.createdAtWallMs);
-}
-
 export async function createSnapshot(work: Work, { resource, snapshot: name }: Input): Promise<ProcedureOutcome> {
   if (!SNAPSHOT_NAME.test(name)) throw invalid("snapshot", "use up to 24 small letters, digits and '-'");
   const disk = await findDisk(work.reader, resource);
-  const pool = requirePool(work.facade, disk);
+  const pool = requirePool(work.state, disk);
   const see = `muster disk snapshot list ${quoteWord(disk.name)}`;
-  if ((await snapshotsOf(work, disk)).some((one) => one.name === name))
+  if ((await snapshotsOf(work.facade, disk)).some((one) => one.name === name))
     throw invalid("snapshot", `'${name}' exists already. See: ${see}`);
   const isOnline = disk.state === "Online";
   if (!isOnline && disk.state !== "Offline") throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: disk.name });
@@ -64,11 +37,10 @@ export async function createSnapshot(work: Work, { resource, snapshot: name }: I
       `it has no complete copy where it is needed. See: muster disk show ${quoteWord(disk.name)}`,
     );
   const node = copy?.node ?? (isOnline ? disk.ownerNode! : work.here);
-  if (pool.ceph === undefined) requireRoom(work, pool, node);
+  if (pool.ceph === undefined) requireSpace(work, pool, node);
   const mountPoint = isOnline ? disk.mountPoint : "";
-  work.step(
-    `Take the snapshot '${name}' of disk '${disk.name}' on ${node}${mountPoint && `, with ${mountPoint} frozen for a moment`}`,
-  );
+  const frozen = mountPoint && `, with ${mountPoint} frozen for a moment`;
+  work.step(`Take the snapshot '${name}' of disk '${disk.name}' on ${node}${frozen}`);
   if (work.dryRun) return work.outcome(disk.name);
   await askNode(work, "resource", node, "snapshot", {
     disk: diskSpecNamed(work.state, disk.name),
@@ -82,14 +54,14 @@ export async function createSnapshot(work: Work, { resource, snapshot: name }: I
       .get(pool.name)!
       .members.some(({ report }) => report?.volumes.some((one) => one.name === snapshotVolume(disk.id, name)));
   await untilDone(work, pool.name, [node], "The snapshot was taken, but its node has not reported it", isListed);
-  const object = (await snapshotsOf(work, disk)).find((one) => one.name === name)!;
+  const object = (await snapshotsOf(work.facade, disk)).find((one) => one.name === name)!;
   return work.outcome(disk.name, {
     message: `The snapshot is ${object.device}${object.node === null ? "" : ` on ${object.node}`}.`,
     object,
   });
 }
 
-function requireRoom(work: Work, pool: PoolRecord, node: string): void {
+function requireSpace(work: Work, pool: PoolRecord, node: string): void {
   const { sizeBytes, usedBytes } = describePool(work.state, pool.name).members.find((one) => one.node === node)!;
   if (100 * usedBytes >= USE_PERCENT.warning * sizeBytes)
     throw invalid(
@@ -103,8 +75,8 @@ function requireRoom(work: Work, pool: PoolRecord, node: string): void {
 
 export async function deleteSnapshot(work: Work, { resource, snapshot }: Input): Promise<ProcedureOutcome> {
   const disk = await findDisk(work.reader, resource);
-  const pool = requirePool(work.facade, disk);
-  if (!(await snapshotsOf(work, disk)).some(({ name }) => name === snapshot))
+  const pool = requirePool(work.state, disk);
+  if (!(await snapshotsOf(work.facade, disk)).some(({ name }) => name === snapshot))
     throw invalid("snapshot", `'${snapshot}' does not exist. See: muster disk snapshot list ${quoteWord(disk.name)}`);
   work.step(`Delete the snapshot '${snapshot}' of disk '${disk.name}'`);
   const { id, settings } = diskSpecNamed(work.state, disk.name);

@@ -8,7 +8,7 @@ import type { VmPlan } from "../../../model/vm-plans.ts";
 import type { NewImage } from "../../../model/vm-requests.ts";
 import type { VmSpec } from "../../../model/vms.ts";
 import { volumePath } from "../../../model/volumes.ts";
-import { findPooled, growPooled, planDisk, requireRoomInCeph } from "../pools/disks.ts";
+import { findPooled, growPooled, planDisk, requireSpaceInCeph } from "../pools/disks.ts";
 import { startOfVolume } from "../volumes.ts";
 import type { Work } from "../work.ts";
 import { orderOn } from "./nodes.ts";
@@ -56,16 +56,17 @@ async function bytesOfImages(work: Work, images: readonly NewImage[]): Promise<n
 }
 
 /**
- * Makes room for a new guest, and creates the volume for the first one.
+ * Makes space for a new guest, and creates the volume for the first one.
  *
  * @returns false = this is a dry run, and the volume does not exist yet
  */
 export async function prepareForGuest(work: Work, pool: PoolRecord, { spec, images }: VmPlan): Promise<boolean> {
   const imageBytes = await bytesOfImages(work, images);
-  if (pool.ceph !== undefined) return requireRoomInCeph(work, pool, () => imageBytes).then(() => true);
+  if (pool.ceph !== undefined) return requireSpaceInCeph(work, pool, () => imageBytes).then(() => true);
   const name = guestVolumeOf(pool.name);
   work.warn(
-    `The guests of pool '${pool.name}' share the volume '${name}'. If its coordinator is lost, all of them pause until another node has taken it over.`,
+    `The guests of pool '${pool.name}' share the volume '${name}'. ` +
+      `If its coordinator is lost, all of them pause until another node has taken it over.`,
   );
   const extraBytes = imageBytes + spec.memoryMib * MIB;
   if (describeVolumes(work.state).some((one) => one.name === name))
@@ -86,7 +87,7 @@ export async function prepareForGuest(work: Work, pool: PoolRecord, { spec, imag
   return true;
 }
 
-/** Grows the volume, if the guest is on that of a pool. @param extraBytes what the change adds to its disks and memory */
+/** Grows the volume, if the guest is on that of a pool. @param extraBytes what is added to its disks and memory */
 export async function reserveForGuests(work: Work, { stateDirectory }: VmSpec, extraBytes: number): Promise<void> {
   const pool = poolOfPath(work, stateDirectory);
   const disk = pool === undefined ? null : findPooled(work, guestVolumeOf(pool.name));

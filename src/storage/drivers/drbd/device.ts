@@ -109,12 +109,14 @@ async function changeMetadata(names: DrbdNames, backing: Backing, ...args: strin
  *
  * @param id of its device, as in DiskCopies
  * @param mark as for {@link initialize}
+ * @param isFresh it is about to be initialized. Then another device with the mark is the one that it replaces
  */
-export async function findBacking(names: DrbdNames, id: string, mark: string): Promise<Backing> {
+export async function findBacking(names: DrbdNames, id: string, mark: string, isFresh = false): Promise<Backing> {
   if (((await configured(names))?.backing ?? null) === null)
     await followContent(
       id,
       async (data) => !(await isInUse(data)) && (await markOf(names, { data, metadata: null })).startsWith(mark),
+      !isFresh,
     );
   const metadata = volumeOfDevice(id) === null ? null : findWritableDevice(id + METADATA_SUFFIX).path;
   return { data: findWritableDevice(id).path, metadata };

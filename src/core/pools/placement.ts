@@ -6,7 +6,7 @@ import { incarnationOf } from "../operations/procedures.ts";
 import { domainsOf } from "../placement/fault-domains.ts";
 import { isNodeUp, replicatedDisks } from "../state/disk-copies.ts";
 import { compareText } from "../state/order.ts";
-import { roomOn, takesCopies } from "../state/pools.ts";
+import { spaceLeftOn, takesCopies } from "../state/pools.ts";
 import type { PoolContents, PooledDisk } from "../state/pools.ts";
 import { findNode, groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -16,7 +16,7 @@ import type { ClusterState } from "../state/state.ts";
 export interface Candidate {
   readonly member: PoolMember;
   /** What can still be promised there. */
-  readonly roomBytes: number;
+  readonly leftBytes: number;
 }
 
 /** undefined = its node is down, or has not reported since it joined. */
@@ -24,17 +24,17 @@ export function currentReport(state: ClusterState, { node, report }: PoolMember)
   return isNodeUp(state, node) && report?.incarnation === incarnationOf(state, node) ? report : undefined;
 }
 
-/** The members that can take a copy now, those with the most room first. */
+/** The members that can take a copy now, those with the most free space first. */
 export function candidatesOf(state: ClusterState, contents: PoolContents): Candidate[] {
   return contents.pool.members
     .filter((member) => takesCopies(member) && currentReport(state, member) !== undefined)
-    .map((member) => ({ member, roomBytes: roomOn(contents, member) }))
-    .sort((left, right) => right.roomBytes - left.roomBytes || compareText(left.member.node, right.member.node));
+    .map((member) => ({ member, leftBytes: spaceLeftOn(contents, member) }))
+    .sort((left, right) => right.leftBytes - left.leftBytes || compareText(left.member.node, right.member.node));
 }
 
-/** The size of the largest disk whose copy fits into this room. */
-export function largestDiskIn(roomBytes: number): number {
-  const bytes = Math.floor((roomBytes - drbdMetadataBytes(Math.max(0, roomBytes))) / EXTENT_BYTES) * EXTENT_BYTES;
+/** The size of the largest disk whose copy fits into this space. */
+export function largestDiskIn(leftBytes: number): number {
+  const bytes = Math.floor((leftBytes - drbdMetadataBytes(Math.max(0, leftBytes))) / EXTENT_BYTES) * EXTENT_BYTES;
   return bytes < POOL_DISK_BYTES.min ? 0 : bytes;
 }
 
@@ -44,7 +44,7 @@ function sharedDomains(state: ClusterState, one: string, other: string): number 
   return ofOne!.filter((id) => ofOther!.includes(id)).length;
 }
 
-/** The candidate with the lowest scores, the first of which counts most. A tie goes to the one with more room. */
+/** The candidate with the lowest scores, the first of which counts most. A tie goes to the one with more space. */
 function best<Item>(items: readonly Item[], scoresOf: (item: Item) => readonly number[]): Item | undefined {
   const scored = items.map((item) => ({ item, scores: scoresOf(item) }));
   const compare = (left: readonly number[], right: readonly number[]): number =>
@@ -53,10 +53,11 @@ function best<Item>(items: readonly Item[], scoresOf: (item: Item) => readonly n
 }
 
 /**
- * The nodes for a new disk: preferred ones first, then those in different fault domains, then those with the most room.
+ * The nodes for a new disk: preferred ones first, then those in different fault domains, then those with the most free
+ * space.
  *
  * @param preferred names of nodes, best first
- * @returns null = fewer than two have room
+ * @returns null = fewer than two have space
  */
 export function placeCopies(
   state: ClusterState,
@@ -65,7 +66,7 @@ export function placeCopies(
   preferred: readonly string[] = [],
 ): readonly [string, string] | null {
   const nodes = candidatesOf(state, contents)
-    .filter(({ roomBytes }) => roomBytes >= footprintOf(sizeBytes))
+    .filter(({ leftBytes }) => leftBytes >= footprintOf(sizeBytes))
     .map(({ member }) => member.node);
   const rank = (node: string): number => (preferred.includes(node) ? preferred.indexOf(node) : preferred.length);
   const pairs = nodes.flatMap((one, at) => nodes.slice(at + 1).map((other) => [one, other] as const));
@@ -79,10 +80,10 @@ export function placeCopies(
 
 /**
  * The node for a copy that replaces a lost one. A role can fail over only to a node that may run it and has all its
- * disks, so that counts more than fault domains and room.
+ * disks, so that takes precedence over fault domains and space.
  *
  * @param kept the node of the other copy
- * @returns undefined = none has room
+ * @returns undefined = none has space
  */
 export function placeCopy(
   state: ClusterState,
@@ -94,7 +95,7 @@ export function placeCopy(
   const ids = role.name === AVAILABLE_STORAGE ? [resource.id] : state.resourceIdsOf(role.id);
   const siblings = replicatedDisks(state, role).filter((one) => ids.includes(one.resource.id));
   const able = candidates.filter(
-    ({ member, roomBytes }) => member.node !== kept && roomBytes >= footprintOf(entry.sizeBytes),
+    ({ member, leftBytes }) => member.node !== kept && leftBytes >= footprintOf(entry.sizeBytes),
   );
   return best(able, ({ member: { node } }) => {
     const { id } = findNode(state, node);
@@ -107,7 +108,7 @@ export function placeCopy(
 }
 
 /** The disks whose copies on this node could not all be rebuilt elsewhere. */
-export function disksWithoutRoom(state: ClusterState, contents: PoolContents, node: string): PooledDisk[] {
+export function disksWithoutSpace(state: ClusterState, contents: PoolContents, node: string): PooledDisk[] {
   let candidates = candidatesOf(state, contents).filter(({ member }) => member.node !== node);
   const own = contents.disks.filter(({ copies }) => copies.map(nodeOfCopy).includes(node));
   return own.filter((disk) => {
@@ -116,8 +117,8 @@ export function disksWithoutRoom(state: ClusterState, contents: PoolContents, no
     if (!isNodeUp(state, kept)) return false;
     const target = placeCopy(state, disk, kept, candidates);
     candidates = candidates
-      .map((one) => (one === target ? { ...one, roomBytes: one.roomBytes - footprintOf(disk.entry.sizeBytes) } : one))
-      .sort((left, right) => right.roomBytes - left.roomBytes);
+      .map((one) => (one === target ? { ...one, leftBytes: one.leftBytes - footprintOf(disk.entry.sizeBytes) } : one))
+      .sort((left, right) => right.leftBytes - left.leftBytes);
     return target === undefined;
   });
 }

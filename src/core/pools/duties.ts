@@ -1,19 +1,19 @@
 import { recordOfCopy } from "../../model/disk-ledger.ts";
 import type { Command } from "../../model/inputs.ts";
-import { nodeOfCopy } from "../../model/ledger.ts";
+import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import { footprintOf, guestVolumeOf, inExtents, POOL_DISK_BYTES, verifyIntervalMs } from "../../model/pools.ts";
 import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
 import { copyViews, isPartlyCopied } from "../state/copy-states.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
-import { allPools, contentsOf, memberOfCopy, roomOn, volumeOfCopy } from "../state/pools.ts";
+import { allPools, contentsOf, memberOfCopy, spaceLeftOn, volumeOfCopy } from "../state/pools.ts";
 import type { PoolContents, PooledDisk } from "../state/pools.ts";
 import { groupOf } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningUpdate } from "../state/updates.ts";
 import { runningServer, volumeNamed } from "../state/volumes.ts";
-import { candidatesOf, largestDiskIn, placeCopy } from "./pool-placement.ts";
+import { candidatesOf, largestDiskIn, placeCopy } from "./placement.ts";
 
 /** What a pool does by itself: it rebuilds lost copies, compares copies, and grows the volume of its guests. */
 
@@ -32,12 +32,16 @@ export function isGivenUp({ pool }: PooledDisk, copy: string): boolean {
   return member === undefined || member.isLeaving === true;
 }
 
+/** DRBD notices a missing device only when it writes. */
+function hasLostDevice({ pool, ledger }: PooledDisk, copy: string): boolean {
+  return recordOfCopy(ledger, copy).fault === "failed" || memberOfCopy(pool, copy)?.report?.fault === "missing";
+}
+
 /** The copy that has lost its node or its device; undefined = none has. A lost link is no reason to rebuild. */
 export function lostCopyOf(state: ClusterState, disk: PooledDisk): string | undefined {
   const { copies, ledger } = disk;
   const lost = copies.filter(
-    (copy) =>
-      isGivenUp(disk, copy) || !isNodeUp(state, nodeOfCopy(copy)) || recordOfCopy(ledger, copy).fault === "failed",
+    (copy) => isGivenUp(disk, copy) || !isNodeUp(state, nodeOfCopy(copy)) || hasLostDevice(disk, copy),
   );
   return lost.find((copy) => !ledger.complete.includes(copy)) ?? lost[0];
 }
@@ -73,13 +77,19 @@ export function nextRebuildStep(
   const kept = copyViews(state, disk).find(({ node }) => node !== nodeOfCopy(lost))!;
   if (!kept.isComplete || kept.state === "NodeDown" || kept.state === "DeviceFailed")
     return { kind: "wait", why: `the other copy, on ${kept.node}, ${kept.text}` };
+  if (hasLostDevice(disk, copyOn(disk.copies, kept.node)!))
+    return { kind: "wait", why: `the device of the other copy, on ${kept.node}, is missing` };
   // A member that still has the volume can have it back without a rebuild.
   const own = memberOfCopy(disk.pool, lost);
   const hasVolume = own?.report?.volumes.some(({ name }) => name === volumeOfCopy(lost)) === true;
   const candidates = candidatesOf(state, contents).filter(({ member }) => member !== own || !hasVolume);
   const to = placeCopy(state, disk, kept.node, candidates)?.member.node;
   if (to === undefined)
-    return { kind: "wait", why: "no other node has room for it", command: `muster pool show ${quote(disk.pool.name)}` };
+    return {
+      kind: "wait",
+      why: "no other node has space for it",
+      command: `muster pool show ${quote(disk.pool.name)}`,
+    };
   const held = whyHeld(state, disk);
   if (held !== null) return { kind: "wait", why: held };
   if (synchronizingNodes(state, contents).some((node) => node === to || node === kept.node))
@@ -112,7 +122,7 @@ export function poolDuties(state: ClusterState, nowWallMs: number, runsSinceWall
       const sinceMs = Math.max(lost.sinceWallMs, runsSinceWallMs);
       return isGivenUp(disk, lost.copy) || nowWallMs >= sinceMs + pool.settings.rebuildAfterMs;
     };
-    // One at a time: each changes the room and the load that the next one must consider.
+    // One at a time: each changes the space and the load that the next one must consider.
     const [rebuild] = contents.disks.filter(isDue).flatMap((disk) => rebuildCommands(state, contents, disk));
     return [
       ...(rebuild === undefined ? verification(state, contents, nowWallMs) : [rebuild]),
@@ -149,8 +159,8 @@ function verification(state: ClusterState, { pool, disks }: PoolContents, nowWal
 
 /** The size up to which a disk can grow on its present nodes. */
 export function sizeLimitOf(contents: PoolContents, { pool, copies, entry }: PooledDisk): number {
-  const rooms = copies.map((copy) => memberOfCopy(pool, copy)).map((one) => (one ? roomOn(contents, one) : 0));
-  return Math.min(POOL_DISK_BYTES.max, largestDiskIn(Math.min(...rooms) + footprintOf(entry.sizeBytes)));
+  const spaces = copies.map((copy) => memberOfCopy(pool, copy)).map((one) => (one ? spaceLeftOn(contents, one) : 0));
+  return Math.min(POOL_DISK_BYTES.max, largestDiskIn(Math.min(...spaces) + footprintOf(entry.sizeBytes)));
 }
 
 /** Snapshots of guests and copied images take space that no command has asked for. */

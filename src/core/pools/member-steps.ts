@@ -17,7 +17,7 @@ export interface MemberPlan {
   /** Only a copy that is about to be initialized may get a new volume. For any other, a missing one is a fault. */
   readonly volumes: readonly { readonly name: string; readonly sizeBytes: number; readonly mayCreate: boolean }[];
   readonly erasures: readonly Erasure[];
-  /** Nothing on it is needed any more. */
+  /** Nothing on it is still needed. */
   readonly dissolves: boolean;
 }
 
@@ -52,7 +52,7 @@ function spaceOf({ member }: MemberPlan, { devices, thinPool }: MemberSurvey) {
   const totalBytes = member.volumeGroup === undefined ? sizeBytes : ownBytes + freeBytes;
   const wanted = inExtents(Math.min(METADATA.maxBytes, Math.max(METADATA.minBytes, totalBytes * METADATA.share)));
   const metadataBytes = Math.max(wanted, thinPool?.metadataBytes ?? 0);
-  // There is always room to double the metadata, and their spare.
+  // There is always space to double the metadata, and their spare.
   const capacityBytes = Math.max(
     0,
     totalBytes - 2 * Math.max(2 * wanted, metadataBytes),

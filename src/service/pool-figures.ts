@@ -1,14 +1,16 @@
-import { describePools, diskSpecNamed, findPool } from "../../core/index.ts";
-import type { ClusterState } from "../../core/index.ts";
-import type { CephUsage, PoolAnswer } from "../../model/pool-orders.ts";
-import { promisableBytes } from "../../model/pools.ts";
-import type { PoolRecord, PoolView } from "../../model/pools.ts";
-import { RBD_PREFIX } from "../../model/rbd.ts";
-import type { ImageName } from "../../model/rbd.ts";
-import { withinMs } from "../../platform/clock.ts";
-import type { Rpc } from "../peers/rpc.ts";
+import { describePools, diskSpecNamed, findPool, poolOfDisk } from "../core/index.ts";
+import type { ClusterState } from "../core/index.ts";
+import type { DiskView } from "../model/disks.ts";
+import { invalid } from "../model/errors.ts";
+import type { CephUsage, PoolAnswer } from "../model/pool-orders.ts";
+import { promisableBytes, snapshotOfVolume, volumePrefixOf } from "../model/pools.ts";
+import type { DiskSnapshotView, PoolRecord, PoolView } from "../model/pools.ts";
+import { RBD_PREFIX } from "../model/rbd.ts";
+import type { ImageName } from "../model/rbd.ts";
+import { withinMs } from "../platform/clock.ts";
+import type { Rpc } from "./peers/rpc.ts";
 
-/** The figures of pools of Ceph, which only Ceph knows. */
+/** Pools and snapshots, with what only Ceph knows about its own. */
 
 /** A list or a scrape of metrics must not wait for a Ceph that is down. */
 const LIMIT_MS = 5_000;
@@ -59,4 +61,35 @@ async function withFigures(state: ClusterState, rpc: Rpc, node: string, view: Po
     ...promisesOf(pool, answer.result),
     disks: view.disks.map((disk) => ({ ...disk, sizeBytes: sizeOf(disk.name) })),
   };
+}
+
+/** @throws MusterError unless the disk is in a pool */
+export function requirePool(state: ClusterState, disk: DiskView): PoolRecord {
+  const pool = poolOfDisk(state, disk);
+  if (pool === undefined) throw invalid("resource", `'${disk.name}' is not in a pool, so it has no snapshots`);
+  return pool;
+}
+
+/** Oldest first. Those on a node that is down are from its last report. @throws MusterError */
+export async function snapshotsOf(
+  service: { readonly rpc: Rpc; readonly nodeName: string; state(): ClusterState },
+  disk: DiskView,
+): Promise<readonly DiskSnapshotView[]> {
+  const pool = requirePool(service.state(), disk);
+  const { id, settings } = diskSpecNamed(service.state(), disk.name);
+  if (pool.ceph !== undefined) {
+    const order = { name: "cephSnapshots", order: { id, settings } } as const;
+    const answer = (await service.rpc.ask(service.nodeName, "poolQuery", order)) as PoolAnswer<"cephSnapshots"> | null;
+    if (answer === null || "problem" in answer)
+      throw invalid("resource", answer?.problem ?? "the node does not answer");
+    return answer.result;
+  }
+  return pool.members
+    .flatMap(({ node, report }) =>
+      (report?.volumes ?? []).flatMap(({ name: volume, createdAtWallMs, path = "" }) => {
+        const name = volume.startsWith(volumePrefixOf(id)) ? snapshotOfVolume(volume) : null;
+        return name === null ? [] : [{ name, node, device: path, createdAtWallMs }];
+      }),
+    )
+    .sort((left, right) => left.createdAtWallMs - right.createdAtWallMs);
 }
