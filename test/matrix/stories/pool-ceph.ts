@@ -1,3 +1,4 @@
+import { install } from "../../../scripts/testing/packages.ts";
 import assert from "node:assert/strict";
 import { formCluster } from "../../../src/cli/lab-cluster.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
@@ -9,7 +10,8 @@ import { report } from "./pool-site.ts";
 
 /** A pool of Ceph gives disks by their size, takes snapshots, refuses to promise too much, and erases images. */
 
-await withLab({ hosts: ["n1"], kernel: { storage: "ceph", packages: ["ceph-mgr"], needsGate: true } }, async (lab) => {
+install(["ceph-mon", "ceph-osd", "ceph-mgr"]);
+await withLab({ hosts: ["n1"], kernel: { storage: "ceph", needsGate: true } }, async (lab) => {
   const [cluster, host] = [new LabCluster(lab), lab.host("n1")];
   const muster = (line: string): Promise<string> => cluster.muster("n1", ...line.split(" "));
   await formCluster(lab, "slow");

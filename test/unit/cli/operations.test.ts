@@ -10,7 +10,7 @@ facade.answers.disks = async (node) => [{ ...empty, id: `serial:${node}`, device
 facade.answers.progress = async () => ({ 2: { fraction: 0.415, leftMs: 90_000 } });
 
 test("a replicated disk is created, and its synchronization shows its progress and its outcome", async () => {
-  assert.match(await muster("disk create data"), /give --copy NODE:DEVICE twice, or --rbd/);
+  assert.match(await muster("disk create data"), /give --size, or --copy NODE:DEVICE twice/);
   const create = "disk create data --copy n1:/dev/sdb --copy n2:/dev/sdb";
   assert.match(await muster(`${create} --dry-run`), /n1:serial:n1 and n2:serial:n2 would be formatted/);
   assert.match(await muster("operation list"), /There are no operations/);

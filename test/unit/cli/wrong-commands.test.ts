@@ -34,6 +34,7 @@ const THERE: Readonly<Record<string, string>> = {
   alert: "ops",
   disk: "web program",
   volume: "data",
+  pool: "main",
   operation: "1",
 };
 const WORLD: readonly string[] = [
@@ -91,6 +92,7 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "operation cancel": ["operation cancel 1", "MUSTER_OPERATION_NOT_FOUND"],
   "disk maintenance": null,
   "disk resume": ["disk resume 'web program'", "MUSTER_NOT_ON_HOLD"],
+  "pool set": ["pool set main --verify-days 7", "MUSTER_POOL_NOT_FOUND"],
   "volume add": ["volume add 'web program'", "MUSTER_DISK_NOT_FOUND"],
   "volume remove": ["volume remove data", "MUSTER_VOLUME_NOT_FOUND"],
   "resource hold": null,
@@ -172,7 +174,7 @@ function complete({ verb, declaration, named }: NamedCommand, but?: string, chan
   if (named.name === "volume add" && but !== "disk") parts.push("--disk", "spare");
   if (named.name === "resource create") parts.push("CommandLine=true");
   const canRename = fields.some(([name, field]) => optionOf(name, field) === "rename");
-  const property = parts[0] === "update" ? "StopAfter=2h" : "Description=new";
+  const property = { update: "StopAfter=2h", pool: "--verify-days=7" }[parts[0]!] ?? "Description=new";
   if (changes && parts[1] === "set") parts.push(...(canRename ? ["--rename", "another"] : [property]));
   return parts;
 }

@@ -199,7 +199,7 @@ const diskRows: Rows = {
       line: "data --size 2G",
       form: ["data", { size: "2G" }],
       input: { resource: "data", sizeBytes: 2 * GIB },
-      error: /only a Ceph image/,
+      error: /only a disk of a pool or a Ceph image/,
     },
   ],
   "disk replace": [
