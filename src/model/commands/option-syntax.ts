@@ -82,7 +82,7 @@ export function readField(text: string, field: Field, option: string): unknown {
       if (/^\d+$/.test(text)) return Number(text);
       throw new MusterError("MUSTER_INVALID_ARGUMENT", { field: option, problem: "write a whole number, or all" });
     case "length":
-      return readLength(text, option, Number(schema["maximum"]));
+      return readLength(text, option.replace(/^(--)?/, "--"), Number(schema["maximum"]));
     case "text":
       return mayBeNone && (text === "" || text === "none") ? null : text;
     default:

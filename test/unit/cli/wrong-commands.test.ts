@@ -92,7 +92,7 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "operation cancel": ["operation cancel 1", "MUSTER_OPERATION_NOT_FOUND"],
   "disk maintenance": null,
   "disk resume": ["disk resume 'web program'", "MUSTER_NOT_ON_HOLD"],
-  "pool set": ["pool set main --verify-days 7", "MUSTER_POOL_NOT_FOUND"],
+  "pool set": ["pool set main --verify-days 7", "MUSTER_INVALID_ARGUMENT"],
   "volume add": ["volume add 'web program'", "MUSTER_DISK_NOT_FOUND"],
   "volume remove": ["volume remove data", "MUSTER_VOLUME_NOT_FOUND"],
   "resource hold": null,
@@ -174,7 +174,7 @@ function complete({ verb, declaration, named }: NamedCommand, but?: string, chan
   if (named.name === "volume add" && but !== "disk") parts.push("--disk", "spare");
   if (named.name === "resource create") parts.push("CommandLine=true");
   const canRename = fields.some(([name, field]) => optionOf(name, field) === "rename");
-  const property = { update: "StopAfter=2h", pool: "--verify-days=7" }[parts[0]!] ?? "Description=new";
+  const property = { update: "StopAfter=2h", pool: "--overcommit=150" }[parts[0]!] ?? "Description=new";
   if (changes && parts[1] === "set") parts.push(...(canRename ? ["--rename", "another"] : [property]));
   return parts;
 }
@@ -267,6 +267,7 @@ describe("the error names the problem, and what to do", () => {
       interfaces: [{ adapter: "eth0", hardwareAddress: "", addresses: ["10.0.0.1/24"], defaultGateway: true }],
     });
     await facade.command({ verb: "disk.add", name: "spare", id: "lun", driver: "scsi" });
+    await facade.command({ verb: "pool.create", name: "main", ceph: { pool: "rbd", settings: {} } });
     close = await serveLocally(facade, socket);
     process.env["MUSTER_CONNECT"] = `unix:${socket}`;
     for (const line of WORLD) await run(parseCommandLine(line), createProgram);

@@ -17,9 +17,12 @@ const SUBJECTS: Partial<Record<Kind, string>> = {
 
 /** Choices after which a form has other fields. */
 const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
-  "role create": ["program", "agent", "script", "file-server", "postgresql"].map((template) => ({ template })),
-  "disk create": [{ storage: "rbd" }],
-  "vm create": [{ storage: "path" }, { storage: "cluster-disk" }],
+  "role create": ["program", "agent", "script", "file-server", "postgresql"].map((template) => ({
+    template,
+    size: "1G",
+  })),
+  "disk create": [{ storage: "rbd" }, { storage: "drbd" }],
+  "vm create": [{ storage: "volume" }, { storage: "path" }, { storage: "cluster-disk" }],
   "share add": [{ protocol: "nfs" }],
   "share set": [{ protocol: "nfs" }],
   validate: [{ destructive: "n1" }],
@@ -35,6 +38,8 @@ before(async () => {
     { verb: "groupset.create", name: "one" },
     { verb: "affinity.create", name: "one", type: "SameNode" },
     { verb: "faultdomain.create", name: "one", type: "Site" },
+    { verb: "pool.create", name: "one", ceph: { pool: "one", settings: {} } },
+    { verb: "pool.create", name: "two", ceph: { pool: "two", settings: {} } },
     { verb: "user.create", name: "one", access: "Read" },
     { verb: "alert.create", name: "one", to: "/bin/true" },
   ] as const)
