@@ -20,9 +20,8 @@ await withLab({ hosts: ["n1"], kernel: { storage: "ceph", needsGate: true } }, a
   // Only a manager knows the space, and the lab has none.
   await sh(
     lab.host("storage"),
-    `mkdir -p /var/lib/ceph/mgr/ceph-a
-    ceph auth get-or-create mgr.a mon 'allow profile mgr' osd 'allow *' -o /var/lib/ceph/mgr/ceph-a/keyring
-    setsid --fork ceph-mgr --id a --foreground < /dev/null > /dev/null 2>&1
+    `ceph auth get-or-create mgr.a mon 'allow profile mgr' osd 'allow *' >> /run/ceph/keyring
+    setsid --fork ceph-mgr --id a --mgr-data /run/ceph --foreground < /dev/null > /dev/null 2>&1
     until ceph df --format=json | grep -q '"max_avail":[1-9]'; do sleep 2; done`,
   );
   await muster(`pool create fast --rbd ${CEPH_POOL}`);
