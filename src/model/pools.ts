@@ -140,6 +140,8 @@ export interface PoolDevice {
   readonly uuid: string;
   /** Its present name; null = it is missing. */
   readonly path: string | null;
+  /** Only of a missing device: its name when it was last seen. */
+  readonly lastPath?: string;
   readonly sizeBytes: number;
   /** What LVM has allocated on it. */
   readonly usedBytes: number;
@@ -150,7 +152,7 @@ export interface PoolVolume {
   readonly name: string;
   readonly sizeBytes: number;
   readonly createdAtWallMs: number;
-  /** Only of a snapshot: its block device. */
+  /** Its block device. A current copy has none here, because only DRBD may open it. */
   readonly path?: string;
 }
 
@@ -271,6 +273,8 @@ export interface PoolDiskView {
 export interface UnusedVolumeView {
   readonly node: string;
   readonly volume: string;
+  /** Its block device on that node, which can be mounted read-only. */
+  readonly device: string;
   readonly sizeBytes: number;
   /** What it holds, and what becomes of it, as a clause. */
   readonly text: string;

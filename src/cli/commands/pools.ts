@@ -89,8 +89,8 @@ function textOf(pool: PoolView): string {
       ]),
     ),
     ...section(
-      ["UNUSED VOLUME", "NODE", "SIZE", "HOLDS"],
-      unusedVolumes.map((one) => [one.volume, one.node, sizeText(one.sizeBytes), one.text]),
+      ["UNUSED VOLUME", "NODE", "SIZE", "DEVICE", "HOLDS"],
+      unusedVolumes.map((one) => [one.volume, one.node, sizeText(one.sizeBytes), one.device, one.text]),
     ),
   ].join("\n");
 }

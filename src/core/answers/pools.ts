@@ -114,7 +114,11 @@ function stateOfMember(state: ClusterState, member: PoolMember): PoolMemberView[
   return report === undefined || isNew === true || leavingDevices !== undefined ? "Pending" : "Ready";
 }
 
-function unusedView(contents: PoolContents, member: PoolMember, { name, sizeBytes }: PoolVolume): UnusedVolumeView {
+function unusedView(
+  contents: PoolContents,
+  member: PoolMember,
+  { name, sizeBytes, path = "" }: PoolVolume,
+): UnusedVolumeView {
   const { pool, disks } = contents;
   const id = Object.keys(pool.disks).find((one) => name.startsWith(volumePrefixOf(one)));
   const present = disks.find(({ disk }) => disk.id === id)?.resource.name;
@@ -132,7 +136,7 @@ function unusedView(contents: PoolContents, member: PoolMember, { name, sizeByte
       : dueErasures(contents, member).includes(erasure)
         ? "It is being erased"
         : "It is erased when that disk has two complete copies";
-  return { node: member.node, volume: name, sizeBytes, text: `${what}. ${fate}` };
+  return { node: member.node, volume: name, device: path, sizeBytes, text: `${what}. ${fate}` };
 }
 
 /** The problems of all pools, for the health of the cluster. */
@@ -160,10 +164,14 @@ function problemOfMember(state: ClusterState, contents: PoolContents, member: Po
   if (report === undefined) return null;
   const { fault, problem, capacityBytes, usedBytes, metadataPercent, volumes } = report;
   const command = `muster pool show ${name}`;
-  const add = `muster pool add-device ${name} --device ${node}:DEVICE`;
-  const enlarge = volumeGroup === undefined ? `Add a device with: ${add}` : "Extend its volume group.";
-  if (fault === "missing")
-    return { text: `${where} does not work: ${problem}. Bring that back, or start over there with: ${add}`, command };
+  const add = `'muster pool add-device ${name} --device ${node}:DEVICE'.`;
+  const enlarge = volumeGroup === undefined ? `Add a device with ${add}` : "Extend its volume group with vgextend.";
+  if (fault === "missing") {
+    const last = report.devices
+      .flatMap(({ lastPath }) => (lastPath ? ` It was last seen as ${lastPath}.` : []))
+      .join("");
+    return { text: `${where} does not work: ${problem}.${last} Bring it back, or start over with ${add}`, command };
+  }
   if (fault === "full") return { text: `${where} is full: ${problem}. ${enlarge}`, command };
   if (problem !== null)
     return { text: `${where} ${fault === null ? "has a problem" : "does not work"}: ${problem}.`, command };

@@ -123,8 +123,8 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   const forgetClaims = followRoleClaims(configuring.state);
   forgetCheckpoints(configuring.state);
   forgetDisks(configuring.state);
-  followCopies(configuring.state);
   checkPooledCopies(configuring.state, verb);
+  followCopies(configuring.state);
   forgetMemos(configuring.state);
   return (context) => {
     noteStartedValues(context);

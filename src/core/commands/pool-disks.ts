@@ -49,7 +49,7 @@ function requireSpace(state: ClusterState, pool: PoolRecord, member: PoolMember,
   const leftBytes = spaceLeftOn(contentsOf(state, pool), member);
   if (leftBytes >= bytes) return;
   throw invalid(
-    "sizeBytes",
+    "size",
     `pool '${pool.name}' needs ${roundedSize(bytes)} for it on ${member.node}, and can promise only ` +
       `${roundedSize(Math.max(0, leftBytes))} more. See: muster pool show ${pool.name}`,
   );
@@ -97,14 +97,15 @@ function resizeDisk(configuring: Configuring, command: CommandOf<"disk.resize">)
   const { resource, disk, pool, entry, copies, ledger } = findPooled(state, command.resource);
   const sizeBytes = inExtents(checkSize(command.sizeBytes));
   if (sizeBytes < entry.sizeBytes)
-    throw invalid("sizeBytes", `the disk has ${writeSize(entry.sizeBytes)}, and cannot shrink`);
+    throw invalid("size", `the disk has ${writeSize(entry.sizeBytes)}, and cannot shrink`);
   if (sizeBytes === entry.sizeBytes) return NO_REACTION;
   for (const copy of copies) {
     const member = memberOfCopy(pool, copy);
     if (member === undefined || !ledger.complete.includes(copy))
       throw invalid(
         "resource",
-        `its copy on ${nodeOfCopy(copy)} is not complete. See: muster disk show ${quote(resource.name)}`,
+        `its copy on ${nodeOfCopy(copy)} is not complete, and both must grow together. Bring that node back, or ` +
+          `wait for the rebuild. See: muster disk show ${quote(resource.name)}`,
       );
     requireSpace(state, pool, member, footprintOf(sizeBytes) - footprintOf(entry.sizeBytes));
   }

@@ -229,6 +229,10 @@ function recordReport({ state }: Configuring, command: CommandOf<"pool.report">)
     leaving.filter((uuid) => !isGone(uuid)),
   ];
   const isSeen = report.capacityBytes > 0;
+  const devices = report.devices.map((device) => {
+    const { path, lastPath = path } = before.report?.devices.find(({ uuid }) => uuid === device.uuid) ?? {};
+    return device.path === null && lastPath ? { ...device, lastPath } : device;
+  });
   const member: PoolMember = {
     ...rest,
     devices: before.devices.filter((uuid) => !isGone(uuid)),
@@ -236,7 +240,7 @@ function recordReport({ state }: Configuring, command: CommandOf<"pool.report">)
     ...(erasures.length > 0 && { erasures }),
     ...(leavingDevices.length > 0 && { leavingDevices }),
     // Its volumes still exist while it cannot see them.
-    report: isSeen ? report : { ...report, volumes: before.report?.volumes ?? [] },
+    report: { ...report, devices, volumes: isSeen ? report.volumes : (before.report?.volumes ?? []) },
   };
   putPool(state, withoutErasedDisks(state, withMember(pool, member)));
   const isNews = before.report?.fault !== report.fault || droppedSnapshots(before, member.report!).length > 0;

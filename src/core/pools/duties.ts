@@ -1,6 +1,7 @@
 import { recordOfCopy } from "../../model/disk-ledger.ts";
 import type { Command } from "../../model/inputs.ts";
 import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
+import type { PoolMember } from "../../model/pools.ts";
 import { footprintOf, guestVolumeOf, inExtents, POOL_DISK_BYTES, verifyIntervalMs } from "../../model/pools.ts";
 import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
@@ -79,6 +80,9 @@ export function nextRebuildStep(
     return { kind: "wait", why: `the other copy, on ${kept.node}, ${kept.text}` };
   if (hasLostDevice(disk, copyOn(disk.copies, kept.node)!))
     return { kind: "wait", why: `the device of the other copy, on ${kept.node}, is missing` };
+  const isComing = ({ node, isNew, report }: PoolMember): boolean =>
+    node === nodeOfCopy(lost) && isNew === true && !report?.problem && isNodeUp(state, node);
+  if (disk.pool.members.some(isComing)) return { kind: "wait", why: "its node is still preparing its new devices" };
   // A member that still has the volume can have it back without a rebuild.
   const own = memberOfCopy(disk.pool, lost);
   const hasVolume = own?.report?.volumes.some(({ name }) => name === volumeOfCopy(lost)) === true;

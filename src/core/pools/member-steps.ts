@@ -217,7 +217,7 @@ export function reportOf(plan: MemberPlan, survey: MemberSurvey, failure: string
         name,
         sizeBytes,
         createdAtWallMs,
-        ...(snapshotOfVolume(name) !== null && { path }),
+        ...(!plan.volumes.some((one) => one.name === name) && { path }),
       })),
   };
 }

@@ -80,7 +80,7 @@ export function placeCopies(
 
 /**
  * The node for a copy that replaces a lost one. A role can fail over only to a node that may run it and has all its
- * disks, so that takes precedence over fault domains and space.
+ * disks, so that takes precedence over preferred owners, fault domains and space.
  *
  * @param kept the node of the other copy
  * @returns undefined = none has space
@@ -102,6 +102,7 @@ export function placeCopy(
     return [
       Number(ids.some((one) => state.tables.resources.get(one)!.possibleOwners?.includes(id) === false)),
       siblings.filter(({ copies }) => !copies.map(nodeOfCopy).includes(node)).length,
+      Number(role.preferredOwners.length > 0 && !role.preferredOwners.includes(id)),
       sharedDomains(state, node, kept),
     ];
   });

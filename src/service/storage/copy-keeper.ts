@@ -65,6 +65,7 @@ export class CopyKeeper {
   /** A verdict cannot wait for another step: that may need the lock which a promotion holds until it has one. */
   readonly #work = new Map<"verdict" | "other", Promise<void>>();
   #failure: CopyProblem | null = null;
+  #own = "";
   #hasFailed = false;
   #holdsCopy = false;
   #wasDisconnected = false;
@@ -89,6 +90,8 @@ export class CopyKeeper {
     const { names } = this.#options;
     const [request] = requestPathsOf(names);
     if (this.#work.has("verdict") || (this.#work.size > 0 && request === undefined)) return;
+    // The faults of a device that was replaced are not those of the new one.
+    if (plan.own !== this.#own) [this.#own, this.#hasFailed, this.#failure] = [plan.own, false, null];
     const status = statusOf(names);
     this.#follow(status, nowMs);
     this.#awaitsConfirmation = plan.ledger.fresh.some(({ copy, isUnconfirmed }) => copy === plan.own && isUnconfirmed);

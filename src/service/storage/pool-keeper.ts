@@ -148,7 +148,8 @@ function keyOf({
   devices,
   volumes,
 }: MemberState): string {
+  const shown = devices.map((one) => [one.uuid, one.path, one.sizeBytes, one.usedBytes]);
   const moved = Math.floor((movedPercent ?? -1) / MOVE_REPORT_PERCENT);
   const seen = capacityBytes === 0 ? [] : [Math.floor((100 * usedBytes) / capacityBytes), volumes];
-  return JSON.stringify([fault, problem, capacityBytes, metadataPercent, moved, devices, seen]);
+  return JSON.stringify([fault, problem, capacityBytes, metadataPercent, moved, shown, seen]);
 }

@@ -1,11 +1,17 @@
 import { createHash } from "node:crypto";
-import { levelOf, pooledDisk, replicatedDisks, replicationAddresses } from "../../core/index.ts";
+import {
+  levelOf,
+  memberOfCopy,
+  pooledDisk,
+  poolOfDisk,
+  replicatedDisks,
+  replicationAddresses,
+} from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
 import { COPY_REPORTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopyChange } from "../../model/disk-ledger.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
-import { volumeOfDevice } from "../../model/pools.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import type { Secrets } from "../../security/secrets.ts";
@@ -87,15 +93,20 @@ export class Replicas {
   }
 
   #copyFindings(): NodeFinding[] {
-    const { nodeName } = this.#options;
+    const { node, nodeName } = this.#options;
     for (const { keeper, disk } of this.#keepers.values()) {
       if (keeper.problem === null) continue;
       const { name } = disk.resource;
-      const device = deviceOfCopy(copyOn(disk.copies, nodeName)!);
-      const copy = volumeOfDevice(device) === null ? `${nodeName}:${device}` : nodeName;
-      const command = keeper.problem.needsReplacing
-        ? `muster disk replace ${quoteWord(name)} --copy ${quoteWord(copy)} --dry-run`
-        : `muster disk show ${quoteWord(name)}`;
+      const own = copyOn(disk.copies, nodeName)!;
+      const [device, pool] = [deviceOfCopy(own), poolOfDisk(node.stateMachine.state, disk.disk)];
+      // The pool reports the cause, and what helps.
+      if (pool !== undefined && memberOfCopy(pool, own)?.report?.fault !== null) continue;
+      const isNeeded = String(disk.ledger.complete) === own;
+      const copy = pool === undefined ? `${nodeName}:${device}` : nodeName;
+      const command =
+        keeper.problem.needsReplacing && !isNeeded
+          ? `muster disk replace ${quoteWord(name)} --copy ${quoteWord(copy)} --dry-run`
+          : `muster disk show ${quoteWord(name)}`;
       const text = `The copy of disk '${name}' on ${nodeName} does not work: ${keeper.problem.text}.`;
       return [{ code: "diskCopies", text, command }];
     }

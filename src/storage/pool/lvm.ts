@@ -34,9 +34,9 @@ export function lvmArguments([command, ...args]: readonly string[], devices: rea
   return [command!, "--config", CONFIGURATION, ...(devices.length === 0 ? [] : ["--devices", devices.join()]), ...args];
 }
 
-/** LVM prints warnings about overcommitment with every command, and its error after them. */
+/** Before its error, LVM warns about overcommitment, and about the inherited descriptors that it has closed. */
 export function errorOf(command: string, { errors, code }: RunResult): Error {
-  const lines = errors.split("\n").filter((line) => line.trim() !== "" && !line.includes("WARNING:"));
+  const lines = errors.split("\n").filter((line) => line.trim() !== "" && !/WARNING:|^File descriptor \d+ /.test(line));
   const text = lines.map((line) => line.trim()).join(" ") || `it exited with ${code}`;
   return new Error(`${command} failed: ${text.slice(-ERROR_MAX).replace(/\.$/, "")}`);
 }

@@ -5,7 +5,7 @@ import { POOL_DEVICE_PREFIX } from "../../model/pools.ts";
 import { runTool } from "../../platform/run.ts";
 import { blockDevices, kernelPathOf } from "../devices.ts";
 import { configured, drbdsetup, ownResources } from "../drivers/drbd/device.ts";
-import { numberOf } from "../mounts.ts";
+import { mountsOf, numberOf } from "../mounts.ts";
 import { unmountEverywhere } from "../unmount.ts";
 import { lvm, reportGroups, whyNoLvm } from "./lvm.ts";
 import type { GroupReport } from "./lvm.ts";
@@ -130,7 +130,8 @@ export async function changeMember(
   step: MemberStep,
 ): Promise<void> {
   if (step.kind === "deactivate") await detachCopies(memberId);
-  if (step.kind === "dropSnapshot") await unmountSnapshot(survey.volumes.find(({ name }) => name === step.name)!.path!);
+  if (step.kind === "erase" || step.kind === "dropSnapshot")
+    await requireUnmounted(survey.volumes.find(({ name }) => name === step.name)!.path!, step.kind === "dropSnapshot");
   const group = survey.group?.name ?? `muster_${poolName}_${memberId}`;
   const run = () => lvm(commandOf(group, memberId, survey, step), pathsOf(survey));
   if (step.kind !== "activateThinPool" || survey.movedPercent === null) return run();
@@ -211,8 +212,14 @@ function commandOf(group: string, memberId: string, survey: MemberSurvey, step: 
   }
 }
 
-async function unmountSnapshot(path: string): Promise<void> {
-  if (existsSync(path)) await unmountEverywhere(numberOf(kernelPathOf(path)), path, () => undefined);
+/** @param isForced its readers are stopped */
+async function requireUnmounted(path: string, isForced: boolean): Promise<void> {
+  if (!existsSync(path)) return;
+  const number = numberOf(kernelPathOf(path));
+  if (isForced) await unmountEverywhere(number, path, () => undefined);
+  const mount = mountsOf("self").find((one) => one.number === number);
+  if (mount !== undefined)
+    throw new Error(`a volume cannot be erased while it is mounted. Run there: umount ${mount.path}`);
 }
 
 /** DRBD notices a failed thin pool only when it writes. Until then it keeps the volumes open. */

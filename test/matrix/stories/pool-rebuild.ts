@@ -40,7 +40,10 @@ async function checkSnapshot(site: Site, owner: string): Promise<void> {
     e2fsck -fn ${object.device} > /dev/null; blockdev --getro ${object.device}`,
   );
   assert.equal(seen, "before\n1\n");
-  await site.muster("disk snapshot delete data-data nightly");
+  await sh(host, `mount -o ro ${object.device} /mnt/snapshot`);
+  const deletion = site.muster("disk snapshot delete data-data nightly");
+  await assert.rejects(deletion, /On n\d, a volume cannot be erased .* umount \/mnt\/snapshot/);
+  await sh(host, "umount /mnt/snapshot");
 }
 
 await withPoolSite(["n1", "n2", "n3"], { disks: [2 * GIB, 2 * GIB] }, async (site) => {

@@ -221,6 +221,18 @@ test("a copy on a missing device is rebuilt also if DRBD has not noticed that, b
   assert.equal(rig.copies(), "node1:Complete node3:PartlyCopied");
 });
 
+test("a node with new devices gets its copies back, also if another node has more space", () => {
+  const rig = new Rig();
+  rig.add("db", 100);
+  rig.nodes.lvmOn("node2").isMissing = true;
+  rig.pass(0);
+  assert.match(rig.problems, /was last seen as Muster-/);
+  rig.driver.do({ verb: "pool.extend", pool: "main", member: memberOn(2, 9) });
+  for (const duty of core.poolDuties(rig.driver.state, rig.driver.now, 0)) rig.driver.do(duty);
+  rig.pass(0);
+  assert.equal(rig.copies(), "node1:Complete node2:Complete");
+});
+
 test("with two nodes, new devices get the copies back at once", () => {
   const rig = new Rig(2);
   rig.add("db", 100);

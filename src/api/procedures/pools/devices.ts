@@ -95,7 +95,10 @@ function membersOf(work: Work, devices: readonly Device[], pool?: PoolRecord): P
     const present = pool?.members.find((one) => one.node === node);
     const isKept = present !== undefined && present.report?.fault !== "missing";
     if (present !== undefined && !isKept)
-      work.warn(`The pool starts over on ${node}, because devices are missing there. Its copies are built again.`);
+      work.warn(
+        `The pool starts over on ${node}, because devices are missing there. Its copies are built again, ` +
+          "and its snapshots are lost.",
+      );
     else if (own.length + (present?.devices.length ?? 0) > 1)
       work.warn(
         `The loss of one device on ${node} loses all copies there. To avoid that, give the pool a RAID device.`,
@@ -144,7 +147,8 @@ function spaceText(work: Work, pool: string): string {
 
 export async function createPool(work: Work, input: InputOf<"pool create">): Promise<ProcedureOutcome> {
   const { name, devices: args = [], force = false, rbd, cephUser: user, cephConf: conf, ...settings } = input;
-  const next = ["Next: muster role create db --template postgresql --size 10G --address ADDRESS"];
+  const pool = allPools(work.state).length > 0 ? ` --pool ${name}` : "";
+  const next = [`Next: muster role create db --template postgresql --size SIZE${pool} --address ADDRESS`];
   if (rbd !== undefined) {
     if (
       args.length > 0 ||

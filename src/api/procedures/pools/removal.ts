@@ -114,10 +114,16 @@ async function moveOffDevice(
   return work.outcome(pool.name, { message: `${word} on ${node} is no longer in the pool. ${NOT_WIPED}` });
 }
 
+function warnOfSnapshots(work: Work, { node, report }: PoolMember): void {
+  const snapshots = report?.volumes.flatMap(({ name }) => snapshotOfVolume(name) ?? []) ?? [];
+  if (snapshots.length > 0) work.warn(`The snapshots on ${node} are lost: ${snapshots.join(", ")}.`);
+}
+
 async function giveUpNode(work: Work, pool: PoolRecord, member: PoolMember): Promise<ProcedureOutcome> {
   const { node } = member;
   for (const { disk } of copiesOnMember(contentsOf(work.state, pool), member))
     work.warn(`Disk '${disk.resource.name}' has only one copy until another node with space gets a new one.`);
+  warnOfSnapshots(work, member);
   work.step(`Give up the devices on ${node}, and erase nothing on them`);
   await work.command({ verb: "pool.reduce", pool: pool.name, node, isLost: true });
   return work.outcome(
@@ -140,8 +146,7 @@ async function evacuateNode(work: Work, pool: PoolRecord, member: PoolMember): P
     work.step(`Move the copy of disk '${disk.resource.name}' to another node`);
     work.warn(`Disk '${disk.resource.name}' has only one complete copy while the other is being moved.${first}`);
   }
-  const snapshots = member.report?.volumes.flatMap(({ name }) => snapshotOfVolume(name) ?? []) ?? [];
-  if (snapshots.length > 0) work.warn(`The snapshots on ${node} are deleted: ${snapshots.join(", ")}.`);
+  warnOfSnapshots(work, member);
   work.step(`Take the devices of ${node} out of the pool`);
   if (work.dryRun) return work.outcome(pool.name);
   const recovery = `muster pool show ${pool.name}`;
