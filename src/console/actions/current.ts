@@ -37,6 +37,7 @@ const READS: Readonly<Record<string, Read>> = {
   "site set": ({ api, subject }) => api.ask("site show", subject),
   "user set": ({ api, subject }) => api.ask("user show", subject),
   "alert set": ({ api, subject }) => api.ask("alert show", subject),
+  "pool set": async ({ api, subject }) => (await api.ask("pool show", subject)).settings,
   "update set": updateOptions,
   "update run": updateOptions,
   "update scan": updateOptions,

@@ -106,8 +106,8 @@ export function One({ params: { name = "", tab } }: PageProps) {
               ["Largest new disk", sizeText(pool.availableBytes)],
               ["May promise", `${settings.overcommit} % of its usable space`],
               ["Pool of Ceph", pool.cephPool],
-              ["Rebuilds a lost copy after", kind === "lvm" && writeDuration(settings.rebuildAfterMs)],
-              ["Rebuild rate while in use", kind === "lvm" && `${settings.rebuildRate} MiB/s`],
+              ["Rebuilds after", kind === "lvm" && writeDuration(settings.rebuildAfterMs)],
+              ["Rebuild rate", kind === "lvm" && `${settings.rebuildRate} MiB/s while in use`],
               [
                 "Verifies copies",
                 kind === "lvm" && (settings.verifyDays === 0 ? "Never" : `Every ${settings.verifyDays} days`),
@@ -159,6 +159,7 @@ function UnusedVolumes({ pool }: { readonly pool: PoolView }) {
         columns={[
           { name: "Volume", value: ({ volume }) => volume },
           linkColumn("Node", "node", ({ node }) => node),
+          { name: "Device", value: ({ device }) => device, isMinor: true },
           { name: "Holds", value: ({ text }) => text, isWide: true },
           { name: "Action", value: () => "", cell: erase },
         ]}
