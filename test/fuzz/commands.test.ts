@@ -5,6 +5,7 @@ import type { Field, Fields } from "../../src/model/commands/field.ts";
 import { commands } from "../../src/model/commands/index.ts";
 import type { Command, Verb } from "../../src/model/commands/index.ts";
 import { KEY_PHASES } from "../../src/model/keys.ts";
+import { labelOf } from "../../src/model/pool-orders.ts";
 import { commonProperties } from "../../src/model/properties.ts";
 import * as fc from "../support/fast-check.ts";
 import { Driver } from "../unit/core/driver.ts";
@@ -130,6 +131,8 @@ const FIELDS: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   set: fc.constantFrom("back", "new"),
   rule: fc.constantFrom("apart", "new"),
   domain: fc.constantFrom("west", "new"),
+  pool: fc.constantFrom("main", "main", "new"),
+  sizeBytes: fc.constantFrom(2 ** 28, 2 ** 28 + 1, 2 ** 40, 1),
   network: fc.constantFrom("Network 1", "Network 1", "Network 2", "Network 2", "new"),
   privateProperties: fc.oneof(
     { weight: 3, arbitrary: fc.constant({ CommandLine: "true" }) },
@@ -347,6 +350,54 @@ const REPLICATED = [
     change: { kind: "take", start: 1, copy: "node1:a", atLeast: 2 },
   },
 ];
+const poolMember = (node: number, device = node) => ({
+  id: String(node).padStart(8, "0"),
+  node: `node${node}`,
+  devices: [labelOf(String(device).padStart(26, "0"))],
+});
+/** A disk that the pool `main` remembers from before a restore. */
+const FORMER = { id: "drbd:000000aa", volume: "000000aa_0001", sizeBytes: 2 ** 28 };
+const FORMER_COPIES = [`node1:pool:00000001_${FORMER.volume}`, "node2:pool:00000002_000000aa_0002"];
+const FORMER_RESTORED = [
+  { verb: "group.create", name: "former" },
+  {
+    verb: "resource.create",
+    name: "former",
+    group: "former",
+    type: "Physical Disk",
+    privateProperties: {
+      DiskId: FORMER.id,
+      DiskDriver: "drbd",
+      DiskSettings: ["port=7901"],
+      DiskCopies: FORMER_COPIES,
+      FileSystemUuid: "2",
+    },
+  },
+  {
+    verb: "disk.ledger",
+    id: FORMER.id,
+    node: "node1",
+    lineage: 0,
+    change: { kind: "observed", version: 1, complete: FORMER_COPIES },
+  },
+];
+const poolReport = (node: number) => ({
+  verb: "pool.report" as const,
+  pool: "main",
+  member: poolMember(node).id,
+  report: {
+    incarnation: 1,
+    fault: null,
+    problem: null,
+    capacityBytes: 2 ** 32,
+    usedBytes: 0,
+    metadataPercent: 0,
+    devices: [],
+    volumes: node === 1 ? [{ name: FORMER.volume, sizeBytes: FORMER.sizeBytes, createdAtWallMs: 1 }] : [],
+  },
+});
+const POOLED = { verb: "disk.allocate", name: "pooled", pool: "main", sizeBytes: 2 ** 28, nodes: ["node1", "node2"] };
+const CEPH_POOL = { verb: "pool.create", name: "ceph", ceph: { pool: "rbd", settings: {} } };
 
 /** Valid commands for the verbs that need a certain state, or several fields that fit each other. */
 const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
@@ -418,6 +469,21 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       { verb: "update.advance", run: 1, node: 1, step: 0, phase: "Draining" },
       { verb: "update.report", run: 1, node: 1, step: 0, result: { error: "No.", warnings: [] }, marks: {} },
     ].map((last) => [last.verb, fc.constant([{ verb: "update.run" }, last])]),
+  ),
+  ...Object.fromEntries(
+    [
+      [CEPH_POOL],
+      [CEPH_POOL, { verb: "pool.delete", pool: "ceph" }],
+      [{ verb: "pool.extend", pool: "main", member: poolMember(1, 9) }],
+      [{ verb: "pool.reduce", pool: "main", node: "node3" }],
+      [{ verb: "pool.erase", pool: "main", volume: FORMER.volume }],
+      [{ verb: "pool.note", disk: FORMER.id, lost: null }],
+      [poolReport(2)],
+      [POOLED],
+      [...FORMER_RESTORED, { verb: "disk.resize", resource: "former", sizeBytes: 2 ** 29 }],
+      [POOLED, { verb: "disk.relocate", resource: "pooled", from: "node2", to: "node3" }],
+      [POOLED, { verb: "disk.erase", resource: "pooled" }],
+    ].map((steps) => [steps.at(-1)!.verb, fc.constant(steps)]),
   ),
   "update.due": fc.constant([
     { verb: "update.set", properties: { Schedule: "0 3 * * *" } },
@@ -500,6 +566,13 @@ function begin(): Driver {
     });
   for (const node of [1, 2, 3])
     driver.do({ verb: "keys.record", step: { kind: "identify", node, machine: String(node).repeat(64) } });
+  driver.do({
+    verb: "pool.create",
+    name: "main",
+    members: [1, 2, 3].map((node) => poolMember(node)),
+    disks: { [FORMER.id]: { name: "former", sizeBytes: FORMER.sizeBytes, verifiedAtWallMs: 0 } },
+  });
+  for (const node of [1, 2, 3]) driver.do(poolReport(node));
   return driver;
 }
 
