@@ -66,6 +66,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "storage pools: where copies go, when they are rebuilt, and the next step of a node",
     isPure: true,
   },
+  "core/backups": {
+    uses: [...CORE_STATE, "core/operations"],
+    about: "backups of roles: what is read, when and where, what expires, and what a restore replaces",
+    isPure: true,
+  },
   "core/roles": {
     uses: CORE_ROLES,
     about: "a role's lifecycle: start, move, fail, fail back, wait, be held",
@@ -83,12 +88,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     isPure: true,
   },
   "core/commands": {
-    uses: [...CORE_ROLES, "core/roles", "core/nodes", "core/inputs", "core/operations", "core/pools"],
+    uses: [...CORE_ROLES, "core/roles", "core/nodes", "core/inputs", "core/operations", "core/pools", "core/backups"],
     about: "command handlers, one file per noun",
     isPure: true,
   },
   "core/answers": {
-    uses: [...CORE_ROLES, "core/roles", "core/votes", "core/operations", "core/pools", "core"],
+    uses: [...CORE_ROLES, "core/roles", "core/votes", "core/operations", "core/pools", "core/backups", "core"],
     about: "queries: describe, why, what-if",
     isPure: true,
   },
@@ -168,6 +173,10 @@ export const layers: Readonly<Record<string, Layer>> = {
   postgresql: {
     uses: ["model", "platform", "monitor", "security", "postgresql/rules"],
     about: "one member of a replicated PostgreSQL role: its directory, configuration and server",
+  },
+  backup: {
+    uses: ["model", "platform", "storage", "qemu", "postgresql"],
+    about: "restic, and how the files, guests and databases of a role get into a repository and back",
   },
   resources: {
     uses: [
@@ -342,6 +351,20 @@ export const layers: Readonly<Record<string, Layer>> = {
   "service/operations": {
     uses: ["model", "platform", "core", "storage", "node", "service/storage"],
     about: "this node's part of operations: their progress, and the jobs that procedures give it",
+  },
+  "service/backups": {
+    uses: [
+      "model",
+      "platform",
+      "core",
+      "backup",
+      "security",
+      "node",
+      "service/directory",
+      "service/peers",
+      "service/storage",
+    ],
+    about: "this node's part of backups: it claims the tasks that are due, carries them out, and reports",
   },
   "service/domain": {
     uses: ["model", "platform", "core", "domain", "security"],

@@ -1,14 +1,15 @@
+import { withOpenSecrets } from "../model/backup.ts";
 import type { ClusterBackup } from "../model/backup.ts";
 import { invalid } from "../model/errors.ts";
-import { SEALED_PREFIX, SECRET_MARK } from "../model/secrets.ts";
+import { SEALED_PREFIX } from "../model/secrets.ts";
 import { Secrets } from "../security/secrets.ts";
 import { readInput } from "./files.ts";
 
 const SEALED = new RegExp(`${SEALED_PREFIX}[\\w-]+`, "g");
 
 /** Whether a cluster with another key could not use it as it is. */
-export function holdsSecrets({ document }: ClusterBackup): boolean {
-  return JSON.stringify(document).search(SEALED) >= 0;
+export function holdsSecrets({ document, backups }: ClusterBackup): boolean {
+  return JSON.stringify([document, backups]).search(SEALED) >= 0;
 }
 
 /**
@@ -24,12 +25,5 @@ export function openBackup(backup: ClusterBackup, keyFile: string): ClusterBacku
     if (opened === null) throw invalid("--key", `${keyFile} is not the key of the cluster that made the backup`);
     return opened;
   };
-  // The mark keeps a value secret in the new cluster, whatever its name is. Other sections have only declared secrets.
-  const opened = Object.entries(backup.document).map(([section, part]: [string, unknown]) => {
-    const mark = section === "roles" || section === "nodes" ? SECRET_MARK : "";
-    const inside = (_name: string, value: unknown): unknown =>
-      typeof value === "string" ? value.replaceAll(SEALED, (text) => mark + open(text)) : value;
-    return [section, JSON.parse(JSON.stringify(part), inside)];
-  });
-  return { ...backup, document: Object.fromEntries(opened) as ClusterBackup["document"] };
+  return withOpenSecrets(backup, open);
 }

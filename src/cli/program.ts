@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import { version } from "../model/version.ts";
 import { alertCommands } from "./commands/alerts.ts";
 import { auditCommands } from "./commands/audit.ts";
+import { backupCommands } from "./commands/backups.ts";
 import { clusterCreateCommand } from "./commands/cluster-create.ts";
 import { clusterCommands } from "./commands/cluster.ts";
 import { completionCommands } from "./commands/completion.ts";
@@ -95,6 +96,7 @@ export function createProgram(): Program {
   vmCommands(program);
   diskCommands(program);
   poolCommands(program);
+  backupCommands(program);
   volumeCommands(program);
   shareCommands(program);
   iscsiCommands(program);

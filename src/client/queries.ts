@@ -1,4 +1,5 @@
 import type { AlertView } from "../model/alerts.ts";
+import type { BackupList, BackupStatus } from "../model/backups/views.ts";
 import type { ResourceTypeAnswer } from "../model/calls.ts";
 import type { ClusterDocument } from "../model/cluster-document.ts";
 import type { DiskView } from "../model/disks.ts";
@@ -86,6 +87,8 @@ export const queries = {
   ),
   "pool list": query<readonly PoolView[]>("/pools", "All pools, with their space and redundancy"),
   "pool show": query<PoolView>("/pools/:pool", "One pool"),
+  "backup status": query<BackupStatus>("/backup-status", "The targets and jobs of backups, and each role's last one"),
+  "backup list": query<BackupList>("/backups", "The complete backups in all targets"),
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
   "vm list": query<readonly VmView[]>("/machines", "All virtual machines"),
   "vm show": query<VmView>("/machines/:group", "One virtual machine, with its hardware"),

@@ -1,6 +1,8 @@
+import type { BackupJob, BackupTarget } from "./backups/records.ts";
 import type { ClusterDocument, DocumentChanges } from "./cluster-document.ts";
 import type { DatabaseValue } from "./objects.ts";
 import type { SavedPool } from "./pools.ts";
+import { mapSealed, SECRET_MARK } from "./secrets.ts";
 
 /**
  * What administrators and programs keep in the Cluster Database. Secrets are encrypted with the key of the cluster,
@@ -17,6 +19,8 @@ export interface ClusterBackup {
   readonly nodes?: readonly string[];
   /** Absent = it has none. */
   readonly pools?: readonly SavedPool[];
+  /** Where and when the data of roles are backed up; absent = they are not. */
+  readonly backups?: { readonly targets: readonly BackupTarget[]; readonly jobs: readonly BackupJob[] };
   /** The key-value store. */
   readonly database: Readonly<Record<string, DatabaseValue>>;
 }
@@ -40,3 +44,24 @@ export const BACKUP_FORMAT = 1;
 
 /** Muster's internal keys in the key-value store are useless after a restore. */
 export const OWN_KEYS = "muster/";
+
+/** A backup whose secrets any cluster can use. @param open decrypts one value */
+export function withOpenSecrets<Backup extends Pick<ClusterBackup, "document" | "backups">>(
+  backup: Backup,
+  open: (sealed: string) => string,
+): Backup {
+  const opened = <Part>(part: Part, mark: string): Part =>
+    JSON.parse(JSON.stringify(part), (_name, value: unknown) =>
+      typeof value === "string" ? mapSealed(value, (text) => mark + open(text)) : value,
+    ) as Part;
+  // The mark keeps a value secret in the new cluster, whatever its name is. Other sections have only declared secrets.
+  const sections = Object.entries(backup.document).map(([section, part]: [string, unknown]) => [
+    section,
+    opened(part, section === "roles" || section === "nodes" ? SECRET_MARK : ""),
+  ]);
+  return {
+    ...backup,
+    document: Object.fromEntries(sections) as ClusterDocument,
+    ...(backup.backups && { backups: opened(backup.backups, "") }),
+  };
+}

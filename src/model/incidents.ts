@@ -49,6 +49,7 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
   },
   fileSystem: { opens: ["FileSystemDamaged"], closes: ["FileSystemClean"], per: ["resource"] },
   copies: { opens: ["DiskCopyIncomplete"], closes: ["DiskCopiesComplete"], per: ["resource"] },
+  backup: { opens: ["BackupFailed", "BackupOverdue"], closes: ["BackupSucceeded"], per: ["subject"] },
   readiness: { opens: ["RoleNotReady"], closes: ["RoleReady"], per: ["node", "group"] },
   finding: { opens: ["NodeProblem"], closes: ["NodeProblemOver"], per: ["node", "subject"], check: "finding" },
   quarantine: { opens: ["NodeQuarantined", "QuarantinedNodeJoined"], closes: ["QuarantineEnded"], per: ["node"] },

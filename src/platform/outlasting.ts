@@ -9,15 +9,20 @@ const SYSTEMD_DIRECTORY = "/run/systemd/system";
 /** Only a bound. Callers stop waiting earlier if they have to. */
 const LIMIT_MS = 14 * 86_400_000;
 
+/** The command line with which a program is not killed with this process's control group. */
+export function outlasting(command: readonly string[]): string[] {
+  const hasScopes = existsSync(SYSTEMD_DIRECTORY) && process.getuid!() === 0;
+  return [...(hasScopes ? ["systemd-run", "--scope", "--quiet", "--collect"] : []), ...command];
+}
+
 /**
  * Runs a system tool that continues if this process dies, and also if systemd kills its whole control group.
  *
  * @throws NodeJS.ErrnoException if it cannot be started
  */
 export function runOutlasting(program: string, args: readonly string[]): Promise<RunResult> {
-  const scope = existsSync(SYSTEMD_DIRECTORY) ? ["systemd-run", "--scope", "--quiet", "--collect"] : [];
   // Its output goes to a pipe, whose reader may be gone.
-  const [first, ...rest] = [...scope, "env", "--ignore-signal=PIPE", program, ...args];
+  const [first, ...rest] = outlasting(["env", "--ignore-signal=PIPE", program, ...args]);
   const environment = { PATH: TOOL_PATH, LC_ALL: "C" };
   return runProgram(first!, rest, LIMIT_MS, { directory: "/", environment, hasOwnGroup: true, excessOutput: "drop" });
 }

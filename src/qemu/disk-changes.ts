@@ -205,12 +205,17 @@ function resizeStopped(disk: VmDisk, size: number): Promise<void> {
   }, LONG_MS);
 }
 
+/** The size that the guest sees, in bytes. A running QEMU may know a newer one than the file has. */
+export async function sizeInUse(vm: VmDisks, disk: VmDisk): Promise<number> {
+  const isOpen = vm.isRunning && disk.kind === "file" && disk.media === "disk";
+  return isOpen ? (await infoOf(vm, disk))["virtual-size"] : sizeOfDisk(disk);
+}
+
 /** Grows the one disk of the order. The guest of a running VM is notified. */
 export async function resizeDisk(order: VmOrder<"resize">): Promise<void> {
   const { uuid, isRunning, sizeBytes, dryRun } = order;
   const disk = order.disks[0]!;
-  const isOpen = isRunning && disk.kind === "file";
-  const now = isOpen ? (await infoOf(order, disk))["virtual-size"] : await sizeOfDisk(disk);
+  const now = await sizeInUse(order, disk);
   if (sizeBytes < now) throw new Error(`'${disk.name}' has ${writeSize(now)}, and a disk cannot shrink`);
   if (!isRunning && (await hasSavedMemory(order)))
     throw new Error("the machine is saved, and its guest would not notice the new size. Start it first");

@@ -61,6 +61,21 @@ export class GuestAgent {
     throw new Error(`${path} did not exit within ${RUN_LIMIT_MS / 1_000} s`);
   }
 
+  /** Starts a program in the guest, and does not wait for it. @returns its process id @throws Error */
+  start(path: string, args: readonly string[]): Promise<number> {
+    return this.#execute("guest-exec", { path, arg: args }, processIdIn);
+  }
+
+  /** @returns the number of file systems that it has frozen @throws Error */
+  freeze(limitMs: number): Promise<number> {
+    return this.#execute("guest-fsfreeze-freeze", undefined, countIn, limitMs);
+  }
+
+  /** @returns the number of file systems that were still frozen @throws Error */
+  thaw(limitMs: number): Promise<number> {
+    return this.#execute("guest-fsfreeze-thaw", undefined, countIn, limitMs);
+  }
+
   /** A request that waits is rejected. */
   close(): void {
     this.#port.destroy();
@@ -70,13 +85,14 @@ export class GuestAgent {
   async #execute<Result>(
     command: string,
     args: object | undefined,
-    check: (result: Readonly<Record<string, unknown>>) => Result | null,
+    check: (fields: Readonly<Record<string, unknown>>, result: unknown) => Result | null,
+    limitMs = LIMIT_MS,
   ): Promise<Result> {
     try {
       const id = this.#nextId();
-      const answer = parseFields(await this.#exchange(command, args, id));
+      const answer = parseFields(await this.#exchange(command, args, id, limitMs));
       if (answer?.["id"] === id) {
-        const result = "return" in answer ? check(fieldsOf(answer["return"])) : null;
+        const result = "return" in answer ? check(fieldsOf(answer["return"]), answer["return"]) : null;
         if (result !== null) return result;
         const { desc } = fieldsOf(answer["error"]);
         if (typeof desc === "string")
@@ -90,7 +106,7 @@ export class GuestAgent {
   }
 
   /** @returns the first line that contains the id */
-  #exchange(command: string, args: object | undefined, id: string): Promise<string> {
+  #exchange(command: string, args: object | undefined, id: string, limitMs: number): Promise<string> {
     const port = this.#port;
     return new Promise((resolve, reject) => {
       const search = new AnswerSearch(JSON.stringify(id));
@@ -105,8 +121,8 @@ export class GuestAgent {
       const take = (chunk: Buffer): void => settle(search.add(chunk));
       const closed = (): void => settle(new Error("the connection to the guest agent is closed"));
       const late = (): void =>
-        settle(new Error(`the guest agent did not answer ${command} within ${LIMIT_MS / 1_000} s`));
-      const timer = new HangTimer(late, LIMIT_MS);
+        settle(new Error(`the guest agent did not answer ${command} within ${limitMs / 1_000} s`));
+      const timer = new HangTimer(late, limitMs);
       if (port.destroyed) return closed();
       port.on("data", take).on("close", closed).resume();
       // Requests that the guest does not read must not collect in this process.
@@ -146,6 +162,10 @@ class AnswerSearch {
 
 function processIdIn({ pid }: Readonly<Record<string, unknown>>): number | null {
   return Number.isSafeInteger(pid) ? (pid as number) : null;
+}
+
+function countIn(_fields: object, result: unknown): number | null {
+  return Number.isSafeInteger(result) ? (result as number) : null;
 }
 
 function statusIn(result: Readonly<Record<string, unknown>>): { exited: boolean; output: string } | null {

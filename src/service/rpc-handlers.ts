@@ -1,4 +1,5 @@
 import { describeNodes } from "../core/index.ts";
+import type { BackupAnswer, NamedBackupOrder } from "../model/backups/contents.ts";
 import type { JobControl } from "../model/operations.ts";
 import type { NamedPoolOrder, PoolAnswer } from "../model/pool-orders.ts";
 import type { Secrets } from "../security/secrets.ts";
@@ -70,6 +71,7 @@ export class RpcHandlers implements Rpc {
   readonly #founders: readonly string[];
   readonly #answers: Handlers;
   readonly #vmJobs = new Jobs<NamedOrder, VmAnswer>();
+  readonly #backupJobs = new Jobs<NamedBackupOrder, BackupAnswer>();
 
   constructor(options: RpcHandlerOptions) {
     const { nodeName, directory, configuration, secrets, incarnation: current, types, history, alerts } = options;
@@ -101,6 +103,11 @@ export class RpcHandlers implements Rpc {
       machineQuery: vmOrder,
       machineChange: vmOrder,
       vmJob: (incarnation, about) => this.#vmJobs.answer(about, (...job) => vmOrder(incarnation, ...job)),
+      backupJob: (_incarnation, about) =>
+        this.#backupJobs.answer(about, async (order, control) =>
+          (await import("./backups/orders.ts")).answerBackupOrder(order, options, control),
+        ),
+      backupProgress: ({ subsystems }) => subsystems.backups.progress(),
       shareSessions: async (_incarnation, order) => (await import("./share-sessions.ts")).sessionsHere(order),
       controlProgram: async ({ node, monitor }, order) => {
         const { controlProgram } = await import("./program-control.ts");

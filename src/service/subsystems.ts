@@ -17,6 +17,7 @@ import type { Secrets } from "../security/secrets.ts";
 import { writeDatabaseCopy } from "../witness/disk/database.ts";
 import { openResource } from "./admission/secret-values.ts";
 import type { AlertSender } from "./alerts/sender.ts";
+import { BackupKeeper } from "./backups/keeper.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import { CephHealth } from "./checks/ceph-health.ts";
 import { CertificateWatch } from "./checks/certificate-watch.ts";
@@ -115,6 +116,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   const ports = lease && keepPorts(options, incarnation);
   const links = ports && watchLinks(options, activeState, ports);
   const { pools = null, replicas = null } = ports === null ? {} : keepCopies(options, incarnation, ports);
+  const backups = keepBackups(options, incarnation, pools);
   const list: readonly (Subsystem | null)[] = [
     watchWitness(options, incarnation),
     lease && copyToWitness(incarnation),
@@ -137,6 +139,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     ports && followVolumes(options, incarnation, ports),
     ports && new ScaleOutKeeper({ self: self.id, state: activeState, protect: ports.protect, log }),
     operations,
+    backups,
     transfers ?? null,
     watchCertificate(options, incarnation),
     { findings: () => finding("alerts", alerts.problem, alerts.next) },
@@ -149,19 +152,16 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     { tick: () => losses.tick(monotonicMs) },
     { tick: (nowMs) => isActive() && incarnation.files.tick(nowMs) },
   ];
+  const storage = { disk, outages, ports, links, pools, backups };
   return {
-    disk,
     peers,
     losses,
     units,
     readiness,
-    outages,
     separate,
     operations,
     watchdog,
-    ports,
-    links,
-    pools,
+    ...storage,
     tick: (): void => list.forEach((one) => one?.tick?.(monotonicMs())),
     findings: (): readonly NodeFinding[] => list.flatMap((one) => one?.findings?.(monotonicMs()) ?? []),
     close: async (): Promise<void> => void (await Promise.all(list.map(async (one) => one?.close?.()))),
@@ -232,6 +232,12 @@ function keepPorts({ configuration, node: self, log }: SubsystemOptions, { node 
 function keepCopies({ node: self, secrets, log }: SubsystemOptions, { member, node }: Parts, { protect }: PortKeeper) {
   const pools = new Pools({ nodeName: self.name, incarnation: member.incarnation, node, log });
   return { pools, replicas: new Replicas({ nodeName: self.name, node, secrets, pools, protect, log }) };
+}
+
+function keepBackups(options: SubsystemOptions, { member: { incarnation }, node }: Parts, pools: Pools | null) {
+  const { directory, configuration, secrets, log } = options;
+  const self = { nodeName: options.node.name, clusterId: configuration.clusterId, incarnation };
+  return new BackupKeeper({ ...self, directory, secrets, pools, node, log });
 }
 
 /** All nodes have the same certificate, so only the orderer reports it. */

@@ -1,11 +1,10 @@
-import { configuredWitness, describeBackup, ONLY, witnessState } from "../core/index.ts";
+import { configuredWitness, ONLY, witnessState } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
-import { BACKUP_FORMAT } from "../model/backup.ts";
 import type { ClusterBackup } from "../model/backup.ts";
 import { finding } from "../model/findings.ts";
 import type { NodeFinding } from "../model/findings.ts";
-import { version } from "../model/version.ts";
 import { monotonicMs } from "../platform/clock.ts";
+import { backupOf } from "./backups/configuration.ts";
 
 export interface WitnessCopyOptions {
   /** null = this node is not the orderer of an active view. */
@@ -77,10 +76,4 @@ export class WitnessCopy {
       )
       .finally(() => (this.#nextMs = nowMs + pauseMs));
   }
-}
-
-/** Builds the backup that `muster cluster backup` saves. */
-export function backupOf(state: ClusterState): ClusterBackup {
-  const { id: clusterId } = state.tables.cluster.get(ONLY)!;
-  return { format: BACKUP_FORMAT, version, clusterId, madeAt: new Date().toISOString(), ...describeBackup(state) };
 }

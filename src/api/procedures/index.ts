@@ -1,3 +1,4 @@
+import { backupHandlers } from "./backups/index.ts";
 import { diskHandlers } from "./disks/index.ts";
 import { domainHandlers } from "./domain.ts";
 import type { Handlers } from "./handlers.ts";
@@ -20,6 +21,7 @@ export const handlers: Handlers = {
   ...shareHandlers,
   ...iscsiHandlers,
   ...volumeHandlers,
+  ...backupHandlers,
   ...domainHandlers,
   ...tokenHandlers,
 };

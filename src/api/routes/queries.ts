@@ -50,6 +50,7 @@ import { healthOf } from "../../model/health.ts";
 import type { HealthLine } from "../../model/health.ts";
 import { same } from "../../model/identifiers.ts";
 import { version } from "../../model/version.ts";
+import { backupStatusWithProgress, listAllBackups } from "../../service/backups/listing.ts";
 import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { poolsWithFigures, snapshotsOf } from "../../service/pool-figures.ts";
@@ -113,6 +114,8 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
     const { name } = findPool(facade.state(), wanted);
     return (await poolsWithFigures(facade.state(), facade.rpc, facade.nodeName)).find((one) => one.name === name)!;
   },
+  "backup status": (facade) => backupStatusWithProgress(facade.state(), facade.rpc),
+  "backup list": listAllBackups,
   "share list": fromState(describeFileServers),
   "iscsi list": fromState(describeIscsiTargets),
   "vm list": fromState(describeVms),

@@ -5,8 +5,10 @@ import { BACKUP_FORMAT } from "../../model/backup.ts";
 import type { ClusterBackup } from "../../model/backup.ts";
 import { DOCUMENT_VERSION } from "../../model/cluster-document.ts";
 import type { ClusterDocument } from "../../model/cluster-document.ts";
+import { backupCommands } from "../../model/commands/backups.ts";
 import { DATABASE_VALUE_SCHEMA } from "../../model/commands/cluster.ts";
 import { schemaOf } from "../../model/commands/declaration.ts";
+import type { Declaration } from "../../model/commands/declaration.ts";
 import { BAG_SCHEMA } from "../../model/commands/field.ts";
 import { poolCommands } from "../../model/commands/pools.ts";
 import { EVENT_LEVELS } from "../../model/events.ts";
@@ -127,7 +129,8 @@ export const ClusterDocumentSchema = component(
   ),
 );
 
-const POOL = poolCommands["pool.create"];
+const savedAs = (command: Pick<Declaration, "fields">) =>
+  Type.Array(Type.Unsafe(schemaOf(command, Object.keys(command.fields))));
 
 export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
   Type.Object(
@@ -138,7 +141,16 @@ export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
       madeAt: Type.String(),
       document: ref(ClusterDocumentSchema),
       nodes: Type.Optional(Type.Array(Type.String())),
-      pools: Type.Optional(Type.Array(Type.Unsafe(schemaOf(POOL, Object.keys(POOL.fields))))),
+      pools: Type.Optional(savedAs(poolCommands["pool.create"])),
+      backups: Type.Optional(
+        Type.Object(
+          {
+            targets: savedAs(backupCommands["backuptarget.create"]),
+            jobs: savedAs(backupCommands["backupjob.create"]),
+          },
+          closed,
+        ),
+      ),
       database: Type.Record(Type.String({ maxLength: 256 }), Type.Unsafe<DatabaseValue>(DATABASE_VALUE_SCHEMA)),
     },
     closed,

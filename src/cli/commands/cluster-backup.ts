@@ -17,7 +17,7 @@ import type { DeleteOptions } from "./cluster-document.ts";
 const PLAN_LIMIT_MS = 1_800_000;
 
 /** `cluster backup` and `cluster restore`. */
-export function backupCommands(cluster: Program): void {
+export function clusterBackupCommands(cluster: Program): void {
   asking(cluster.command("backup").argument("<file>", "the file to write or overwrite; - for standard output"))
     .description("back up roles, settings, users and the database; secrets are encrypted")
     .action(backup);

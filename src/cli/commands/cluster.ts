@@ -8,7 +8,7 @@ import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
 import { propertyTables } from "../property-tables.ts";
 import { upgradeLines } from "../upgrade-lines.ts";
-import { backupCommands } from "./cluster-backup.ts";
+import { clusterBackupCommands } from "./cluster-backup.ts";
 import { certificateCommand } from "./cluster-certificate.ts";
 import { documentCommands } from "./cluster-document.ts";
 import { rotateKeysCommand } from "./cluster-keys.ts";
@@ -30,7 +30,7 @@ export function clusterCommands(program: Program): Program {
   );
   declaredCommands(cluster);
   documentCommands(cluster);
-  backupCommands(cluster);
+  clusterBackupCommands(cluster);
   certificateCommand(cluster);
   rotateKeysCommand(cluster);
   clusterDomainCommands(cluster);

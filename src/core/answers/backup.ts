@@ -1,6 +1,6 @@
 import { OWN_KEYS } from "../../model/backup.ts";
 import type { ClusterBackup, RestoreObstacle } from "../../model/backup.ts";
-import type { CommandOf } from "../../model/commands/index.ts";
+import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
@@ -9,6 +9,7 @@ import { foldName } from "../state/order.ts";
 import { allPools } from "../state/pools.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
+import { savedBackupSettings } from "./backup-status.ts";
 import { databaseKeys, databaseValue, nodeName } from "./describe.ts";
 import { takenResources, withNewerTies, withOneRole } from "./document-additions.ts";
 import { changesTo } from "./document-changes.ts";
@@ -18,7 +19,7 @@ import { describeDocument } from "./document.ts";
 
 /** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
 
-type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools">;
+type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools" | "backups">;
 type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;
 type Operation = CommandOf<"database.batch">["operations"][number];
 
@@ -43,6 +44,7 @@ export function describeBackup(state: ClusterState): Kept {
     document: describeDocument(state, true),
     nodes,
     ...(pools.length > 0 && { pools }),
+    ...(state.tables.backupTargets.size > 0 && { backups: savedBackupSettings(state) }),
     database: freeKeys(state),
   };
 }
@@ -50,6 +52,16 @@ export function describeBackup(state: ClusterState): Kept {
 /** A pool that exists stays as it is, because its record describes what is on the devices now. */
 function missingPools(state: ClusterState, { pools = [] }: Restored): CommandOf<"pool.create">[] {
   return pools.filter(({ name }) => !state.tables.pools.has(name)).map((pool) => ({ ...pool, verb: "pool.create" }));
+}
+
+/** Those that exist stay as they are: they may have newer credentials, and an older retention could delete backups. */
+function missingBackupSettings({ tables }: ClusterState, { backups }: Restored): Command[] {
+  const targets = backups?.targets.filter(({ name }) => !tables.backupTargets.has(name)) ?? [];
+  const jobs = backups?.jobs.filter(({ name }) => !tables.backupJobs.has(name)) ?? [];
+  return [
+    ...targets.map((target) => ({ ...target, verb: "backuptarget.create" }) as const),
+    ...jobs.map((job) => ({ ...job, verb: "backupjob.create" }) as const),
+  ];
 }
 
 /** What a restore is to do. */
@@ -102,6 +114,7 @@ export function changesBackTo(
       ...batches(operations),
       ...missingPools(state, backup),
       ...commands,
+      ...(role === undefined ? missingBackupSettings(state, backup) : []),
     ],
     others: [...others, ...gone.map((key) => `database key ${key}`)],
     ...(warnings && { warnings }),

@@ -14,6 +14,7 @@ import { roleOnHold } from "../state/on-hold.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodesOfRun, runningUpdate } from "../state/updates.ts";
 import { witnessState } from "../votes/votes.ts";
+import { backupProblems, backupsOfStoppedRoles } from "./backup-status.ts";
 import { guestsWithoutNetwork } from "./bridges.ts";
 import { failedWithNewFiles, unsavedFiles } from "./checkpoints.ts";
 import { conditionLines } from "./conditions.ts";
@@ -47,6 +48,7 @@ export function describeHealth(
       ...nodesInMaintenance(state, nodes),
       ...armedDisks(state),
       ...keptVolumes(state),
+      ...backupsOfStoppedRoles(state),
       ...rotationReminder(state),
     ],
   };
@@ -96,6 +98,7 @@ export function brokenThings(
     ...brokenWitness(state),
     ...unfinishedRotation(state),
     ...unclearedFlags(state),
+    ...backupProblems(state),
     ...interruptedProcedures(state, allOperations(state)),
     ...foundByNodes(state, nodes),
   ];

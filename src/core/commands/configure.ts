@@ -3,6 +3,8 @@ import type { Command } from "../../model/inputs.ts";
 import { affinityRulesHandlers } from "./affinity-rules.ts";
 import { alertsHandlers } from "./alerts.ts";
 import { auditHandlers } from "./audit.ts";
+import { backupJobsHandlers } from "./backup-jobs.ts";
+import { backupTasksHandlers, followBackups } from "./backup-tasks.ts";
 import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
 import { clusterStopHandlers } from "./cluster-stop.ts";
 import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
@@ -84,6 +86,8 @@ const handlers: Handlers = {
   ...usersHandlers,
   ...auditHandlers,
   ...alertsHandlers,
+  ...backupJobsHandlers,
+  ...backupTasksHandlers,
   ...keysHandlers,
   ...domainHandlers,
 };
@@ -126,6 +130,7 @@ export function configure<Verb extends Command["verb"]>(configuring: Configuring
   checkPooledCopies(configuring.state, verb);
   followCopies(configuring.state);
   forgetMemos(configuring.state);
+  followBackups(configuring);
   return (context) => {
     noteStartedValues(context);
     forgetPromises(context);

@@ -1,4 +1,5 @@
 import type { AlertRecord } from "../../model/alerts.ts";
+import type { BackupJobRecord, BackupTargetRecord, BackupTask } from "../../model/backups/records.ts";
 import type { CheckpointRecord } from "../../model/checkpoints.ts";
 import type { DiskRecord } from "../../model/disks.ts";
 import type { ClusterEvent } from "../../model/events.ts";
@@ -168,6 +169,11 @@ export interface Rows {
   readonly auditCounted: AuditCountedRow;
   /** By user. */
   readonly revokedLogins: RevokedLogins;
+  /** Both by name. */
+  readonly backupTargets: BackupTargetRecord;
+  readonly backupJobs: BackupJobRecord;
+  /** By `taskKey`. */
+  readonly backupTasks: BackupTask;
 }
 
 export type TableName = keyof Rows;
@@ -245,6 +251,9 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   routes: "volatile",
   replicaSets: "durable",
   pools: "durable",
+  backupTargets: "durable",
+  backupJobs: "durable",
+  backupTasks: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
@@ -272,6 +281,9 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "auditRange",
   "auditCounted",
   "revokedLogins",
+  "backupTargets",
+  "backupJobs",
+  "backupTasks",
 ]);
 
 export type Tables = { readonly [Name in TableName]: Table<Rows[Name]> };

@@ -1,4 +1,5 @@
 import { alertCommands } from "./alerts.ts";
+import { backupCommands } from "./backups.ts";
 import { clusterCommands } from "./cluster.ts";
 import { diskClaimCommands } from "./disk-claims.ts";
 import { diskCommands } from "./disks.ts";
@@ -36,6 +37,7 @@ export const commands = {
   ...clusterCommands,
   ...userCommands,
   ...alertCommands,
+  ...backupCommands,
 };
 
 export type Verb = keyof typeof commands;

@@ -123,6 +123,7 @@ export const clusterErrors = {
     next: "When that is fixed: muster disk grow {name}",
   },
   MUSTER_MACHINE_REFUSED: { httpStatus: 409, exitCode: 1, message: "{problem}.", next: "{next}" },
+  MUSTER_BACKUP_FAILED: { httpStatus: 409, exitCode: 1, message: "{problem}", next: "{next}" },
   MUSTER_OPERATION_FAILED: {
     httpStatus: 409,
     exitCode: 1,

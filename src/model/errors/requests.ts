@@ -74,6 +74,12 @@ export const requestsErrors = {
     message: "There is no pool named '{name}'.",
     next: "Pools: muster pool list",
   },
+  MUSTER_BACKUP_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "There is no backup {what} named '{name}'.",
+    next: "Targets and jobs: muster backup status",
+  },
   MUSTER_VOLUME_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

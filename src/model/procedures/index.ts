@@ -1,4 +1,5 @@
 import type { ValuesOf } from "../commands/field.ts";
+import { backupProcedures } from "./backups.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { diskProcedures } from "./disks.ts";
 import { domainProcedures } from "./domain.ts";
@@ -21,6 +22,7 @@ export const procedures = {
   ...shareProcedures,
   ...iscsiProcedures,
   ...volumeProcedures,
+  ...backupProcedures,
   ...domainProcedures,
   ...tokenProcedures,
 };

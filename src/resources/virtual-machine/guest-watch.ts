@@ -5,8 +5,9 @@ import { RunningTime } from "../../model/running-time.ts";
 import { printable } from "../../model/untrusted.ts";
 import { vmSockets, vmValue } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
-import { monotonicMs } from "../../platform/clock.ts";
+import { monotonicMs, pollUntil } from "../../platform/clock.ts";
 import { AGENT_DEVICE } from "../../qemu/arguments.ts";
+import { FreezeServer } from "../../qemu/freeze.ts";
 import { AgentViolation, GuestAgent } from "../../qemu/guest-agent.ts";
 import { runState } from "../../qemu/migration.ts";
 import type { QemuProcess } from "./qemu-process.ts";
@@ -17,6 +18,7 @@ const SPACE_CONFIRMED_MS = 30_000;
 const SILENCE_SHOWN_MS = 15_000;
 /** A guest can make its checks fail and pass in turn. */
 const WARNING_PAUSE_MS = 3_600_000;
+const AGENT_WAIT = { everyMs: 20, limitMs: 10_000 } as const;
 const POWERED_OFF = "the guest has powered itself off";
 /** The states in which a guest has failed. */
 const FAILURES: Readonly<Record<string, string>> = {
@@ -33,6 +35,7 @@ export class GuestWatch {
   readonly #context: ResourceContext;
   readonly #qemu: QemuProcess;
   readonly #agent: GuestAgent;
+  readonly #freezes: FreezeServer;
   /** False while the guest is migrated or stopped: nothing here may fail it or let it continue then. */
   #isActive = false;
   #isExaminingState = false;
@@ -61,7 +64,8 @@ export class GuestWatch {
     this.#qemu = qemu;
     this.#agent = agent;
     qemu.qmp.onEvent((name, data) => this.#hear(name, data));
-    void qemu.exited.then(() => agent.close());
+    this.#freezes = new FreezeServer(qemu.spec.uuid, (work) => this.#lendAgent(work));
+    void qemu.exited.then(() => (agent.close(), this.#freezes.close()));
   }
 
   static async open(context: ResourceContext, qemu: QemuProcess): Promise<GuestWatch> {
@@ -101,6 +105,20 @@ export class GuestWatch {
 
   deactivate(): void {
     this.#isActive = false;
+  }
+
+  /** Ends a freeze for a backup. No other begins after {@link deactivate}. */
+  thaw(): Promise<void> {
+    return this.#freezes.thaw();
+  }
+
+  /** A frozen guest runs no check of its services, and a slow freeze is no lost heartbeat. */
+  async #lendAgent(work: (agent: GuestAgent) => Promise<void>): Promise<void> {
+    await pollUntil(() => !this.#isAskingAgent, AGENT_WAIT);
+    if (!this.#isActive) throw new Error("it is being moved or stopped");
+    if (!this.#hasHeartbeat || this.#isAskingAgent) throw new Error("its agent, qemu-guest-agent, does not answer");
+    this.#isAskingAgent = true;
+    await work(this.#agent).finally(() => (this.#isAskingAgent = false));
   }
 
   /** Returns at once. What it finds is signalled. */

@@ -115,6 +115,7 @@ export class Vm {
     if (state !== "running" || watch.hasFailed) throw new Error(`the guest does not run (QEMU's state is ${state})`);
     watch.deactivate();
     try {
+      await watch.thaw();
       await configure(qemu.qmp, { directory: qemu.setKey(key), endpoint: "client" });
       const info = await transfer(qemu.qmp, {
         uri: tcpUri(target.address, target.port),
@@ -233,6 +234,7 @@ export class Vm {
     this.#isStopping = true;
     watch.deactivate();
     await this.#mediaChange;
+    if (!watch.hasFailed) await watch.thaw();
     if (this.#phase === "running" && !watch.hasFailed) {
       const configured = STOP_MODES[Number(vmValue(this.#context.values, "OfflineAction"))]!;
       const mode =
@@ -391,6 +393,7 @@ export class Vm {
     const context = this.#context;
     const { qmp, spec } = qemu;
     if (spec.stateDirectory === null) return "it has no StateDirectory";
+    await this.#running!.watch.thaw();
     if (!["running", "io-error"].includes(await wake(qmp, CONTINUE_LIMIT_MS))) return NOT_RUNNING;
     const stalled = new AbortController();
     const timer = setTimeout(() => stalled.abort(new Error("its StateDirectory does not answer")), this.#stallMs);

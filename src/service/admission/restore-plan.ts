@@ -130,6 +130,8 @@ class Planner implements PlannedRestore {
 
 const NOUNS: Readonly<Record<string, string>> = {
   group: "role",
+  backuptarget: "backup target",
+  backupjob: "backup job",
   groupset: "order",
   affinity: "rule",
   faultdomain: "site",

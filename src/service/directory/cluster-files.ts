@@ -104,6 +104,7 @@ export const clusterPaths = {
   database: (directory: string, node: string) => join(directory, "nodes", node, "database.sqlite"),
   /** Files that follow resources, encrypted. */
   checkpoints: (directory: string, node: string) => join(directory, "nodes", node, "checkpoints"),
+  resticCache: (directory: string, node: string) => join(directory, "nodes", node, "restic-cache"),
   history: (directory: string, node: string) => join(directory, "nodes", node, "history.sqlite"),
   events: (directory: string, node: string) => join(directory, "nodes", node, "events.sqlite"),
   initialStore: (directory: string, node: string) => join(directory, "nodes", node, "initial-store"),

@@ -5,6 +5,7 @@ import type { EventQuery } from "../../history/events.ts";
 import type { FailoverQuery } from "../../history/waterfall.ts";
 import type { AgentName } from "../../model/agents.ts";
 import type { AlertTrial } from "../../model/alerts.ts";
+import type { BackupAnswer, NamedBackupOrder } from "../../model/backups/contents.ts";
 import type { CallFigures } from "../../model/calls.ts";
 import type { SeenDisk } from "../../model/disks.ts";
 import type { ErrorBody } from "../../model/errors.ts";
@@ -73,6 +74,10 @@ export interface Rpcs {
   machineChange(order: NamedOrder): VmAnswer<VmOrderName>;
   /** The same as a job, from functional level 6 on. */
   vmJob(request: JobRequest<NamedOrder>): JobAnswer<VmAnswer<VmOrderName>>;
+  /** The node's part of a `muster backup` command. */
+  backupJob(request: JobRequest<NamedBackupOrder>): JobAnswer<BackupAnswer>;
+  /** The bytes that the node's running backups have read, by the keys of their tasks. */
+  backupProgress(): Readonly<Record<string, number>>;
   shareSessions(order: SessionOrder): { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
   /** Tests the configuration of a running program, or reloads it. */
   controlProgram(order: ProgramOrder): { readonly problem: string | null };
@@ -124,6 +129,8 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   machineQuery: 60_000,
   machineChange: 880_000,
   vmJob: 10_000,
+  backupJob: 10_000,
+  backupProgress: 1_000,
   shareSessions: 60_000,
   controlProgram: 65_000,
   fenceStep: 120_000,

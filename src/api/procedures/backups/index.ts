@@ -1,0 +1,20 @@
+import type { backupProcedures } from "../../../model/procedures/backups.ts";
+import type { Handlers } from "../handlers.ts";
+import { restoreBackup } from "./restore.ts";
+import { cancelBackups, deleteBackup, runBackups, verifyBackups } from "./running.ts";
+import { addJob, addTarget, removeJob, removeTarget, setJob, setTarget, showPassword } from "./settings.ts";
+
+export const backupHandlers: Handlers<keyof typeof backupProcedures> = {
+  "backup target add": addTarget,
+  "backup target set": setTarget,
+  "backup target password": showPassword,
+  "backup target remove": removeTarget,
+  "backup job add": addJob,
+  "backup job set": setJob,
+  "backup job remove": removeJob,
+  "backup run": runBackups,
+  "backup verify": verifyBackups,
+  "backup cancel": cancelBackups,
+  "backup delete": deleteBackup,
+  "backup restore": restoreBackup,
+};

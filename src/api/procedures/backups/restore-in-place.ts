@@ -1,0 +1,156 @@
+import { describeResource, describeRole, describeVolumes, destinationInPlace } from "../../../core/index.ts";
+import { findReplicaSet, isStorage, replacementsOf, vmOf } from "../../../core/index.ts";
+import type { RoleDocument } from "../../../model/cluster-document.ts";
+import type { Command } from "../../../model/commands/index.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import { virtualMachineProperties } from "../../../model/properties/virtual-machine.ts";
+import type { PropertyBag } from "../../../model/property-definition.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import { isVm, vmSpecOf } from "../../../model/vms.ts";
+import { VOLUME_SERVER } from "../../../model/volumes.ts";
+import type { Work } from "../work.ts";
+import type { OpenBackup } from "./choice.ts";
+import { failed } from "./nodes.ts";
+import { documentOf, Replacer } from "./replacing.ts";
+
+/**
+ * Replaces the data of a role. It runs while the backup is read, and stops only for the exchange. Its former data are
+ * deleted when it is online again, and return if it is not. These throw MusterError.
+ */
+
+export async function restoreInPlace(work: Work, backup: OpenBackup, name: string): Promise<ProcedureOutcome> {
+  const present = documentOf(work, name)!;
+  const { id } = describeRole(work.state, name);
+  const destination = destinationInPlace(present, backup.manifest);
+  const isReplicated = work.state.tables.replicaSets.has(id);
+  const member = isReplicated ? memberFor(work, name) : null;
+  const node = (): string => member ?? nodeWithStorage(work, name);
+  const replacer = new Replacer(
+    work,
+    backup.reference,
+    replacementsOf(work.state, id, backup.manifest, destination),
+    node,
+  );
+  const users = usersOf(work, name, present, isReplicated);
+  await work.rehearse(
+    users.map(({ stop }) => stop),
+    { examine: false },
+  );
+  for (const user of users) work.step(`Stop ${user.title} for the exchange`);
+  replacer.describe("Replace");
+  work.warn(`What was written to '${name}' after the backup is lost.`);
+  if (isReplicated) work.warn("Its replicas keep their former data as data.abandoned-TIME, until you delete those.");
+  const changes = hardwareChanges(work, present, destination.document);
+  if (work.dryRun) return work.outcome(name);
+  const recovery = `muster backup restore ${quoteWord(name)} --in-place --backup ${backup.stored.id}`;
+  await work.recordOperation({ title: `Restore the role '${name}'`, subject: name, recovery, isCancellable: true });
+  const unmount = await mountStorage(work, present);
+  await replacer.stage();
+  const start = async (): Promise<void> => {
+    for (const user of users.toReversed()) await work.complete(user.start);
+  };
+  const stop = async (): Promise<void> => {
+    for (const user of users) await work.complete(user.stop);
+  };
+  const startAgain = `To start it: muster role start ${quoteWord(name)}`;
+  work.undo(
+    async () => (await start(), `'${name}' has its former data.`),
+    `'${name}' has its former data. ${startAgain}`,
+  );
+  await stop();
+  const choice = { verb: "replica.choose", group: name, node: member! } as const;
+  let hasChosen = false;
+  work.undo(async () => hasChosen && work.command(choice), `Next: muster replica promote ${quoteWord(name)} ${member}`);
+  await replacer.commit();
+  for (const { resource, before, after } of changes) {
+    await work.command({ verb: "resource.set", resource, privateProperties: after, force: true });
+    work.undo(
+      () => work.command({ verb: "resource.set", resource, privateProperties: before, force: true }),
+      startAgain,
+    );
+  }
+  hasChosen = isReplicated;
+  if (isReplicated) await work.command({ ...choice, source: "" });
+  work.undo(stop, `'${name}' could not be stopped again, and has the data of the backup.`);
+  await start();
+  work.keep();
+  await replacer.finish();
+  await unmount();
+  return work.outcome(name, { message: `Restored role '${name}'.` });
+}
+
+/** The primary's node if it is up, so that the role stays where it is. */
+function memberFor(work: Work, name: string): string {
+  const { members, ledger } = findReplicaSet(work.state, name);
+  const isUp = (id: number): boolean => work.state.tables.nodeRuntime.get(String(id))?.state === "Up";
+  const able = members.filter(({ id, isSynchronous }) => isSynchronous && isUp(id)).map(({ node }) => node);
+  if (able.length === 0) throw failed(`No synchronous member of '${name}' is up.`);
+  return able.find((node) => node === ledger.node) ?? able[0]!;
+}
+
+/** A guest that is off and has no cluster disk may have no owner. */
+export function nodeWithStorage(work: Work, name: string): string {
+  const { ownerNode } = describeRole(work.state, name);
+  const isUp = work.state
+    .nodeIds()
+    .some(
+      (id) =>
+        work.state.tables.nodes.get(String(id))!.name === ownerNode &&
+        work.state.tables.nodeRuntime.get(String(id))?.state !== "Down",
+    );
+  return isUp ? ownerNode! : work.here;
+}
+
+/** What uses the data now, in the order in which it is stopped. The guests on a volume keep their files, and run on. */
+function usersOf(work: Work, name: string, { resources = {} }: RoleDocument, isReplicated: boolean) {
+  const { state } = work;
+  const volumeUsers = describeVolumes(state)
+    .flatMap(({ role, usedBy }) => (role === name ? usedBy : []))
+    .filter((role) => vmOf(state, state.groupIdNamed(role)!) === undefined);
+  const roles = (isReplicated ? [name] : volumeUsers).filter(
+    (one) => describeRole(state, one).wantedState === "Online",
+  );
+  const own = Object.keys(isReplicated ? {} : resources)
+    .filter((one) => !isStorage(resources[one]!) && resources[one]!.type !== VOLUME_SERVER)
+    .filter((one) => describeResource(state, one).wantedState === "Online");
+  const user = (title: string, stop: Command, start: Command) => ({ title, stop, start });
+  return [
+    ...roles.map((group) => user(`role '${group}'`, { verb: "group.offline", group }, { verb: "group.online", group })),
+    ...own.map((resource) =>
+      user(`'${resource}'`, { verb: "resource.offline", resource }, { verb: "resource.online", resource }),
+    ),
+  ];
+}
+
+/** Starts the disks and volumes that are not online. @returns a function that stops again those that were to be off */
+export async function mountStorage(work: Work, { resources = {} }: RoleDocument): Promise<() => Promise<void>> {
+  const storage = Object.keys(resources).filter((name) => isStorage(resources[name]!));
+  const off = storage.filter((name) => describeResource(work.state, name).wantedState !== "Online");
+  const unmount = async (): Promise<void> => {
+    for (const resource of off) await work.complete({ verb: "resource.offline", resource });
+  };
+  work.undo(unmount, "Its disks may still be mounted.");
+  for (const resource of storage)
+    if (describeResource(work.state, resource).state !== "Online")
+      await work.complete({ verb: "resource.online", resource });
+  return unmount;
+}
+
+/** For each guest whose settings differ from those in the backup: the values that change. */
+function hardwareChanges(work: Work, present: RoleDocument, wanted: RoleDocument) {
+  return Object.entries(wanted.resources ?? {}).flatMap(([resource, { type, properties = {} }]) => {
+    if (!isVm({ type })) return [];
+    const now = present.resources![resource]!.properties ?? {};
+    const differing = virtualMachineProperties.filter(
+      ({ name, default: usual }) => String(now[name] ?? usual) !== String(properties[name] ?? usual),
+    );
+    const valuesIn = (bag: PropertyBag): PropertyBag =>
+      Object.fromEntries(differing.map(({ name, default: usual }) => [name, bag[name] ?? usual]));
+    if (differing.length === 0) return [];
+    work.step(`Set ${differing.map(({ name }) => name).join(", ")} of '${resource}' as in the backup`);
+    const sources = vmSpecOf(properties).disks.map(({ source }) => source);
+    for (const { source } of vmSpecOf(now).disks.filter((one) => one.media === "disk" && !sources.includes(one.source)))
+      work.warn(`${source} is not in the backup. It is detached, and not deleted.`);
+    return [{ resource, before: valuesIn(now), after: valuesIn(properties) }];
+  });
+}

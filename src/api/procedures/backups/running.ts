@@ -1,0 +1,114 @@
+import { backupJobs, backupTargets, describeBackupTask, describeRole, findBackupJob } from "../../../core/index.ts";
+import { findBackupTarget, holdersOfData, isStopped, obstacleOfWork } from "../../../core/index.ts";
+import { rolesOfJob, titleOfWork } from "../../../core/index.ts";
+import { taskKey } from "../../../model/backups/records.ts";
+import type { BackupTask, BackupWork } from "../../../model/backups/records.ts";
+import { invalid } from "../../../model/errors.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { roundedSize } from "../../../model/sizes.ts";
+import { utcText } from "../../../model/utc-text.ts";
+import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
+import { listBackups } from "../../../service/backups/listing.ts";
+import type { Work } from "../work.ts";
+import { failed } from "./nodes.ts";
+
+/** Starts tasks of backups, and waits for them. They continue if the procedure does not. These throw MusterError. */
+
+const POLL_MS = 200;
+const STATUS = "muster backup status";
+
+const capitalized = (text: string): string => text[0]!.toUpperCase() + text.slice(1);
+
+export async function runBackups(work: Work, input: InputOf<"backup run">): Promise<ProcedureOutcome> {
+  await work.refresh();
+  const { state } = work;
+  const jobs = input.job === undefined ? backupJobs(state) : [findBackupJob(state, input.job)];
+  if (jobs.length === 0) throw invalid("job", "there is none yet. See: muster backup job add --help");
+  const holders = (name: string) => holdersOfData(state, state.tables.groups.get(describeRole(state, name).id)!);
+  const uncovered = input.roles?.find(
+    (name) => !jobs.some((job) => holders(name).some((id) => rolesOfJob(state, job).includes(id))),
+  );
+  if (uncovered !== undefined) throw invalid("--roles", `no such job backs up '${uncovered}'. See: ${STATUS}`);
+  const named = input.roles?.flatMap(holders);
+  const works = jobs.flatMap((job) =>
+    rolesOfJob(state, job)
+      .filter((role) => named === undefined || named.includes(role ?? ""))
+      .map((role) => ({ kind: "backup", job: job.name, role }) as const),
+  );
+  for (const job of new Set(works.map((one) => one.job)))
+    await work.command({ verb: "backupjob.run", job, ...(input.roles && { roles: input.roles }) });
+  return follow(work, input.job ?? "backups", works);
+}
+
+export async function verifyBackups(work: Work, input: InputOf<"backup verify">): Promise<ProcedureOutcome> {
+  const targets = input.target === undefined ? backupTargets(work.state) : [findBackupTarget(work.state, input.target)];
+  if (targets.length === 0) throw invalid("target", "there is none yet. See: muster backup target add --help");
+  for (const { name } of targets) await work.command({ verb: "backup.verify", target: name });
+  const works = targets.map(({ name }) => ({ kind: "verification", target: name }) as const);
+  return follow(work, input.target ?? "backups", works);
+}
+
+/** Waits for as long as the tasks are under way. Only one whose role cannot be read is given up, after the timeout. */
+async function follow(work: Work, name: string, works: readonly BackupWork[]): Promise<ProcedureOutcome> {
+  const titles = works.map((one) => titleOfWork(work.state, one));
+  if (work.dryRun || !work.waits) {
+    for (const title of titles) work.step(`Request the ${title}`);
+    return work.outcome(name, work.dryRun ? {} : { next: [`To follow it: ${STATUS}`] });
+  }
+  await work.refresh();
+  const problems = await Promise.all(works.map((one, at) => followOne(work, one, titles[at]!)));
+  const lines = problems.filter((one) => one !== null);
+  if (lines.length === 0) return work.outcome(name);
+  const others = lines.length < works.length ? ["The others have succeeded."] : [];
+  throw failed([...lines, ...others].join("\n"), `What has not succeeded is repeated. See: ${STATUS}`);
+}
+
+/** @returns why it has not succeeded, as sentences; null = it has, or its role is stopped */
+async function followOne(work: Work, one: BackupWork, title: string): Promise<string | null> {
+  const now = (): BackupTask | undefined => work.state.tables.backupTasks.get(taskKey(one));
+  const before = now();
+  // The attempt that was running at the request has read older data.
+  const earlier = [before?.failure?.id, before?.claim?.requestedAtWallMs === undefined ? null : before.claim.id];
+  for (let blockedAtMs = monotonicMs(); ; await sleepMs(POLL_MS)) {
+    const task = now();
+    if (task === undefined) return `The ${title} is no longer part of its job.`;
+    if (task.dueSinceWallMs === undefined || task.retry?.attempts === 0) return conclude(work, task, before, title);
+    const reason = (): string => describeBackupTask(work.state, task).reason;
+    if (task.failure !== undefined && !earlier.includes(task.failure.id))
+      return `The ${title} has failed: ${task.failure.problem}.`;
+    if (isStopped(work.state, one)) return (work.warn(`The ${title} is made when the role is started.`), null);
+    if (obstacleOfWork(work.state, one) === null && task.retry === undefined) blockedAtMs = monotonicMs();
+    else if (task.claim !== undefined) blockedAtMs = monotonicMs();
+    else if (monotonicMs() - blockedAtMs > work.limitMs) return `The ${title} has not begun. ${reason()}`;
+  }
+}
+
+function conclude(work: Work, { succeededAtWallMs, last }: BackupTask, before: BackupTask | undefined, title: string) {
+  if (before?.dueSinceWallMs !== undefined && succeededAtWallMs === before.succeededAtWallMs)
+    return `The ${title} was cancelled.`;
+  const figures =
+    last && `: ${last.id}, ${roundedSize(last.sizeBytes)}, of which ${roundedSize(last.addedBytes)} are new`;
+  work.step(`Make the ${title}${figures ?? ""}`);
+  if (last?.note) work.warn(`${capitalized(title)}: ${last.note}`);
+  return null;
+}
+
+export async function cancelBackups(work: Work, { job }: InputOf<"backup cancel">): Promise<ProcedureOutcome> {
+  const { note } = await work.command({ verb: "backup.cancel", ...(job !== undefined && { job }) });
+  if (note === null) work.step(`Cancel the backups ${job === undefined ? "and verifications" : `of job '${job}'`}`);
+  return work.outcome(job ?? "backups", note === null ? {} : { message: note });
+}
+
+export async function deleteBackup(work: Work, { id }: InputOf<"backup delete">): Promise<ProcedureOutcome> {
+  const { backups, problems } = await listBackups(work.facade, backupTargets(work.state), true);
+  const backup = backups.find((one) => one.id === id);
+  if (backup === undefined)
+    throw failed([`There is no backup ${id}.`, ...problems].join(" "), "See: muster backup list");
+  const { role, target, atWallMs } = backup;
+  const what = role === null ? "the configuration" : `role '${role}'`;
+  if (!backups.some((one) => one !== backup && one.role === role)) work.warn(`It is the only backup of ${what}.`);
+  await work.command({ verb: "backup.delete", target, id });
+  work.step(`Have the next cleanup delete the backup of ${what} from ${utcText(atWallMs)}`);
+  return work.outcome(id, work.dryRun ? {} : { message: "That begins as soon as no backup of its target is running." });
+}

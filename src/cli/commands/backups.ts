@@ -1,0 +1,166 @@
+import type { Command as Program } from "commander";
+import type { ClusterClient } from "../../client/cluster-client.ts";
+import { KEEP_RULES } from "../../model/backups/records.ts";
+import type { BackupJobView, BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
+import { same } from "../../model/identifiers.ts";
+import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
+import { roundedSize } from "../../model/sizes.ts";
+import { utcText } from "../../model/utc-text.ts";
+import { sleepMs } from "../../platform/clock.ts";
+import { asking, print } from "../common.ts";
+import type { ChangeOptions, CommonOptions } from "../common.ts";
+import { connect } from "../connect.ts";
+import { data, list, printNote, table } from "../output.ts";
+import { defineOptions, printResult, procedureCommands, runProcedure } from "../procedures.ts";
+import type { Adaptation, Options } from "../procedures.ts";
+import { readSecret } from "../secrets.ts";
+
+const PROGRESS_MS = 5_000;
+const CONFIGURATION = "(configuration)";
+const INCOMPLETE_EXIT_CODE = 1;
+
+const withPasswordFile: Adaptation<never> = {
+  replaces: ["password"],
+  define: (command) => command.option("--password-file <file>", "the password of the repository; - for the input"),
+  fields: ({ passwordFile: file }) =>
+    file === undefined ? {} : { password: readSecret(String(file), "--password-file") },
+};
+
+export function backupCommands(program: Program): void {
+  const backup = program.command("backup").description("back up and restore the data of roles, with restic");
+  asking(backup.command("status").description("show the targets, the jobs, and each role's last backup")).action(
+    showStatus,
+  );
+  asking(backup.command("list").argument("[role]", "only its backups"))
+    .description("list the complete backups in all targets")
+    .action(listBackups);
+  const run = backup.command("run").argument("[job]", "default: all jobs");
+  const readOptions = defineOptions(run, "backup run");
+  run.action((job: string | undefined, options: Options) => runBackups({ job, ...readOptions(options) }, options));
+  backup.command("target").description("where backups are stored");
+  backup.command("job").description("which roles are backed up, and when");
+  procedureCommands(backup, {
+    "backup target add": {
+      ...withPasswordFile,
+      print: (outcome, options) => printPassword(outcome, options, "Password: "),
+    },
+    "backup target set": withPasswordFile,
+    "backup target password": { print: (outcome, options) => printPassword(outcome, options, "") },
+  });
+}
+
+function printPassword(outcome: BackupPasswordOutcome, options: ChangeOptions, label: string): void {
+  printResult(outcome, options);
+  if (options.json !== true && outcome.password !== "") data(`${label}${outcome.password}`);
+}
+
+async function runBackups(input: object, options: Options): Promise<void> {
+  const client = await connect(options);
+  const answered = new AbortController();
+  if (options.dryRun !== true && options.json !== true) void printProgress(client, answered.signal);
+  await runProcedure(client, "backup run", input, options).finally(() => answered.abort());
+}
+
+async function printProgress(client: ClusterClient, answered: AbortSignal): Promise<void> {
+  const printed = new Set<string>();
+  for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
+    for (const one of (await client.ask("backup status").catch(() => null))?.backups ?? []) {
+      const isTold = one.state === "Running" || (one.state === "Waiting" && !one.reason.includes("its turn"));
+      const line = `${one.role ?? CONFIGURATION}: ${one.state === "Running" ? stateOf(one) : one.reason}`;
+      if (isTold && !answered.aborted && !printed.has(line)) printNote(line);
+      printed.add(line);
+    }
+}
+
+const timeText = (wallMs: number | null): string => (wallMs === null ? "-" : utcText(wallMs));
+
+function stateOf({ state, node, readBytes }: RoleBackupView): string {
+  return state === "Running" ? `Running on ${node}${readBytes ? `, ${roundedSize(readBytes)} read` : ""}` : state;
+}
+
+function retentionOf(job: BackupJobView): string {
+  return list(KEEP_RULES.flatMap((rule) => (job[rule] === 0 ? [] : `${job[rule]} ${rule.slice(4).toLowerCase()}`)));
+}
+
+function statusText({ targets, jobs, backups, unprotected }: BackupStatus): string {
+  const section = (heading: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [table(heading, rows)]);
+  const about = (what: string, { reason }: BackupTaskView): string[] => (reason === "" ? [] : [`${what}: ${reason}`]);
+  const notes = [
+    ...backups.flatMap((one) => about(one.role ?? CONFIGURATION, one)),
+    ...targets.flatMap(({ name, verification }) => about(`Verification of ${name}`, verification)),
+    ...targets.flatMap(({ name, cleanup }) => about(`Cleanup of ${name}`, cleanup)),
+    ...(unprotected.length === 0 ? [] : [`No job backs up: ${list(unprotected)}`]),
+    ...(jobs.length === 0
+      ? [`To set up backups: muster backup ${targets.length === 0 ? "target" : "job"} add --help`]
+      : []),
+  ];
+  return [
+    ...section(
+      ["TARGET", "REPOSITORY", "BANDWIDTH", "LAST VERIFIED"],
+      targets.map(({ name, repository, bandwidth, verification }) => [
+        name,
+        repository,
+        bandwidth === 0 ? "-" : `${bandwidth} MiB/s`,
+        verification.hasFailed ? "failed" : timeText(verification.succeededAtWallMs),
+      ]),
+    ),
+    ...section(
+      ["JOB", "TARGET", "ROLES", "AT", "KEEPS", "NEXT"],
+      jobs.map((job) => [
+        job.name,
+        job.target,
+        job.roles === null ? "all" : list(job.roles),
+        list(job.at),
+        retentionOf(job),
+        timeText(job.nextAtWallMs),
+      ]),
+    ),
+    ...section(
+      ["ROLE", "JOB", "STATE", "LAST BACKUP", "ID", "SIZE", "CONSISTENCY"],
+      backups.map(({ last, ...one }) => [
+        one.role ?? CONFIGURATION,
+        one.job,
+        stateOf({ ...one, last }),
+        timeText(one.succeededAtWallMs),
+        ...(last === null ? ["-", "-", "-"] : [last.id, roundedSize(last.sizeBytes), last.consistency]),
+      ]),
+    ),
+    ...(notes.length === 0 ? [] : [notes.join("\n")]),
+  ].join("\n\n");
+}
+
+async function showStatus(options: CommonOptions): Promise<void> {
+  const status = await (await connect(options)).ask("backup status");
+  print(
+    options,
+    status,
+    () => statusText(status),
+    () => status.jobs.map(({ name }) => name),
+  );
+}
+
+async function listBackups(role: string | undefined, options: CommonOptions): Promise<void> {
+  const client = await connect(options);
+  const [{ id }, all] = await Promise.all([client.ask("cluster show"), client.ask("backup list")]);
+  const backups = all.backups.filter((one) => role === undefined || same(one.role ?? "", role));
+  const rows = backups.map((one) => [
+    one.id,
+    one.role ?? CONFIGURATION,
+    utcText(one.atWallMs),
+    roundedSize(one.sizeBytes),
+    one.consistency,
+    one.target,
+    one.clusterId === id ? one.job : `${one.job} of another cluster`,
+  ]);
+  const heading = ["ID", "ROLE", "TIME", "SIZE", "CONSISTENCY", "TARGET", "JOB"];
+  const none =
+    all.problems.length > 0 ? "No backup was found." : "There are no complete backups. See: muster backup status";
+  print(
+    options,
+    { ...all, backups },
+    () => (rows.length === 0 ? none : table(heading, rows)),
+    () => backups.map((one) => one.id),
+  );
+  for (const problem of all.problems) printNote(problem);
+  if (all.problems.length > 0) process.exitCode = INCOMPLETE_EXIT_CODE;
+}

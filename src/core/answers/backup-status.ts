@@ -1,0 +1,176 @@
+import type { BackupJob, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
+import type { BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
+import { mountPointOf } from "../../model/disks.ts";
+import type { HealthLine } from "../../model/health.ts";
+import { clientAddressOf } from "../../model/resource-types.ts";
+import { utcText } from "../../model/utc-text.ts";
+import { isOnVolume } from "../../model/volumes.ts";
+import { isStopped, siteOfRole } from "../backups/duties.ts";
+import { rolesOfJob, rolesWithData } from "../backups/sources.ts";
+import { quote, quoted } from "../context/text.ts";
+import { allInterfaces } from "../networks/networks.ts";
+import { areExclusive, backupJobs, backupTargets, backupTasks, taskOf, titleOfWork } from "../state/backups.ts";
+import { compareText, foldName } from "../state/order.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/** The backups of roles as people see them, with their problems and risks. Reads only. */
+
+const NAMED_MAX = 5;
+
+export function describeBackupStatus(state: ClusterState): BackupStatus {
+  const jobs = backupJobs(state);
+  const backups = jobs.flatMap((job) =>
+    rolesOfJob(state, job).map((role): RoleBackupView => {
+      const task = taskOf(state, { kind: "backup", job: job.name, role });
+      const name = role === null ? null : state.tables.groups.get(role)!.name;
+      return { role: name, job: job.name, ...describeBackupTask(state, task), last: task.last ?? null };
+    }),
+  );
+  return {
+    targets: backupTargets(state).map(({ name, repository, bandwidth, verifyDays }) => ({
+      name,
+      repository,
+      bandwidth,
+      verifyDays,
+      verification: describeBackupTask(state, taskOf(state, { kind: "verification", target: name })),
+      cleanup: describeBackupTask(state, taskOf(state, { kind: "cleanup", target: name })),
+    })),
+    jobs: jobs.map((job) => ({ ...job, roles: namesOf(state, job) })),
+    backups: backups.sort((one, other) => compareText(one.role ?? "", other.role ?? "")),
+    unprotected: unprotectedRoles(state),
+  };
+}
+
+function namesOf(state: ClusterState, { roles }: BackupJob): string[] | null {
+  return roles && roles.map((id) => state.tables.groups.get(id)!.name);
+}
+
+/** The targets and jobs, for a backup of the configuration. */
+export function savedBackupSettings(state: ClusterState): { targets: BackupTarget[]; jobs: BackupJob[] } {
+  return {
+    targets: backupTargets(state).map(({ deletions: _own, ...target }) => target),
+    jobs: backupJobs(state)
+      .filter(({ roles }) => roles?.length !== 0)
+      .map(({ nextAtWallMs: _own, ...job }) => ({ ...job, roles: namesOf(state, job) })),
+  };
+}
+
+export function describeBackupTask(state: ClusterState, task: BackupTask): BackupTaskView {
+  const { claim, failure, dueSinceWallMs, succeededAtWallMs = null, isOverdue = false, last } = task;
+  const isDue = dueSinceWallMs !== undefined;
+  const idle = isDue ? "Waiting" : succeededAtWallMs === null ? "None" : "Succeeded";
+  const sentences = [
+    failure && `It failed at ${utcText(failure.atWallMs)}: ${failure.problem}.`,
+    isOverdue && (isDue ? `It has been due since ${utcText(dueSinceWallMs)}.` : "It was cancelled."),
+    claim && `It has been running on ${claim.node} since ${utcText(claim.sinceWallMs)}.`,
+    isDue && !claim && whyWaiting(state, task),
+    !isDue && !failure && last?.note,
+  ];
+  return {
+    state: claim ? "Running" : failure ? "Failed" : isOverdue ? "Overdue" : idle,
+    hasFailed: failure !== undefined,
+    isOverdue,
+    reason: sentences.filter(Boolean).join(" "),
+    succeededAtWallMs,
+    node: claim?.node ?? null,
+  };
+}
+
+/** Why the data of its role cannot be read now, as a clause; null = they can. */
+export function obstacleOfWork(state: ClusterState, work: BackupWork): string | null {
+  const site = "role" in work && work.role !== null ? siteOfRole(state, work.role) : null;
+  return site !== null && "waitsFor" in site ? site.waitsFor : null;
+}
+
+function whyWaiting(state: ClusterState, { work, retry, failure }: BackupTask): string {
+  const obstacle = obstacleOfWork(state, work);
+  if (obstacle !== null) return `It waits because ${obstacle}.`;
+  const rival = backupTasks(state).find((one) => one.claim !== undefined && areExclusive(state, one.work, work));
+  if (rival !== undefined) return `It waits for the ${titleOfWork(state, rival.work)}.`;
+  if (retry === undefined) return "It waits for its turn.";
+  const cause = failure?.problem.endsWith(retry.problem) === true ? "" : `, because ${retry.problem}`;
+  return `It is repeated at ${utcText(retry.atWallMs)}${cause}.`;
+}
+
+function retryCommand(state: ClusterState, work: BackupWork): string {
+  if (work.kind === "verification") return `muster backup verify ${work.target}`;
+  if (work.kind !== "backup") return "muster backup status";
+  const role = work.role === null ? "" : ` --roles ${quote(state.tables.groups.get(work.role)!.name)}`;
+  return `muster backup run ${work.job}${role}`;
+}
+
+/** The tasks that have failed or are overdue, for the health of the cluster. */
+export function backupProblems(state: ClusterState): HealthLine[] {
+  const ailing = backupTasks(state).filter(({ failure, isOverdue }) => failure !== undefined || isOverdue === true);
+  const lines = ailing.slice(0, NAMED_MAX).map((task) => ({
+    text:
+      `The ${titleOfWork(state, task.work)} ${task.failure === undefined ? "is overdue" : "does not work"}. ` +
+      describeBackupTask(state, task).reason,
+    command: retryCommand(state, task.work),
+  }));
+  const text = `${ailing.length - NAMED_MAX} more backups have failed or are overdue.`;
+  return ailing.length > NAMED_MAX ? [...lines, { text, command: "muster backup status" }] : lines;
+}
+
+/** No fault, but a role that was changed since its last backup and then stopped has no newer one. */
+export function backupsOfStoppedRoles(state: ClusterState): HealthLine[] {
+  const names = backupTasks(state).flatMap(({ work, dueSinceWallMs }) =>
+    work.kind === "backup" && dueSinceWallMs !== undefined && isStopped(state, work)
+      ? state.tables.groups.get(work.role!)!.name
+      : [],
+  );
+  const text = `A backup is due for the stopped ${rolesText([...new Set(names)])}, and is made after the next start.`;
+  return names.length === 0 ? [] : [{ text, command: "muster backup status" }];
+}
+
+function rolesText(names: readonly string[]): string {
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
+  return `${names.length === 1 ? "role" : "roles"} ${quoted(names.slice(0, NAMED_MAX))}${more}`;
+}
+
+function unprotectedRoles(state: ClusterState): string[] {
+  const covered = new Set(backupJobs(state).flatMap((job) => rolesOfJob(state, job)));
+  return rolesWithData(state)
+    .flatMap(({ id, name }) => (covered.has(id) ? [] : name))
+    .sort(compareText);
+}
+
+/** For `muster validate`. */
+export function backupRisks(state: ClusterState): HealthLine[] {
+  const unprotected = unprotectedRoles(state);
+  const command = `muster backup ${backupTargets(state).length === 0 ? "target" : "job"} add --help`;
+  return [
+    ...(unprotected.length === 0 ? [] : [{ text: `No job backs up the data of ${rolesText(unprotected)}.`, command }]),
+    ...backupTargets(state).flatMap(({ name, repository }) => {
+      const text = whyTargetIsAtRisk(state, name, repository);
+      return text === null ? [] : [{ text, command: "muster backup target add --help" }];
+    }),
+  ];
+}
+
+/** A sentence if the repository is on the cluster's own storage, as far as its name shows that; otherwise null. */
+export function whyTargetIsAtRisk(state: ClusterState, name: string, repository: string): string | null {
+  const place = ownPlaceOf(state, repository);
+  return place && `Backup target '${name}' is on ${place}, so it can be lost together with the data that it protects.`;
+}
+
+function ownPlaceOf(state: ClusterState, repository: string): string | null {
+  const { nodes, resources } = state.tables;
+  if (isOnVolume(repository)) return "a shared volume of this cluster";
+  const host = foldName(/^(?:sftp|s3):(?:\w*:?\/\/)?(?:[^@/]*@)?(\[.*?\]|[^:/]+)/.exec(repository)?.[1] ?? "");
+  const isHost = (word: string | null): boolean => word?.split("/")[0] === host.replace(/^\[|\]$/g, "");
+  const user = resources
+    .keys()
+    .map((id) => resources.get(id)!)
+    .find((one) =>
+      host === ""
+        ? mountPointOf(one) !== "" && `${repository}/`.startsWith(`${mountPointOf(one)}/`)
+        : isHost(clientAddressOf(one)),
+    );
+  if (user !== undefined) return `role '${state.tables.groups.get(user.group)!.name}' of this cluster`;
+  const byAddress = allInterfaces(state).find(({ addresses }) => addresses.some(isHost))?.node;
+  const node = state
+    .nodeIds()
+    .find((id) => id === byAddress || foldName(nodes.get(String(id))!.name) === host.split(".")[0]);
+  return node === undefined ? null : `the node ${nodes.get(String(node))!.name}`;
+}

@@ -1,0 +1,76 @@
+import type { ClusterBackup } from "../../model/backup.ts";
+import type { BackupManifest } from "../../model/backups/contents.ts";
+import type { StoredBackup } from "../../model/backups/views.ts";
+import type { RoleDocument } from "../../model/cluster-document.ts";
+import { AVAILABLE_STORAGE } from "../../model/disks.ts";
+import { backupTargets } from "../state/backups.ts";
+import type { ClusterState } from "../state/state.ts";
+import { describeDocument } from "./document.ts";
+
+/** What the restore of a lost cluster into a new one takes from its backups. */
+
+/**
+ * The newest backup of each role with data that this cluster lacks. A role that was deleted before the configuration
+ * was saved stays deleted.
+ *
+ * @param backups oldest first
+ * @returns `missing`: the names of those that have none
+ */
+export function rolesToRestore(
+  state: ClusterState,
+  { rolesWithData = [] }: BackupManifest,
+  configuration: StoredBackup,
+  backups: readonly StoredBackup[],
+): { readonly found: StoredBackup[]; readonly missing: string[] } {
+  const own = backups.filter(({ clusterId, role }) => clusterId === configuration.clusterId && role !== null);
+  const newer = own.filter(({ atWallMs }) => atWallMs > configuration.atWallMs).map(({ role }) => role!);
+  const names = [...new Set([...rolesWithData, ...newer])].filter((name) => state.groupIdNamed(name) === undefined);
+  return {
+    found: names.flatMap((name) => own.findLast(({ role }) => role === name) ?? []),
+    missing: names.filter((name) => !own.some(({ role }) => role === name)),
+  };
+}
+
+/**
+ * The saved configuration, once the roles with data are restored. Those keep their new storage, and the old pools and
+ * disks are left out, because their devices are gone.
+ */
+export function configurationAfterRoles(
+  state: ClusterState,
+  { pools: _gone, backups, ...saved }: ClusterBackup,
+  withData: readonly string[],
+): ClusterBackup {
+  const present = describeDocument(state, true).roles ?? {};
+  const roles = Object.entries(saved.document.roles ?? {}).flatMap(([name, role]): [string, RoleDocument][] => {
+    if (!withData.includes(name)) return name === AVAILABLE_STORAGE ? [] : [[name, role]];
+    return present[name] === undefined ? [] : [[name, startedAs(present[name], role)]];
+  });
+  // The target that is being read may have another name here.
+  const nameOf = (name: string): string => {
+    const { repository } = backups!.targets.find((one) => one.name === name)!;
+    return backupTargets(state).find((one) => one.repository === repository)?.name ?? name;
+  };
+  return {
+    ...saved,
+    document: { ...saved.document, roles: Object.fromEntries(roles) },
+    ...(backups && {
+      backups: {
+        targets: backups.targets.map((target) => ({ ...target, name: nameOf(target.name) })),
+        jobs: backups.jobs.map((job) => ({ ...job, target: nameOf(job.target) })),
+      },
+    }),
+  };
+}
+
+function startedAs({ online: _now, resources = {}, ...role }: RoleDocument, saved: RoleDocument): RoleDocument {
+  const started = Object.entries(resources).map(([name, { online: _own, ...resource }]) => {
+    const { online } = saved.resources?.[name] ?? {};
+    return [name, { ...resource, ...(online !== undefined && { online }) }];
+  });
+  return {
+    ...role,
+    ...(saved.online === false && { online: false }),
+    startsAfter: saved.startsAfter ?? [],
+    resources: Object.fromEntries(started),
+  };
+}

@@ -1,0 +1,184 @@
+import { DAY_MS, OVERDUE_AFTER_MS, SNAPSHOT_PREFIX, snapshotNameOf, taskKey } from "../../model/backups/records.ts";
+import type { BackupJob, BackupTask, BackupWork } from "../../model/backups/records.ts";
+import type { GroupId } from "../../model/identifiers.ts";
+import type { Command } from "../../model/inputs.ts";
+import { isErasedBy, snapshotOfVolume } from "../../model/pools.ts";
+import { isVm } from "../../model/vms.ts";
+import { VOLUME_ACCESS, volumeNameOf } from "../../model/volumes.ts";
+import { incarnationOf } from "../operations/procedures.ts";
+import { allOperations } from "../operations/steps.ts";
+import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf } from "../state/backups.ts";
+import { isNodeUp } from "../state/disk-copies.ts";
+import { idOfInstance } from "../state/instances.ts";
+import { allPools } from "../state/pools.ts";
+import { replicaSetOf, runningPrimary } from "../state/replicas.ts";
+import type { ClusterState } from "../state/state.ts";
+import { runningSpecOf } from "../state/vms.ts";
+import { mountOn } from "../state/volumes.ts";
+import { wantsAnything } from "../state/wanted.ts";
+import { holdsData, resourcesOf, sourcesOf } from "./sources.ts";
+
+/** When and where the tasks of backups run. No decision about a role depends on any of this. */
+
+/** `view` changes whenever a running attempt must stop, because its data may have changed hands. */
+export type Site = { readonly node: string; readonly view: string } | { readonly waitsFor: string };
+
+/** Where the data of a role can be read now, or why they cannot, as a clause. */
+export function siteOfRole(state: ClusterState, id: GroupId): Site {
+  const { groups, groupRuntime, nodes, resourceRuntime } = state.tables;
+  const role = groups.get(id)!;
+  const replicas = replicaSetOf(state, role);
+  const row = groupRuntime.get(replicas === null ? id : idOfInstance(id, 0));
+  const off = { waitsFor: wantsAnything(state, id) ? "the role is not online" : "the role is stopped" };
+  if (row?.movingTo != null || row?.queuedMove != null) return { waitsFor: "the role is moving" };
+  const changing = operationOn(state, role.name);
+  if (changing !== undefined) return { waitsFor: `operation ${changing.id} (${changing.title}) is not finished` };
+  const resources = resourcesOf(state, id);
+  const states = resources.filter(holdsData).map((resource) => {
+    const now = resourceRuntime.get(resource.id)?.state ?? "Offline";
+    // A guest that is off can be read as it is.
+    const isReadable = now === "Online" || (isVm(resource) && (now === "Offline" || now === "Failed"));
+    return isReadable && (!isVm(resource) || runningSpecOf(state, resource) !== null) ? now : null;
+  });
+  if (replicas === null ? states.includes(null) : runningPrimary(state, replicas)?.state !== "Online") return off;
+  const owner = row?.owner ?? (states.includes("Online") ? undefined : nodeForStoppedGuest(state, id));
+  const node = nodes.get(String(owner))?.name;
+  if (node === undefined || !isNodeUp(state, node)) return off;
+  const missing = resources.find(
+    (one) => one.type === VOLUME_ACCESS && mountOn(state, volumeNameOf(one), owner!)?.isMounted !== true,
+  );
+  if (missing !== undefined) return { waitsFor: `volume '${volumeNameOf(missing)}' is not mounted on ${node}` };
+  return { node, view: `${row?.generation} ${replicas === null ? states.join() : ""}` };
+}
+
+/** A restore, or a snapshot or resize of a guest, may have left the data half changed. */
+function operationOn(state: ClusterState, roleName: string) {
+  return allOperations(state).find(
+    ({ status, procedure }) => procedure?.subject === roleName && (status === "running" || procedure.isInterrupted),
+  );
+}
+
+/** After a cold start, a role that is off has no owner. */
+function nodeForStoppedGuest(state: ClusterState, role: GroupId) {
+  const owners = resourcesOf(state, role).find(isVm)?.possibleOwners ?? state.nodeIds();
+  return owners.find((id) => state.tables.nodeRuntime.get(String(id))?.state === "Up");
+}
+
+function roleOfWork(work: BackupWork): GroupId | null {
+  return "role" in work ? work.role : null;
+}
+
+/** Changes when the attempt of this node must stop; null = it must stop in any case. */
+export function viewOfAttempt(state: ClusterState, work: BackupWork, node: string): string | null {
+  const role = roleOfWork(work);
+  if (role === null) return "";
+  const site = siteOfRole(state, role);
+  if (!("node" in site) || site.node !== node) return null;
+  const methods = sourcesOf(state, role, node).map((one) => (one.kind === "files" ? one.snapshot.kind : one.kind));
+  return `${site.view} ${methods.join()}`;
+}
+
+const PRIORITY: readonly BackupWork["kind"][] = ["sweep", "backup", "cleanup", "verification"];
+
+/**
+ * The task that this node is to claim. A node does one at a time, besides a verification, which can take days. The
+ * orderer does those that have no role.
+ */
+export function nextBackupTask(
+  state: ClusterState,
+  self: { readonly name: string; readonly isOrderer: boolean },
+  nowWallMs: number,
+): BackupTask | null {
+  const all = backupTasks(state);
+  const claimed = all.filter(({ claim }) => claim !== undefined);
+  const ready = all
+    .filter((one) => one.dueSinceWallMs !== undefined && !one.claim && (one.retry?.atWallMs ?? 0) <= nowWallMs)
+    .flatMap((task) => {
+      const role = roleOfWork(task.work);
+      const site = role === null ? { node: self.isOrderer ? self.name : "" } : siteOfRole(state, role);
+      return "node" in site ? [{ task, node: site.node }] : [];
+    });
+  const busy = [...claimed, ...ready.map(({ task }) => task)];
+  const isVerification = ({ work }: BackupTask): boolean => work.kind === "verification";
+  const mayBegin = (task: BackupTask): boolean =>
+    !claimed.some(
+      (one) =>
+        areExclusive(state, one.work, task.work) ||
+        (one.claim!.node === self.name && isVerification(one) === isVerification(task)),
+    ) &&
+    // The backups of a target come before its upkeep.
+    ("role" in task.work ||
+      !busy.some(({ work }) => work.kind === "backup" && targetOfWork(state, work) === targetOfWork(state, task.work)));
+  const own = ready.flatMap(({ task, node }) => (node === self.name ? task : []));
+  const rank = ({ work }: BackupTask): number => PRIORITY.indexOf(work.kind);
+  own.sort((one, other) => rank(one) - rank(other) || one.dueSinceWallMs! - other.dueSinceWallMs!);
+  return own.find(mayBegin) ?? null;
+}
+
+/**
+ * What the orderer is to send.
+ *
+ * @param nextTimeOf the first time of a job after now
+ */
+export function backupDuties(
+  state: ClusterState,
+  nowWallMs: number,
+  nextTimeOf: (job: BackupJob) => number,
+): Command[] {
+  const tasks = backupTasks(state);
+  return [
+    ...tasks.flatMap((task) => dutyOfTask(state, task, nowWallMs) ?? []),
+    ...backupJobs(state).flatMap((job): Command[] => {
+      const { name, at, nextAtWallMs: dueAtWallMs } = job;
+      if (at.length === 0) return [];
+      // A time more than two days ahead comes from a clock that was wrong.
+      const isWaiting = dueAtWallMs !== null && dueAtWallMs > nowWallMs && dueAtWallMs < nowWallMs + 2 * DAY_MS;
+      return isWaiting ? [] : [{ verb: "backupjob.schedule", job: name, dueAtWallMs, nextAtWallMs: nextTimeOf(job) }];
+    }),
+    ...backupTargets(state).flatMap(({ name: target, verifyDays }): Command[] => {
+      const { dueSinceWallMs, succeededAtWallMs } = taskOf(state, { kind: "verification", target });
+      const hasBackups = tasks.some(({ work, last }) => last !== undefined && targetOfWork(state, work) === target);
+      const isTime = succeededAtWallMs === undefined || nowWallMs >= succeededAtWallMs + verifyDays * DAY_MS;
+      const isDue = verifyDays > 0 && hasBackups && isTime && dueSinceWallMs === undefined;
+      return isDue ? [{ verb: "backup.verify", target }] : [];
+    }),
+    ...unusedSnapshots(state, tasks),
+  ];
+}
+
+function dutyOfTask(state: ClusterState, { work, claim, ...task }: BackupTask, nowWallMs: number): Command | null {
+  if (claim !== undefined && incarnationOf(state, claim.node) !== claim.incarnation)
+    return {
+      verb: "backup.finish",
+      task: taskKey(work),
+      id: claim.id,
+      outcome: "interrupted",
+      problem: `${claim.node} went down or was restarted`,
+      mayHaveSnapshots: true,
+    };
+  if (work.kind !== "backup" || task.isOverdue === true || task.dueSinceWallMs === undefined) return null;
+  const isLate = nowWallMs >= task.dueSinceWallMs + OVERDUE_AFTER_MS;
+  return isLate && !isStopped(state, work) ? { verb: "backup.overdue", task: taskKey(work) } : null;
+}
+
+/** Its data cannot be read because an administrator has stopped its role. They do not change meanwhile. */
+export function isStopped(state: ClusterState, work: BackupWork): boolean {
+  const role = roleOfWork(work);
+  return role !== null && !wantsAnything(state, role) && "waitsFor" in siteOfRole(state, role);
+}
+
+/** Pools report their volumes, so their snapshots are found whatever has happened to the node that took them. */
+function unusedSnapshots(state: ClusterState, tasks: readonly BackupTask[]): Command[] {
+  const used = tasks.flatMap(({ claim }) => (claim === undefined ? [] : snapshotNameOf(claim.id)));
+  return allPools(state).flatMap(({ name: pool, members }) =>
+    members.flatMap(({ report, erasures = [] }) =>
+      (report?.volumes ?? []).flatMap(({ name: volume }): Command[] => {
+        const snapshot = snapshotOfVolume(volume) ?? "";
+        const isUnused = snapshot.startsWith(SNAPSHOT_PREFIX) && !used.includes(snapshot);
+        return isUnused && !erasures.some((one) => isErasedBy(one, volume))
+          ? [{ verb: "pool.erase", pool, volume }]
+          : [];
+      }),
+    ),
+  );
+}

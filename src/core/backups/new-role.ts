@@ -1,0 +1,194 @@
+import { savedDisksOf } from "../../model/backups/contents.ts";
+import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
+import { mountPointOf, PHYSICAL_DISK } from "../../model/disks.ts";
+import { invalid } from "../../model/errors.ts";
+import { POSTGRESQL_PORT, POSTGRESQL_SERVER } from "../../model/postgresql.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
+import { replicationPartOf } from "../../model/resource-types.ts";
+import { hardwareValues } from "../../model/vm-plans.ts";
+import { isVm, rbdDiskOf, vmSpecOf } from "../../model/vms.ts";
+import type { VmDisk } from "../../model/vms.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
+import { parseDependency } from "../state/dependency.ts";
+import { isNodeUp } from "../state/disk-copies.ts";
+import { foldName } from "../state/order.ts";
+import type { ClusterState } from "../state/state.ts";
+import { described, isStorage } from "./replacements.ts";
+import type { Destination } from "./replacements.ts";
+import { holdsData } from "./sources.ts";
+
+/** The settings of a role that a restore creates. All of these throw MusterError. */
+
+type Resources = NonNullable<RoleDocument["resources"]>;
+
+/** What tells a disk of this cluster from the one that was backed up. */
+const OF_THE_DEVICE = ["DiskId", "DiskDriver", "DiskSettings", "DiskCopies", "FileSystem", "FileSystemUuid"];
+
+function mapResources(resources: Resources, change: (resource: ResourceDocument, name: string) => ResourceDocument) {
+  return Object.fromEntries(Object.entries(resources).map(([name, resource]) => [name, change(resource, name)]));
+}
+
+/** Only these resources, under their new names, and without their dependencies on others. */
+function onlyResources(resources: Resources, names: Readonly<Record<string, string>>): Resources {
+  const entries = Object.entries(names).map(([name, renamed]) => {
+    const { needs = "", ...resource } = resources[name]!;
+    const clauses = (needs === "" ? [] : parseDependency(needs))
+      .map((clause) => clause.flatMap((one) => (one in names ? `[${names[one]}]` : [])))
+      .flatMap((clause) => (clause.length === 0 ? [] : `(${clause.join(" or ")})`));
+    return [renamed, { ...resource, ...(clauses.length > 0 && { needs: clauses.join(" and ") }) }] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+function sameNames(resources: Resources, isWanted: (resource: ResourceDocument) => boolean): Record<string, string> {
+  return Object.fromEntries(
+    Object.keys(resources).flatMap((name) => (isWanted(resources[name]!) ? [[name, name]] : [])),
+  );
+}
+
+/** The role as it was, but stopped, and without the roles and nodes that this cluster lacks. */
+export function destinationAsBefore(state: ClusterState, saved: RoleDocument): Destination {
+  const nodes = state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);
+  const known = (names: readonly string[] = []): string[] => names.filter((name) => nodes.includes(name));
+  const resources = mapResources(saved.resources ?? {}, ({ online: _as, possibleOwners, ...resource }) => {
+    if (resource.type === POSTGRESQL_SERVER) return withMembers(state, resource, possibleOwners ?? [], nodes);
+    const owners = resource.type === PHYSICAL_DISK ? [] : known(possibleOwners);
+    const properties = isVm(resource) ? { ...resource.properties, DiskLocks: [] } : resource.properties;
+    return { ...resource, ...(properties && { properties }), ...(owners.length > 0 && { possibleOwners: owners }) };
+  });
+  const startsAfter = (saved.startsAfter ?? []).filter((name) => state.groupIdNamed(name) !== undefined);
+  return {
+    document: { ...saved, online: false, preferredOwners: known(saved.preferredOwners), startsAfter, resources },
+    names: sameNames(resources, (one) => holdsData(described(one))),
+    isCopy: false,
+  };
+}
+
+/** As many members as before. The first is up and synchronous, and gets the data. */
+function withMembers(
+  state: ClusterState,
+  server: ResourceDocument,
+  saved: readonly string[],
+  nodes: readonly string[],
+) {
+  const slow = (server.properties?.["AsynchronousReplicas"] ?? []) as readonly string[];
+  const rank = (node: string): number => 2 * Number(!isNodeUp(state, node)) + Number(slow.includes(node));
+  const members = [...new Set([...saved.filter((one) => nodes.includes(one)), ...nodes])].slice(0, saved.length);
+  members.sort((one, other) => rank(one) - rank(other));
+  const AsynchronousReplicas = slow.filter((node) => members.indexOf(node) > 0);
+  return { ...server, possibleOwners: members, properties: { ...server.properties, AsynchronousReplicas } };
+}
+
+/** Random values for a copy. */
+export interface FreshIdentity {
+  readonly uuid: string;
+  readonly dataId: string;
+}
+
+/**
+ * A copy that can run beside its original: it has the disks, the database or the guest, and nothing that clients or
+ * other machines could reach or that would act for the original.
+ */
+export function destinationAsCopy(
+  state: ClusterState,
+  saved: RoleDocument,
+  { from, to }: { readonly from: string; readonly to: string },
+  fresh: FreshIdentity,
+): Destination {
+  const { document } = destinationAsBefore(state, saved);
+  const all = document.resources!;
+  if (Object.values(all).some((one) => one.type === VOLUME_SERVER && holdsData(described(one))))
+    throw invalid("--as", "a volume on CephFS has no disk to copy. Restore its files with --path");
+  const isKept = (one: ResourceDocument): boolean =>
+    holdsData(described(one)) || one.type === VOLUME_ACCESS || replicationPartOf(one.type) !== undefined;
+  const rename = (name: string): string =>
+    foldName(name).startsWith(foldName(from)) ? to + name.slice(from.length) : `${to}-${name}`;
+  const names = Object.fromEntries(Object.keys(sameNames(all, isKept)).map((name) => [name, rename(name)]));
+  const word = to.replaceAll(/[^\w.-]/g, "_");
+  const mounts = Object.values(all).flatMap((one) => mountPointOf(described(one)) || []);
+  const movePath = (text: string): string => {
+    const at = mounts.findIndex((mount) => `${text}/`.startsWith(`${mount}/`));
+    return at < 0 ? text : `/srv/${word}${mounts.length > 1 ? `-${at + 1}` : ""}${text.slice(mounts[at]!.length)}`;
+  };
+  const resources = mapResources(onlyResources(all, names), ({ checkpoints: _own, ...resource }) => {
+    const moved = Object.entries(resource.properties ?? {}).map(([name, value]) => [
+      name,
+      typeof value === "string" ? value.replaceAll(/(?<![\w/.-])\/[^\s"']*/g, movePath) : value,
+    ]);
+    const values = Object.fromEntries(moved) as PropertyBag;
+    if (isVm(resource)) return { ...resource, properties: copyOfGuest(resource.properties!, word, fresh, movePath) };
+    return {
+      ...resource,
+      properties: resource.type === POSTGRESQL_SERVER ? copyOfServer(state, values, word, fresh) : values,
+    };
+  });
+  const isGuest = Object.values(all).some(isVm);
+  const { GroupType = 0 } = document.properties ?? {};
+  return {
+    document: {
+      online: false,
+      instances: document.instances ?? 1,
+      ...(isGuest && { properties: { GroupType } }),
+      resources,
+    },
+    names: Object.fromEntries(Object.entries(names).filter(([name]) => holdsData(described(all[name]!)))),
+    isCopy: true,
+  };
+}
+
+function copyOfGuest(values: PropertyBag, word: string, { uuid }: FreshIdentity, movePath: (path: string) => string) {
+  const spec = vmSpecOf(values);
+  const beside = (path: string, name: string): string => movePath(path).replace(/[^/]*$/, name);
+  const stateDirectory = spec.stateDirectory && beside(spec.stateDirectory, word);
+  const sourceOf = (disk: VmDisk): string => {
+    const file = disk.source.replace(/^.*\//, "");
+    if (disk.kind === "rbd") return `rbd:${rbdDiskOf(disk).pool}/${word}-${disk.name}`;
+    return stateDirectory === null
+      ? beside(disk.source, `${word}-${file}`)
+      : `${stateDirectory}/${disk.name}.${disk.format}`;
+  };
+  const saved = savedDisksOf(spec);
+  const disks = spec.disks
+    .filter(({ kind }) => kind !== "iscsi")
+    .map((disk) => ({ ...disk, source: saved.includes(disk) ? sourceOf(disk) : movePath(disk.source) }));
+  const files = disks.filter(({ name }) => saved.some((one) => one.name === name)).map(({ source }) => source);
+  return {
+    ...values,
+    ...hardwareValues({ ...spec, uuid, stateDirectory, disks, networks: [] }),
+    UnfilteredNetworks: [],
+    CreatedFiles: stateDirectory === null ? files : [...files, stateDirectory],
+  };
+}
+
+function copyOfServer(state: ClusterState, values: PropertyBag, word: string, { dataId }: FreshIdentity): PropertyBag {
+  const { resources } = state.tables;
+  const taken = resources.keys().map((id) => resources.get(id)!.privateProperties["Port"]);
+  // The original has the default port, or will have it when it is restored too.
+  let port = Number(values["Port"] ?? POSTGRESQL_PORT) + 1;
+  while (taken.includes(port)) port++;
+  return {
+    ...values,
+    Port: port,
+    DataId: dataId,
+    Directory: String(values["Directory"]).replace(/[^/]*$/, word),
+    // It would write its own history into the original's archive.
+    Settings: ((values["Settings"] ?? []) as readonly string[]).filter((line) => !/^\s*archive_/i.test(line)),
+  };
+}
+
+/** The role with disks of this cluster. @param disks their documents, by their names */
+export function withDisks(role: RoleDocument, disks: Resources): RoleDocument {
+  const resources = mapResources(role.resources ?? {}, (resource, name) => {
+    if (resource.type !== PHYSICAL_DISK) return resource;
+    const own = Object.entries(resource.properties ?? {}).filter(([key]) => !OF_THE_DEVICE.includes(key));
+    const device = Object.entries(disks[name]!.properties ?? {}).filter(([key]) => OF_THE_DEVICE.includes(key));
+    return { ...resource, properties: Object.fromEntries([...own, ...device]) };
+  });
+  return { ...role, resources };
+}
+
+/** The role with only the resources that its data need. The others cannot be checked before those are there. */
+export function storageOf(role: RoleDocument): RoleDocument {
+  const { resources = {} } = role;
+  return { ...role, resources: onlyResources(resources, sameNames(resources, isStorage)) };
+}

@@ -1,0 +1,119 @@
+import { imageNameOf, savedDisksOf } from "../../model/backups/contents.ts";
+import type { BackupManifest, Replacement } from "../../model/backups/contents.ts";
+import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
+import { mountPointOf, PHYSICAL_DISK } from "../../model/disks.ts";
+import { invalid } from "../../model/errors.ts";
+import type { GroupId } from "../../model/identifiers.ts";
+import { POSTGRESQL_SERVER } from "../../model/postgresql.ts";
+import { isVm, savedStatePath, uefiVariablesPath, vmSpecOf } from "../../model/vms.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/volumes.ts";
+import type { ClusterState } from "../state/state.ts";
+import { databaseOf, databaseServerOf, filesOf, hasFiles, holdsData, resourcesOf } from "./sources.ts";
+
+/** What the restore of a role replaces. */
+
+/** A resource of a document in the form of a record. */
+export function described({ type, properties = {} }: ResourceDocument) {
+  return { type, privateProperties: properties };
+}
+
+/** Whether the resource must be online while a restore writes to the role's storage. */
+export function isStorage(resource: ResourceDocument): boolean {
+  return resource.type === PHYSICAL_DISK || resource.type === VOLUME_ACCESS || hasFiles(described(resource));
+}
+
+/** The role that is restored to. */
+export interface Destination {
+  /** As it is, or will be. */
+  readonly document: RoleDocument;
+  /** For each resource of the backup that has data, its name there. */
+  readonly names: Readonly<Record<string, string>>;
+  readonly isCopy: boolean;
+}
+
+/**
+ * A role that exists, with the hardware that its guest had in the backup. A resource that was renamed is recognized if
+ * it is the only one of its type.
+ *
+ * @throws MusterError if the role lacks one that the backup has data for
+ */
+export function destinationInPlace(present: RoleDocument, manifest: BackupManifest): Destination {
+  const [saved, resources] = [manifest.role!.document.resources ?? {}, { ...present.resources }];
+  const names: Record<string, string> = {};
+  const withData = Object.entries(saved).filter(([, one]) => holdsData(described(one)));
+  for (const [name, resource] of withData) {
+    const alike = Object.keys(resources).filter((one) => resources[one]!.type === resource.type);
+    const isOnly = alike.length === 1 && withData.filter(([, one]) => one.type === resource.type).length === 1;
+    const now = alike.includes(name) ? name : isOnly ? alike[0]! : null;
+    if (now === null || !holdsData(described(resources[now]!)))
+      throw invalid("--in-place", `the role no longer has '${name}'. Restore a copy instead, with --as NAME`);
+    names[name] = now;
+    const [was, is] = [resource.properties ?? {}, resources[now]!.properties ?? {}];
+    if (resource.type === POSTGRESQL_SERVER && was["Version"] !== is["Version"])
+      throw invalid("--in-place", `the backup is of PostgreSQL ${was["Version"]}. Restore a copy, with --as NAME`);
+    if (isVm(resource) && was["Uuid"] !== is["Uuid"])
+      throw invalid("--in-place", "the backup is of another virtual machine with this name. Use --as NAME");
+    if (isVm(resource)) resources[now] = { ...resources[now]!, properties: { ...was, DiskLocks: [] } };
+  }
+  return { document: { ...present, resources }, names, isCopy: false };
+}
+
+/**
+ * The files come first, because the others can be below them.
+ *
+ * @param role its id if it exists
+ * @throws MusterError if a guest's disk is a device of the nodes
+ */
+export function replacementsOf(
+  state: ClusterState,
+  role: GroupId | undefined,
+  { parts }: BackupManifest,
+  { document: { resources = {} }, names, isCopy }: Destination,
+): Replacement[] {
+  const objects = Object.entries(names).flatMap(([saved, name]): Replacement[] => {
+    const resource = described(resources[name]!);
+    const find = (kind: string, file?: string): number | null => {
+      const at = parts.findIndex(
+        (one) => one.resource === saved && one.kind === kind && one.name === (file ?? one.name),
+      );
+      return at < 0 ? null : at;
+    };
+    if (isVm(resource)) return ofGuest(resource.privateProperties, find);
+    if (databaseServerOf(resource) === null || find("database") === null) return [];
+    const { kind: server, isReplicated, ...place } = databaseOf(resource);
+    const member = isReplicated && { dataId: String(resource.privateProperties["DataId"]) };
+    return [{ kind: "database", server, ...place, ...member, part: find("database")!, log: find("log"), isCopy }];
+  });
+  const paths = objects.map((one) =>
+    one.kind === "disk" ? one.disk.source : one.kind === "file" ? one.path : one.directory,
+  );
+  const server = Object.values(resources).find(({ type }) => type === VOLUME_SERVER);
+  const files = parts.flatMap(({ kind, resource: saved, excluded = [] }, part): Replacement[] => {
+    if (kind !== "files") return [];
+    const name = names[saved]!;
+    const directory = mountPointOf(described(resources[name]!)) || volumePath(volumeNameOf(described(server!)));
+    const present = role === undefined ? undefined : resourcesOf(state, role).find((one) => one.name === name);
+    const inside = paths.flatMap((path) => (path.startsWith(`${directory}/`) ? path.slice(directory.length + 1) : []));
+    const kept = [...excluded, ...inside, ...(present === undefined ? [] : filesOf(state, present, "").excluded)];
+    return [{ kind: "files", part, directory, kept: [...new Set(kept)] }];
+  });
+  return [...files, ...objects];
+}
+
+function ofGuest(values: Parameters<typeof vmSpecOf>[0], find: (kind: string, file?: string) => number | null) {
+  const spec = vmSpecOf(values);
+  const disks = savedDisksOf(spec).flatMap((disk): Replacement[] => {
+    const part = find("disk", imageNameOf(disk));
+    if (disk.source.startsWith("/dev/"))
+      throw invalid("role", `${disk.source} is a device, which Muster does not overwrite. Restore it with restic`);
+    return part === null ? [] : [{ kind: "disk", part, disk }];
+  });
+  const { stateDirectory: directory } = spec;
+  if (directory === null) return disks;
+  // Memory that was saved would damage the restored disks.
+  const files: Replacement[] = [
+    { kind: "file", part: null, path: savedStatePath(directory) },
+    { kind: "file", part: find("variables"), path: uefiVariablesPath(directory) },
+  ];
+  return [...files, ...disks];
+}

@@ -1,0 +1,150 @@
+import type { BackupSource, DatabaseSource, FilesSource, SnapshotMethod } from "../../model/backups/contents.ts";
+import type { BackupJob } from "../../model/backups/records.ts";
+import { DATABASE_SERVERS } from "../../model/database-templates.ts";
+import type { DatabaseServer } from "../../model/database-templates.ts";
+import { deviceOfCopy } from "../../model/disk-ledger.ts";
+import { AVAILABLE_STORAGE, diskOf, mountPointOf } from "../../model/disks.ts";
+import type { FileSystem } from "../../model/disks.ts";
+import type { GroupId } from "../../model/identifiers.ts";
+import { copyOn } from "../../model/ledger.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { USE_PERCENT } from "../../model/pools.ts";
+import { POSTGRESQL_SERVER, programsOf } from "../../model/postgresql.ts";
+import { DATA_DIRECTORY } from "../../model/references.ts";
+import { isVm } from "../../model/vms.ts";
+import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
+import { volumeNameOf, volumePath, volumeSpecOf } from "../../model/volumes.ts";
+import { backupTargets } from "../state/backups.ts";
+import { replicatedDisk } from "../state/disk-copies.ts";
+import { memberOfCopy, pooledDisk } from "../state/pools.ts";
+import { findResource } from "../state/resolve.ts";
+import { asRunning } from "../state/started-values.ts";
+import type { ClusterState } from "../state/state.ts";
+import { runningSpecOf } from "../state/vms.ts";
+import { volumeNamed } from "../state/volumes.ts";
+
+/** Which roles have data, and how those are read. */
+
+type Described = Pick<ResourceRecord, "type" | "privateProperties">;
+
+/** null = it is no database that Muster knows. */
+export function databaseServerOf({ type, privateProperties }: Described): DatabaseServer | null {
+  if (type === POSTGRESQL_SERVER) return "postgresql";
+  return DATABASE_SERVERS.find((server) => server === privateProperties["DatabaseServer"]) ?? null;
+}
+
+/** Whether the resource is a mounted disk, or a volume that has no disk. */
+export function hasFiles(resource: Described): boolean {
+  const { type, privateProperties } = resource;
+  return type === VOLUME_SERVER ? !passesCoordinator(volumeSpecOf(privateProperties)) : mountPointOf(resource) !== "";
+}
+
+export function holdsData(resource: Described): boolean {
+  return isVm(resource) || databaseServerOf(resource) !== null || hasFiles(resource);
+}
+
+export function resourcesOf(state: ClusterState, role: GroupId): ResourceRecord[] {
+  return state.resourceIdsOf(role).map((id) => state.tables.resources.get(id)!);
+}
+
+export function hasData(state: ClusterState, role: GroupRecord): boolean {
+  if (role.instance !== undefined || role.name === AVAILABLE_STORAGE) return false;
+  return state.someResourceOf(role.id, (id) => holdsData(state.tables.resources.get(id)!));
+}
+
+export function rolesWithData(state: ClusterState): GroupRecord[] {
+  const { groups } = state.tables;
+  return groups.keys().flatMap((id) => (hasData(state, groups.get(id)!) ? groups.get(id)! : []));
+}
+
+/** The roles whose backups have the data of this one: itself, and the volumes that it uses unless it is a guest. */
+export function holdersOfData(state: ClusterState, role: GroupRecord): GroupId[] {
+  const resources = resourcesOf(state, role.id);
+  const used = resources.some(isVm) ? [] : resources.filter(({ type }) => type === VOLUME_ACCESS);
+  const volumes = used.flatMap((access) => volumeNamed(state, volumeNameOf(access))?.group.id ?? []);
+  return [...(hasData(state, role) ? [role.id] : []), ...volumes];
+}
+
+/** What a job backs up now. null stands for the cluster's configuration. */
+export function rolesOfJob(state: ClusterState, { roles }: Pick<BackupJob, "roles">): (GroupId | null)[] {
+  if (roles === null) return [null, ...rolesWithData(state).map(({ id }) => id)];
+  return [...new Set(roles.flatMap((id) => holdersOfData(state, state.tables.groups.get(id)!)))];
+}
+
+/** @param resource a database, for which {@link databaseServerOf} is not null */
+export function databaseOf(resource: Described): Omit<DatabaseSource, "resource"> {
+  const { type, privateProperties: values } = resource;
+  const [kind, user] = [databaseServerOf(resource)!, String(values["User"] ?? "postgres")];
+  if (type === POSTGRESQL_SERVER)
+    return { kind, user, directory: `${values["Directory"]}/data`, programs: programsOf(values), isReplicated: true };
+  const programs = /^(\/\S+)\/\S+/.exec(String(values["CommandLine"]))?.[1] ?? "";
+  return { kind, user, directory: String(values[DATA_DIRECTORY]), programs, isReplicated: false };
+}
+
+/** What a backup of the role reads on this node. A guest with invalid settings is left out. */
+export function sourcesOf(state: ClusterState, role: GroupId, node: string): BackupSource[] {
+  return resourcesOf(state, role).flatMap((configured): BackupSource[] => {
+    const resource = asRunning(state, configured);
+    if (hasFiles(resource)) return [filesOf(state, resource, node)];
+    if (databaseServerOf(resource) !== null) return [{ resource: resource.name, ...databaseOf(resource) }];
+    const spec = isVm(resource) ? runningSpecOf(state, resource) : null;
+    const isRunning = state.tables.resourceRuntime.get(resource.id)?.state === "Online";
+    return spec === null ? [] : [{ kind: "guest", resource: resource.name, spec, isRunning }];
+  });
+}
+
+/** The disks of a role, or its volume. */
+export function filesOfRole(state: ClusterState, role: GroupId): FilesSource[] {
+  return resourcesOf(state, role).flatMap((resource) => (hasFiles(resource) ? filesOf(state, resource, "") : []));
+}
+
+/** The node on which the disk or Volume Server with this name is online; null = none. */
+export function siteOfFiles(state: ClusterState, name: string): string | null {
+  const { groupRuntime, nodes, resourceRuntime } = state.tables;
+  const { id, group } = findResource(state, name);
+  if (resourceRuntime.get(id)?.state !== "Online") return null;
+  return nodes.get(String(groupRuntime.get(group)?.owner))?.name ?? null;
+}
+
+/** @param resource for which {@link hasFiles} is true */
+export function filesOf(state: ClusterState, resource: ResourceRecord, node: string): FilesSource {
+  const server = resourcesOf(state, resource.group).find(({ type }) => type === VOLUME_SERVER);
+  const shownAt = server === undefined ? mountPointOf(resource) : volumePath(volumeNameOf(server));
+  const below = (path: string): string[] => (path.startsWith(`${shownAt}/`) ? [path.slice(shownAt.length + 1)] : []);
+  // Any guest may have files on a volume.
+  const ids = server === undefined ? state.resourceIdsOf(resource.group) : state.tables.resources.keys();
+  const others = ids.flatMap((id) => pathsWithOwnBackup(state, state.tables.resources.get(id)!));
+  const repositories = backupTargets(state).map(({ repository }) => repository.replace(/\/+$/, ""));
+  return {
+    kind: "files",
+    resource: resource.name,
+    directory: mountPointOf(resource) || shownAt,
+    shownAt,
+    excluded: [...new Set(["lost+found", ...[...others, ...repositories].flatMap(below)])],
+    snapshot: snapshotMethodOf(state, resource, node),
+  };
+}
+
+function pathsWithOwnBackup(state: ClusterState, resource: ResourceRecord): string[] {
+  if (databaseServerOf(resource) !== null) return [databaseOf(resource).directory];
+  const spec = isVm(resource) ? runningSpecOf(state, resource) : null;
+  if (spec === null) return [];
+  const written = spec.disks.filter(({ media }) => media === "disk").map(({ source }) => source);
+  return spec.stateDirectory === null ? written : [spec.stateDirectory, ...written];
+}
+
+function snapshotMethodOf(state: ClusterState, resource: ResourceRecord, node: string): SnapshotMethod {
+  const disk = diskOf(resource);
+  if (disk === null) return { kind: "cephfs" };
+  const fileSystem = (resource.privateProperties["FileSystem"] ?? "ext4") as FileSystem;
+  if (disk.driver === "rbd") return { kind: "disk", disk, copy: null, fileSystem };
+  const pooled = pooledDisk(state, replicatedDisk(state, resource));
+  if (pooled === null) return { kind: "none", why: "it is not in a pool" };
+  const copy = copyOn(pooled.ledger.complete, node);
+  if (copy === undefined) return { kind: "none", why: `its copy on ${node} is not complete` };
+  const { usedBytes = 0, capacityBytes = 1, metadataPercent = 0 } = memberOfCopy(pooled.pool, copy)?.report ?? {};
+  // The pool cannot drop a snapshot that is mounted, so a backup gives it up well before the pool would.
+  if (Math.max((100 * usedBytes) / capacityBytes, metadataPercent) >= USE_PERCENT.warning)
+    return { kind: "none", why: `its pool is more than ${USE_PERCENT.warning} % full on ${node}` };
+  return { kind: "disk", disk, copy: deviceOfCopy(copy), fileSystem };
+}

@@ -1,0 +1,142 @@
+import { BACKUP_JOBS_MAX, BACKUP_NAME, BACKUP_TARGETS_MAX, BANDWIDTH_MAX } from "../../model/backups/records.ts";
+import { DEFAULT_RETENTION, DEFAULT_TIME, JOB_ROLES_MAX, JOB_TIMES_MAX } from "../../model/backups/records.ts";
+import { KEEP_MAX, KEEP_RULES, TIME_OF_DAY, VERIFY_DAYS, whyNoRepository } from "../../model/backups/records.ts";
+import type { BackupJobRecord, BackupTargetRecord } from "../../model/backups/records.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { holdersOfData } from "../backups/sources.ts";
+import { backupJobs, backupTargets, findBackupJob, findBackupTarget } from "../state/backups.ts";
+import { roleOf } from "../state/instances.ts";
+import { findGroup, requireText } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { dropTasks, requestTask } from "./backup-tasks.ts";
+import { logChanged } from "./handler.ts";
+import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+
+/** Commands that configure the targets and jobs of backups. */
+
+export const backupJobsHandlers = {
+  "backuptarget.create": createTarget,
+  "backuptarget.set": ({ state }, command) =>
+    putTarget(state, findBackupTarget(state, command.target), command, "changed"),
+  "backuptarget.delete": deleteTarget,
+  "backupjob.create": createJob,
+  "backupjob.set": setJob,
+  "backupjob.delete": deleteJob,
+} satisfies Partial<Handlers>;
+
+function changed(text: string): Reaction {
+  return (context) => (logChanged(context, null, text), null);
+}
+
+function freeName(table: { has(key: string): boolean; size: number }, value: unknown, what: string, limit: number) {
+  const name = requireText(value, "name");
+  if (!BACKUP_NAME.test(name)) throw invalid("name", "use up to 40 small letters, digits, '_', '.' and '-'");
+  if (table.has(name)) throw new MusterError("MUSTER_NAME_IN_USE", { field: "name", name });
+  if (table.size >= limit) throw new MusterError("MUSTER_LIMIT", { what: `The number of backup ${what}`, limit });
+  return name;
+}
+
+function wholeNumber(value: number, field: string, maximum: number): number {
+  if (Number.isSafeInteger(value) && value >= 0 && value <= maximum) return value;
+  throw invalid(field, `a whole number from 0 to ${maximum} is required`);
+}
+
+function anyText(value: unknown, field: string): string {
+  if (typeof value !== "string") throw invalid(field, "a text is required");
+  return value;
+}
+
+function createTarget({ state }: Configuring, command: CommandOf<"backuptarget.create">): Reaction {
+  const name = freeName(state.tables.backupTargets, command.name, "targets", BACKUP_TARGETS_MAX);
+  const repository = requireText(command.repository, "repository");
+  const other = backupTargets(state).find((one) => one.repository === repository);
+  const problem = other === undefined ? whyNoRepository(repository) : `it is already the target '${other.name}'`;
+  if (problem !== null) throw invalid("repository", problem);
+  const empty = { name, repository, password: "", bandwidth: 0, verifyDays: VERIFY_DAYS.default };
+  return putTarget(state, empty, command, "added");
+}
+
+function putTarget(state: ClusterState, before: BackupTargetRecord, given: Partial<BackupTargetRecord>, what: string) {
+  const { password = before.password, environment, bandwidth = before.bandwidth } = given;
+  state.tables.backupTargets.put(before.name, {
+    ...before,
+    password: requireText(password, "password"),
+    ...(environment !== undefined && { environment: anyText(environment, "environment") }),
+    bandwidth: wholeNumber(bandwidth, "bandwidth", BANDWIDTH_MAX),
+    verifyDays: wholeNumber(given.verifyDays ?? before.verifyDays, "verifyDays", VERIFY_DAYS.maximum),
+  });
+  return changed(`Backup target '${before.name}' was ${what}.`);
+}
+
+function deleteTarget(configuring: Configuring, command: CommandOf<"backuptarget.delete">): Reaction {
+  const { state } = configuring;
+  const { name } = findBackupTarget(state, command.target);
+  const user = backupJobs(state).find(({ target }) => target === name);
+  if (user !== undefined) throw invalid("target", `a job uses it. First run: muster backup job remove ${user.name}`);
+  dropTasks(configuring, (work) => "target" in work && work.target === name);
+  state.tables.backupTargets.remove(name);
+  return changed(`Backup target '${name}' was removed.`);
+}
+
+function createJob({ state }: Configuring, command: CommandOf<"backupjob.create">): Reaction {
+  const name = freeName(state.tables.backupJobs, command.name, "jobs", BACKUP_JOBS_MAX);
+  if (command.roles === undefined) throw invalid("roles", "give --all or --roles");
+  const hasRule = KEEP_RULES.some((rule) => command[rule] !== undefined);
+  const job = {
+    ...(hasRule ? { keepLast: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 } : DEFAULT_RETENTION),
+    name,
+    target: findBackupTarget(state, command.target).name,
+    roles: null,
+    at: [DEFAULT_TIME],
+    before: "",
+    after: "",
+    nextAtWallMs: null,
+  };
+  putJob(state, job, command);
+  return changed(`Backup job '${name}' was added.`);
+}
+
+function setJob(configuring: Configuring, command: CommandOf<"backupjob.set">): Reaction {
+  const before = findBackupJob(configuring.state, command.job);
+  const job = putJob(configuring.state, before, command);
+  if (KEEP_RULES.some((rule) => job[rule] < before[rule]))
+    requestTask(configuring, { kind: "cleanup", target: job.target });
+  return changed(`Backup job '${job.name}' was changed.`);
+}
+
+function putJob(state: ClusterState, before: BackupJobRecord, given: Partial<BackupJobRecord>): BackupJobRecord {
+  const rules = KEEP_RULES.map((rule) => [rule, wholeNumber(given[rule] ?? before[rule], rule, KEEP_MAX)] as const);
+  if (rules.every(([, count]) => count === 0)) throw invalid("keepLast", "at least one rule must keep a backup");
+  const job = {
+    ...before,
+    ...Object.fromEntries(rules),
+    ...(given.roles !== undefined && { roles: given.roles === null ? null : checkRoles(state, given.roles) }),
+    ...(given.at !== undefined && { at: checkTimes(given.at), nextAtWallMs: null }),
+    before: anyText(given.before ?? before.before, "before"),
+    after: anyText(given.after ?? before.after, "after"),
+  };
+  state.tables.backupJobs.put(job.name, job);
+  return job;
+}
+
+function checkRoles(state: ClusterState, names: readonly string[]): string[] {
+  if (!Array.isArray(names) || names.length === 0 || names.length > JOB_ROLES_MAX)
+    throw invalid("roles", `name 1 to ${JOB_ROLES_MAX} roles`);
+  const roles = names.map((name) => state.tables.groups.get(roleOf(findGroup(state, name, "roles")))!);
+  const empty = roles.find((role) => holdersOfData(state, role).length === 0);
+  if (empty !== undefined) throw invalid("roles", `'${empty.name}' has no disk, volume, database or virtual machine`);
+  return [...new Set(roles.map(({ id }) => id))];
+}
+
+function checkTimes(times: readonly string[]): string[] {
+  const isTime = (time: unknown): boolean => typeof time === "string" && TIME_OF_DAY.test(time);
+  if (!Array.isArray(times) || times.length > JOB_TIMES_MAX || !times.every(isTime))
+    throw invalid("at", `give up to ${JOB_TIMES_MAX} times of day, such as 02:00,14:30`);
+  return [...new Set(times)].sort();
+}
+
+function deleteJob({ state }: Configuring, command: CommandOf<"backupjob.delete">): Reaction {
+  const { name } = findBackupJob(state, command.job);
+  state.tables.backupJobs.remove(name);
+  return changed(`Backup job '${name}' was removed.`);
+}

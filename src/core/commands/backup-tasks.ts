@@ -1,0 +1,232 @@
+import { BACKUP_ID, BACKUP_OUTCOMES, CONSISTENCIES, DAY_MS, DELETIONS_MAX } from "../../model/backups/records.ts";
+import { PROBLEM_LENGTH_MAX, RETRY_MS, SETBACKS_MAX, taskKey } from "../../model/backups/records.ts";
+import type { BackupOutcome, BackupTask, BackupWork, LastBackup } from "../../model/backups/records.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { utcText } from "../../model/utc-text.ts";
+import { hasData, holdersOfData, rolesOfJob } from "../backups/sources.ts";
+import type { StepContext } from "../context/context.ts";
+import { areExclusive, backupJobs, backupTasks, findBackupJob, findBackupTarget } from "../state/backups.ts";
+import { targetOfWork, taskOf, titleOfWork } from "../state/backups.ts";
+import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { NO_REACTION } from "./handler.ts";
+import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+
+/** The life of the tasks of backups: they become due, a node claims them, and reports the outcome. */
+
+export const backupTasksHandlers = {
+  "backupjob.run": runJob,
+  "backupjob.schedule": scheduleJob,
+  "backup.verify": (configuring, { target }) => {
+    requestTask(configuring, { kind: "verification", target: findBackupTarget(configuring.state, target).name });
+    return NO_REACTION;
+  },
+  "backup.delete": deleteBackup,
+  "backup.cancel": cancelTasks,
+  "backup.begin": beginTask,
+  "backup.finish": finishTask,
+  "backup.overdue": noteOverdue,
+} satisfies Partial<Handlers>;
+
+function putTask(state: ClusterState, task: BackupTask): void {
+  state.tables.backupTasks.put(taskKey(task.work), task);
+}
+
+/** An attempt that runs has read its data before now, so another one follows it. A pause after a failure is over. */
+export function requestTask({ state, stamp }: Configuring, work: BackupWork, sinceWallMs = stamp.wallTimeMs): void {
+  const { retry: _over, ...task } = taskOf(state, work);
+  putTask(state, {
+    ...task,
+    dueSinceWallMs: task.dueSinceWallMs ?? sinceWallMs,
+    ...(task.claim && { claim: { requestedAtWallMs: sinceWallMs, ...task.claim } }),
+  });
+}
+
+/** Its node stops when the claim is gone, but may fail to remove its snapshots. */
+function sweepAfter(configuring: Configuring, { work }: BackupTask): void {
+  if (work.kind === "backup" && work.role !== null && configuring.state.tables.groups.has(work.role))
+    requestTask(configuring, { kind: "sweep", role: work.role });
+}
+
+export function dropTasks(configuring: Configuring, isDropped: (work: BackupWork) => boolean): void {
+  for (const task of backupTasks(configuring.state).filter(({ work }) => isDropped(work))) {
+    configuring.state.tables.backupTasks.remove(taskKey(task.work));
+    if (task.claim !== undefined) sweepAfter(configuring, task);
+  }
+}
+
+/** To be called when a command has changed the configuration: forgets deleted roles, and what no job covers. */
+export function followBackups(configuring: Configuring): void {
+  const { state } = configuring;
+  const { groups, resources, backupJobs: jobs, backupTasks: tasks } = state.tables;
+  const isRoleGone = [...groups.former.keys()].some((id) => !groups.has(id));
+  const isResourceGone = [...resources.former].some(([id, was]) => was && resources.get(id)?.group !== was.group);
+  if (jobs.size + tasks.size === 0 || !(isRoleGone || isResourceGone || jobs.former.size > 0)) return;
+  for (const job of backupJobs(state))
+    if (job.roles?.every((id) => groups.has(id)) === false)
+      jobs.put(job.name, { ...job, roles: job.roles.filter((id) => groups.has(id)) });
+  const covered = new Map(backupJobs(state).map((job) => [job.name, new Set(rolesOfJob(state, job))]));
+  dropTasks(configuring, (work) => {
+    if (work.kind === "sweep") return !groups.has(work.role) || !hasData(state, groups.get(work.role)!);
+    return work.kind === "backup" && covered.get(work.job)?.has(work.role) !== true;
+  });
+}
+
+function runJob(configuring: Configuring, command: CommandOf<"backupjob.run">): Reaction {
+  const { state } = configuring;
+  const job = findBackupJob(state, command.job);
+  if (command.roles !== undefined && !Array.isArray(command.roles)) throw invalid("roles", "a list is required");
+  const named = command.roles?.flatMap((name) => holdersOfData(state, findGroup(state, name, "roles")));
+  const roles = rolesOfJob(state, job).filter((role) => named === undefined || named.includes(role ?? ""));
+  if (roles.length === 0) throw invalid("roles", `job '${job.name}' has no such role. See: muster backup status`);
+  for (const role of roles) requestTask(configuring, { kind: "backup", job: job.name, role });
+  return NO_REACTION;
+}
+
+/** It may safely arrive late or twice. */
+function scheduleJob(configuring: Configuring, command: CommandOf<"backupjob.schedule">): Reaction {
+  const { state, stamp } = configuring;
+  const job = findBackupJob(state, command.job);
+  const { dueAtWallMs, nextAtWallMs } = command;
+  if (!Number.isSafeInteger(nextAtWallMs)) throw invalid("nextAtWallMs", "a whole number is required");
+  if (job.nextAtWallMs !== dueAtWallMs || job.at.length === 0) return NO_REACTION;
+  state.tables.backupJobs.put(job.name, { ...job, nextAtWallMs });
+  for (const role of dueAtWallMs === null ? [] : rolesOfJob(state, job))
+    requestTask(configuring, { kind: "backup", job: job.name, role }, Math.min(dueAtWallMs!, stamp.wallTimeMs));
+  return NO_REACTION;
+}
+
+function deleteBackup(configuring: Configuring, command: CommandOf<"backup.delete">): Reaction {
+  const { state } = configuring;
+  const [target, id] = [findBackupTarget(state, command.target), checkId(command.id)];
+  const deletions = [...new Set([...(target.deletions ?? []), id])];
+  if (deletions.length > DELETIONS_MAX)
+    throw new MusterError("MUSTER_LIMIT", { what: "The number of deletions that wait", limit: DELETIONS_MAX });
+  state.tables.backupTargets.put(target.name, { ...target, deletions });
+  for (const { last, succeededAtWallMs: _gone, ...task } of backupTasks(state))
+    if (last?.id === id) putTask(state, task);
+  requestTask(configuring, { kind: "cleanup", target: target.name });
+  return NO_REACTION;
+}
+
+function cancelTasks(configuring: Configuring, command: CommandOf<"backup.cancel">): Reaction {
+  const { state } = configuring;
+  const job = command.job === undefined ? null : findBackupJob(state, command.job).name;
+  const isMeant = ({ work }: BackupTask): boolean =>
+    work.kind === "backup" ? work.job === (job ?? work.job) : work.kind === "verification" && job === null;
+  const due = backupTasks(state).filter((task) => isMeant(task) && task.dueSinceWallMs !== undefined);
+  // A verification that was no longer due would be requested again at once.
+  const later = { attempts: 0, atWallMs: configuring.stamp.wallTimeMs + DAY_MS, problem: "it was cancelled" };
+  for (const { dueSinceWallMs, retry: _retry, claim, ...task } of due) {
+    putTask(state, task.work.kind === "verification" ? { ...task, dueSinceWallMs, retry: later } : task);
+    if (claim !== undefined) sweepAfter(configuring, task);
+  }
+  return () => (due.length === 0 ? "Nothing is running or due." : null);
+}
+
+function checkId(value: unknown): string {
+  if (typeof value === "string" && BACKUP_ID.test(value)) return value;
+  throw invalid("id", "eight hexadecimal digits are required");
+}
+
+function dueTask(state: ClusterState, key: unknown): BackupTask {
+  const task = state.tables.backupTasks.get(requireText(key, "task"));
+  if (task?.dueSinceWallMs === undefined) throw invalid("task", "it is not due");
+  return task;
+}
+
+function beginTask({ state, stamp }: Configuring, command: CommandOf<"backup.begin">): Reaction {
+  const task = dueTask(state, command.task);
+  const rival = backupTasks(state).find(({ work, claim }) => claim && areExclusive(state, work, task.work));
+  if (rival !== undefined) throw invalid("task", `the ${titleOfWork(state, rival.work)} is running`);
+  const { incarnation } = command;
+  if (!Number.isSafeInteger(incarnation)) throw invalid("incarnation", "a whole number is required");
+  const [id, node] = [checkId(command.id), findNode(state, command.node).name];
+  putTask(state, { ...task, claim: { id, node, incarnation, sinceWallMs: stamp.wallTimeMs } });
+  return NO_REACTION;
+}
+
+function finishTask(configuring: Configuring, command: CommandOf<"backup.finish">): Reaction {
+  const task = dueTask(configuring.state, command.task);
+  const { outcome, problem = "" } = command;
+  if (task.claim?.id !== checkId(command.id)) throw invalid("id", "that attempt is over");
+  if (!BACKUP_OUTCOMES.includes(outcome)) throw invalid("outcome", `one of ${BACKUP_OUTCOMES.join(", ")}`);
+  if (typeof problem !== "string" || problem.length > PROBLEM_LENGTH_MAX) throw invalid("problem", "it is too long");
+  if (command.mayHaveSnapshots === true) sweepAfter(configuring, task);
+  return outcome === "succeeded"
+    ? noteSuccess(configuring, task, command.backup)
+    : noteSetback(configuring, task, outcome, problem);
+}
+
+function noteSuccess(configuring: Configuring, { work, claim, ...before }: BackupTask, backup?: LastBackup): Reaction {
+  const { state } = configuring;
+  const { sinceWallMs: succeededAtWallMs, requestedAtWallMs: dueSinceWallMs } = claim!;
+  const last = work.kind === "backup" ? checkBackup(backup, claim!.id) : undefined;
+  putTask(state, {
+    work,
+    succeededAtWallMs,
+    ...(dueSinceWallMs !== undefined && { dueSinceWallMs }),
+    ...(last && { last }),
+  });
+  // Nothing expires while a target may be damaged.
+  if (work.kind === "backup" || (work.kind === "verification" && before.failure !== undefined))
+    requestTask(configuring, { kind: "cleanup", target: targetOfWork(state, work)! });
+  if (work.kind === "cleanup" && dueSinceWallMs === undefined) {
+    const { deletions: _done, ...target } = findBackupTarget(state, work.target);
+    state.tables.backupTargets.put(target.name, target);
+  }
+  const isNews = work.kind === "backup" || work.kind === "verification" || before.failure !== undefined;
+  const text = `The ${titleOfWork(state, work)} has succeeded${last ? `: ${last.id}` : ""}. ${last?.note ?? ""}`.trim();
+  return isNews ? (context) => report(context, "BackupSucceeded", work, text) : NO_REACTION;
+}
+
+function checkBackup(value: unknown, id: string): LastBackup {
+  const { consistency, sizeBytes, addedBytes, note } = requireBag(value, "backup") as unknown as LastBackup;
+  const hasNote = typeof note === "string" && note.length <= PROBLEM_LENGTH_MAX;
+  if (!CONSISTENCIES.includes(consistency) || ![sizeBytes, addedBytes].every(Number.isSafeInteger) || !hasNote)
+    throw invalid("backup", "it is not the description of a backup");
+  return { id, consistency, sizeBytes, addedBytes, note };
+}
+
+function noteSetback(
+  { state, stamp: { wallTimeMs } }: Configuring,
+  { claim, ...task }: BackupTask,
+  outcome: Exclude<BackupOutcome, "succeeded">,
+  problem: string,
+): Reaction {
+  const { work } = task;
+  const attempts = (task.retry?.attempts ?? 0) + 1;
+  const isFailure = outcome === "failed" || attempts >= SETBACKS_MAX;
+  // A verification reads everything each time.
+  const longestMs = work.kind === "verification" ? DAY_MS : RETRY_MS.longest;
+  const pauseMs =
+    outcome === "failed" ? Math.min(RETRY_MS.failed * 4 ** Math.min(attempts - 1, 6), longestMs) : RETRY_MS[outcome];
+  const atWallMs = wallTimeMs + (claim!.requestedAtWallMs === undefined ? pauseMs : 0);
+  const failure = { id: claim!.id, atWallMs: wallTimeMs, problem: `on ${claim!.node}, ${problem}` };
+  putTask(state, { ...task, retry: { attempts, atWallMs, problem }, ...(isFailure && { failure }) });
+  const text = `The ${titleOfWork(state, work)} has failed: ${failure.problem}.`;
+  // Once for each request.
+  const isNews = isFailure && (task.failure === undefined || attempts === 1);
+  return isNews ? (context) => report(context, "BackupFailed", work, text) : NO_REACTION;
+}
+
+function noteOverdue({ state }: Configuring, command: CommandOf<"backup.overdue">): Reaction {
+  const task = dueTask(state, command.task);
+  if (task.isOverdue === true) return NO_REACTION;
+  putTask(state, { ...task, isOverdue: true });
+  const text = `The ${titleOfWork(state, task.work)} has been due since ${utcText(task.dueSinceWallMs!)}.`;
+  return (context) => report(context, "BackupOverdue", task.work, text);
+}
+
+function report(
+  context: StepContext,
+  name: `Backup${"Succeeded" | "Failed" | "Overdue"}`,
+  work: BackupWork,
+  text: string,
+) {
+  const group = "role" in work ? (context.state.tables.groups.get(work.role ?? "")?.name ?? null) : null;
+  const about = { group, subject: taskKey(work), text };
+  if (name === "BackupSucceeded") context.event(name, about);
+  else context.event(name, { ...about, next: "muster backup status" });
+  return null;
+}

@@ -1,0 +1,63 @@
+import type { BackupJobRecord, BackupTargetRecord, BackupTask, BackupWork } from "../../model/backups/records.ts";
+import { taskKey } from "../../model/backups/records.ts";
+import { MusterError } from "../../model/errors.ts";
+import { requireText } from "./resolve.ts";
+import type { ClusterState } from "./state.ts";
+
+/** Queries about the targets, jobs and tasks of backups. Lists are in the order of their keys. */
+
+export function backupTargets({ tables }: ClusterState): BackupTargetRecord[] {
+  return tables.backupTargets.keys().map((name) => tables.backupTargets.get(name)!);
+}
+
+export function backupJobs({ tables }: ClusterState): BackupJobRecord[] {
+  return tables.backupJobs.keys().map((name) => tables.backupJobs.get(name)!);
+}
+
+export function backupTasks({ tables }: ClusterState): BackupTask[] {
+  return tables.backupTasks.keys().map((key) => tables.backupTasks.get(key)!);
+}
+
+/** A task that has never been due has no row. */
+export function taskOf(state: ClusterState, work: BackupWork): BackupTask {
+  return state.tables.backupTasks.get(taskKey(work)) ?? { work };
+}
+
+/** @throws MusterError MUSTER_BACKUP_NOT_FOUND */
+export function findBackupTarget(state: ClusterState, name: unknown): BackupTargetRecord {
+  const found = state.tables.backupTargets.get(requireText(name, "target"));
+  if (found === undefined) throw new MusterError("MUSTER_BACKUP_NOT_FOUND", { what: "target", name: String(name) });
+  return found;
+}
+
+/** @throws MusterError MUSTER_BACKUP_NOT_FOUND */
+export function findBackupJob(state: ClusterState, name: unknown): BackupJobRecord {
+  const found = state.tables.backupJobs.get(requireText(name, "job"));
+  if (found === undefined) throw new MusterError("MUSTER_BACKUP_NOT_FOUND", { what: "job", name: String(name) });
+  return found;
+}
+
+/** The name of the target that the work uses; null = it uses none. */
+export function targetOfWork(state: ClusterState, work: BackupWork): string | null {
+  if (work.kind === "sweep") return null;
+  return work.kind === "backup" ? state.tables.backupJobs.get(work.job)!.target : work.target;
+}
+
+/**
+ * Whether two tasks must not run at once. A role has one set of snapshots, and a cleanup removes the snapshots of
+ * backups that are not complete, and data that others may be reading.
+ */
+export function areExclusive(state: ClusterState, one: BackupWork, other: BackupWork): boolean {
+  if ("role" in one && "role" in other) return one.role === other.role;
+  const hasCleanup = one.kind === "cleanup" || other.kind === "cleanup" || one.kind === other.kind;
+  return hasCleanup && targetOfWork(state, one) === targetOfWork(state, other);
+}
+
+/** For the middle of a sentence: "backup of role 'db' (job nightly)". */
+export function titleOfWork(state: ClusterState, work: BackupWork): string {
+  if (!("role" in work)) return `${work.kind} of backup target '${work.target}'`;
+  const what = work.role === null ? "the configuration" : `role '${state.tables.groups.get(work.role)!.name}'`;
+  return work.kind === "backup"
+    ? `backup of ${what} (job ${work.job})`
+    : `removal of a backup's snapshots from ${what}`;
+}

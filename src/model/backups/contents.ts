@@ -1,0 +1,158 @@
+import type { ClusterBackup } from "../backup.ts";
+import type { RoleDocument } from "../cluster-document.ts";
+import type { DatabaseServer } from "../database-templates.ts";
+import type { DiskSpec, FileSystem } from "../disks.ts";
+import type { VmDisk, VmSpec } from "../vms.ts";
+import type { BackupTarget, Consistency } from "./records.ts";
+
+/** What a backup reads, what it stores, and where a restore puts that. */
+
+/** How the files of a disk or volume can be read as of one instant. */
+export type SnapshotMethod =
+  /** @param copy the device of this node's copy in a pool; null = it is an image of Ceph */
+  | { readonly kind: "disk"; readonly disk: DiskSpec; readonly copy: string | null; readonly fileSystem: FileSystem }
+  | { readonly kind: "cephfs" }
+  /** @param why a clause */
+  | { readonly kind: "none"; readonly why: string };
+
+export interface FilesSource {
+  readonly kind: "files";
+  /** The name of the disk or Volume Server. */
+  readonly resource: string;
+  /** Where the node has the files. */
+  readonly directory: string;
+  /** Where users know them. */
+  readonly shownAt: string;
+  /** Relative paths that have backups of their own, or must have none. A restore leaves them alone. */
+  readonly excluded: readonly string[];
+  readonly snapshot: SnapshotMethod;
+}
+
+export interface GuestSource {
+  readonly kind: "guest";
+  readonly resource: string;
+  readonly spec: VmSpec;
+  readonly isRunning: boolean;
+}
+
+export interface DatabaseSource {
+  readonly kind: DatabaseServer;
+  readonly resource: string;
+  /** The data directory. */
+  readonly directory: string;
+  /** The directory of the server's programs; "" = they are in PATH. */
+  readonly programs: string;
+  /** The system user that the server runs as. */
+  readonly user: string;
+  /** It is a member of a replicated role. */
+  readonly isReplicated: boolean;
+}
+
+export type BackupSource = FilesSource | GuestSource | DatabaseSource;
+
+/** One snapshot of restic. */
+export interface BackupPart {
+  /** A directory tree, a guest's disk as a raw image, a plain file, or a tar archive of a database or of its log. */
+  readonly kind: "files" | "disk" | "variables" | "database" | "log";
+  readonly resource: string;
+  /** The only entry at the top of the snapshot. */
+  readonly name: string;
+  readonly sizeBytes: number;
+  /** Only for files: as in {@link FilesSource}. */
+  readonly shownAt?: string;
+  readonly excluded?: readonly string[];
+}
+
+export const MANIFEST_FILE = "manifest.json";
+export const MANIFEST_FORMAT = 1;
+
+/** The last snapshot of a backup. Its secrets are in clear text, so that the repository's password is enough. */
+export interface BackupManifest {
+  readonly format: typeof MANIFEST_FORMAT;
+  readonly consistency: Consistency;
+  /** Sentences. */
+  readonly notes: readonly string[];
+  /** Each has its position here as a tag. */
+  readonly parts: readonly BackupPart[];
+  /** For a role: its settings, and the sizes of its disks by their names. */
+  readonly role?: { readonly document: RoleDocument; readonly diskBytes: Readonly<Record<string, number>> };
+  /** For the cluster's configuration, with the names of the roles that had data. */
+  readonly cluster?: ClusterBackup;
+  readonly rolesWithData?: readonly string[];
+}
+
+/** One thing that a restore replaces. `part` and `log` are positions in the manifest. */
+export type Replacement =
+  /** The contents of a mounted disk or volume. */
+  | { readonly kind: "files"; readonly part: number; readonly directory: string; readonly kept: readonly string[] }
+  | { readonly kind: "disk"; readonly part: number; readonly disk: VmDisk }
+  /** @param part null = the path must not exist afterwards */
+  | { readonly kind: "file"; readonly part: number | null; readonly path: string }
+  | (Omit<DatabaseSource, "kind" | "resource" | "isReplicated"> & {
+      readonly kind: "database";
+      readonly server: DatabaseServer;
+      readonly part: number;
+      readonly log: number | null;
+      /** For a member of a replicated role: the DataId of that role. */
+      readonly dataId?: string;
+      /** It must not write to the original's archive. */
+      readonly isCopy: boolean;
+    });
+
+/** A backup that a node reads. */
+export interface BackupReference {
+  readonly target: BackupTarget;
+  readonly id: string;
+  readonly parts: readonly BackupPart[];
+}
+
+/**
+ * _check_ fails if there is something to replace. _stage_ puts the backup's data beside the present ones, _commit_
+ * exchanges them, and _revert_ reverses that. _discard_ removes what is staged, and _finish_ also the former data.
+ */
+export type RestoreStep = "check" | "stage" | "commit" | "revert" | "discard" | "finish";
+
+/** What the procedures of backups ask of a node. Each fails with a clause that explains why. */
+export interface BackupOrders {
+  /** @returns the id of the repository; null = there is none, and `creates` is not set */
+  open(order: { readonly target: BackupTarget; readonly creates: boolean }): string | null;
+  /** @param order its `token` is random, and the same in all steps of one restore */
+  replace(order: {
+    readonly step: RestoreStep;
+    readonly backup: BackupReference;
+    readonly replacements: readonly Replacement[];
+    readonly token: string;
+  }): null;
+  /** Restores one file or directory, and replaces nothing. @returns where it is, relative to `directory` */
+  extract(order: {
+    readonly backup: BackupReference;
+    readonly part: number;
+    readonly directory: string;
+    readonly path: string;
+  }): string;
+}
+
+export type BackupOrderName = keyof BackupOrders;
+export type BackupOrder<Name extends BackupOrderName> = Parameters<BackupOrders[Name]>[0];
+export type BackupResult<Name extends BackupOrderName> = ReturnType<BackupOrders[Name]>;
+export type NamedBackupOrder<Name extends BackupOrderName = BackupOrderName> = {
+  readonly name: Name;
+  readonly order: BackupOrder<Name>;
+};
+export type BackupAnswer<Name extends BackupOrderName = BackupOrderName> =
+  | { readonly result: BackupResult<Name> }
+  | { readonly problem: string };
+
+/** What a restore stages, and the data that it has replaced, have this in their names. No backup includes them. */
+export const RESTORE_MARK = ".muster-restore";
+
+/** The disks of a guest that its backup has: those that it writes to, and a seed of cloud-init in its directory. */
+export function savedDisksOf({ disks, stateDirectory }: VmSpec): VmDisk[] {
+  const isOwnFile = ({ source }: VmDisk): boolean => stateDirectory !== null && source.startsWith(`${stateDirectory}/`);
+  return disks.filter((disk) => (disk.media === "disk" ? disk.kind !== "iscsi" : isOwnFile(disk)));
+}
+
+/** The name of the part with a disk of a guest. */
+export function imageNameOf({ name }: VmDisk): string {
+  return `${name}.raw`;
+}

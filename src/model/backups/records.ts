@@ -1,0 +1,151 @@
+import type { GroupId } from "../identifiers.ts";
+
+/** Backups of the data of roles (docs/how-to/backups.md): what the cluster records about them. */
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+export const DAY_MS = 24 * HOUR_MS;
+
+export const BACKUP_TARGETS_MAX = 16;
+export const BACKUP_JOBS_MAX = 32;
+export const JOB_ROLES_MAX = 256;
+export const JOB_TIMES_MAX = 24;
+export const DELETIONS_MAX = 256;
+export const PROBLEM_LENGTH_MAX = 600;
+export const KEEP_MAX = 9_999;
+export const VERIFY_DAYS = { default: 30, maximum: 366 } as const;
+export const BANDWIDTH_MAX = 100_000;
+
+/** Of a target or a job. It is part of restic's tags and of keys. */
+export const BACKUP_NAME = /^[a-z\d][a-z\d_.-]{0,39}$/;
+export const BACKUP_ID = /^[\da-f]{8}$/;
+export const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
+export const DEFAULT_TIME = "02:00";
+
+/** A backup that has been due for this long is reported, whatever it waits for. */
+export const OVERDUE_AFTER_MS = 12 * HOUR_MS;
+/** Attempts that were interrupted or postponed count as a failure from this one on. A dead node's lock lasts 30 min. */
+export const SETBACKS_MAX = 45;
+export const RETRY_MS = { interrupted: 5_000, postponed: MINUTE_MS, failed: MINUTE_MS, longest: HOUR_MS } as const;
+
+/** The snapshots that backups take begin with this. */
+export const SNAPSHOT_PREFIX = "muster-backup";
+
+/** A restic repository. */
+export interface BackupTarget {
+  readonly name: string;
+  /** As restic takes it: a directory, `sftp:…` or `s3:…`. */
+  readonly repository: string;
+  /** Encrypted. */
+  readonly password: string;
+  /** Lines of NAME=VALUE for restic, encrypted as a whole. */
+  readonly environment?: string;
+  /** For each node, in MiB/s; 0 = no limit. */
+  readonly bandwidth: number;
+  /** 0 = it is verified only on request. */
+  readonly verifyDays: number;
+}
+
+export interface BackupTargetRecord extends BackupTarget {
+  /** Ids of the backups that the next cleanup deletes on an administrator's request. */
+  readonly deletions?: readonly string[];
+}
+
+export const KEEP_RULES = ["keepLast", "keepDaily", "keepWeekly", "keepMonthly"] as const;
+/** How many backups of each role each rule keeps. */
+export type Retention = Readonly<Record<(typeof KEEP_RULES)[number], number>>;
+export const DEFAULT_RETENTION: Retention = { keepLast: 0, keepDaily: 7, keepWeekly: 4, keepMonthly: 0 };
+
+export interface BackupJob extends Retention {
+  readonly name: string;
+  readonly target: string;
+  /** null = all roles, including future ones, and the cluster's configuration. Ids in the state, elsewhere names. */
+  readonly roles: readonly string[] | null;
+  /** Local times of day, as HH:MM; none = it runs only on request. */
+  readonly at: readonly string[];
+  /** Shell commands that run on the node of each role; "" = none. */
+  readonly before: string;
+  readonly after: string;
+}
+
+export interface BackupJobRecord extends BackupJob {
+  /** The core knows no time zones, so the orderer proposes it. null = it has not yet, or there is no schedule. */
+  readonly nextAtWallMs: number | null;
+}
+
+/**
+ * _application_: the database or the guest has prepared its data. _crash_: they are from one instant, as after a power
+ * cut. _none_: files were read while they could change.
+ */
+export const CONSISTENCIES = ["application", "crash", "none"] as const;
+export type Consistency = (typeof CONSISTENCIES)[number];
+
+/** A complete backup, as the cluster remembers it. */
+export interface LastBackup {
+  readonly id: string;
+  readonly consistency: Consistency;
+  /** Of the data that were read. */
+  readonly sizeBytes: number;
+  /** By which the repository has grown, before compression. */
+  readonly addedBytes: number;
+  /** What it lacks, or why it is not more consistent, as sentences; "" = nothing. */
+  readonly note: string;
+}
+
+/** One kind of recurring work on one object. */
+export type BackupWork =
+  /** @param role null = the cluster's configuration */
+  | { readonly kind: "backup"; readonly job: string; readonly role: GroupId | null }
+  /** Removes the snapshots that an interrupted backup has left. */
+  | { readonly kind: "sweep"; readonly role: GroupId }
+  /** A cleanup applies the retention, and frees the space. */
+  | { readonly kind: "cleanup" | "verification"; readonly target: string };
+
+/** A node does a task now. */
+export interface BackupClaim {
+  /** Random. It becomes the id of the backup. */
+  readonly id: string;
+  readonly node: string;
+  /** The claim is void when this incarnation leaves the view. */
+  readonly incarnation: number;
+  readonly sinceWallMs: number;
+  /** The task was requested again meanwhile, at this time. */
+  readonly requestedAtWallMs?: number;
+}
+
+/** _interrupted_: its role or node has left. _postponed_: the repository is locked. Neither is a failure at first. */
+export const BACKUP_OUTCOMES = ["succeeded", "failed", "interrupted", "postponed"] as const;
+export type BackupOutcome = (typeof BACKUP_OUTCOMES)[number];
+
+export interface BackupTask {
+  readonly work: BackupWork;
+  /** Since when it has been requested without a success; absent = it is not due. */
+  readonly dueSinceWallMs?: number;
+  readonly isOverdue?: true;
+  readonly claim?: BackupClaim;
+  /** The attempts since it was last requested. `problem` is that of the last one, as a clause. */
+  readonly retry?: { readonly attempts: number; readonly atWallMs: number; readonly problem: string };
+  /** It lasts until the next success. */
+  readonly failure?: { readonly id: string; readonly atWallMs: number; readonly problem: string };
+  /** When the last successful attempt began. */
+  readonly succeededAtWallMs?: number;
+  readonly last?: LastBackup;
+}
+
+/** The key of a task in its table. */
+export function taskKey(work: BackupWork): string {
+  if (work.kind === "backup") return `backup/${work.job}/${work.role ?? ""}`;
+  return `${work.kind}/${work.kind === "sweep" ? work.role : work.target}`;
+}
+
+/** The name of the snapshots that a backup takes. */
+export function snapshotNameOf(id: string): string {
+  return `${SNAPSHOT_PREFIX}-${id}`;
+}
+
+/** Why restic cannot be given this repository, as a clause; null = it can. */
+export function whyNoRepository(repository: string): string | null {
+  if (!/^(\/|sftp:[^\s-]|s3:\S)[^\p{Cc}]*$/u.test(repository))
+    return "give a directory that begins with /, sftp:USER@HOST:/PATH, or s3:https://HOST/BUCKET";
+  return /\/\/[^/@]*:[^/@]*@/.test(repository) ? "all users can read it, so it must not contain a password" : null;
+}

@@ -1,0 +1,116 @@
+import { BACKUP_OUTCOMES, BANDWIDTH_MAX, JOB_ROLES_MAX, JOB_TIMES_MAX, KEEP_MAX } from "../backups/records.ts";
+import { PROBLEM_LENGTH_MAX, VERIFY_DAYS } from "../backups/records.ts";
+import type { LastBackup } from "../backups/records.ts";
+import { command } from "./declaration.ts";
+import { choice, data, field, flag, name, names, optional, orNone, secret, text } from "./field.ts";
+
+const whole = (description: string, maximum: number) =>
+  optional(field<number>({ type: "integer", minimum: 0, maximum }, description, "number"));
+const wallMs = (description: string) => data<number>(description, { type: "integer", minimum: 0 });
+
+const target = name("the target");
+const job = name("the job");
+const task = text("the key of the task", 256);
+const id = text("the id of the attempt", 8);
+const password = secret(text("the password of the repository", 1_024));
+const environment = optional(secret(text("lines of NAME=VALUE for restic", 8_192)));
+const roles = orNone(names("the roles; null = all, and the configuration", JOB_ROLES_MAX));
+
+export const targetSettingFields = {
+  bandwidth: whole("MiB/s that each node may send to it or verify; default: 0 = no limit", BANDWIDTH_MAX),
+  verifyDays: whole("read all its data back this often; default: 30; 0 = never", VERIFY_DAYS.maximum),
+};
+
+export const jobSettingFields = {
+  at: optional({
+    ...names("local times of day; default: 02:00; none = on request", JOB_TIMES_MAX),
+    placeholder: "times",
+  }),
+  keepLast: whole("keep this many of the newest backups of each role", KEEP_MAX),
+  keepDaily: whole("keep the last backup of this many days", KEEP_MAX),
+  keepWeekly: whole("keep the last backup of this many weeks", KEEP_MAX),
+  keepMonthly: whole("keep the last backup of this many months", KEEP_MAX),
+  before: optional({ ...text("a shell command to run on each role's node first", 1_024), placeholder: "command" }),
+  after: optional({ ...text("one to run afterwards, also after a failure", 1_024), placeholder: "command" }),
+};
+
+/** Procedures and nodes send these. A restore of the configuration sends the two that create. */
+export const backupCommands = {
+  "backuptarget.create": command({
+    names: [],
+    api: "POST /backup-targets",
+    description: "Record a backup target whose repository exists already",
+    fields: {
+      name: name("its name"),
+      repository: text("the repository, as restic takes it", 1_024),
+      password,
+      environment,
+      ...targetSettingFields,
+    },
+  }),
+  "backuptarget.set": command({
+    names: [],
+    api: null,
+    description: "Change a backup target",
+    fields: { target, password: optional(password), environment, ...targetSettingFields },
+  }),
+  "backuptarget.delete": command({ names: [], api: null, description: "Forget a backup target", fields: { target } }),
+  "backupjob.create": command({
+    names: [],
+    api: "POST /backup-jobs",
+    description: "Record a backup job",
+    fields: { name: name("its name"), target, roles, ...jobSettingFields },
+  }),
+  "backupjob.set": command({
+    names: [],
+    api: null,
+    description: "Change a backup job",
+    fields: { job, roles: optional(roles), ...jobSettingFields },
+  }),
+  "backupjob.delete": command({ names: [], api: null, description: "Delete a backup job", fields: { job } }),
+  "backupjob.run": command({
+    names: [],
+    api: null,
+    description: "Make the backups of a job due now",
+    fields: { job, roles: optional(names("only these of its roles", JOB_ROLES_MAX)) },
+  }),
+  "backupjob.schedule": command({
+    names: [],
+    api: null,
+    description: "Make the backups of a job due if its time has come, and record its next time",
+    fields: { job, dueAtWallMs: orNone(wallMs("the time that is recorded now")), nextAtWallMs: wallMs("the next one") },
+  }),
+  "backup.verify": command({ names: [], api: null, description: "Make a verification due now", fields: { target } }),
+  "backup.delete": command({
+    names: [],
+    api: null,
+    description: "Have the next cleanup delete a backup",
+    fields: { target, id },
+  }),
+  "backup.cancel": command({
+    names: [],
+    api: null,
+    description: "Stop the backups and verifications that run or are due",
+    fields: { job: optional(name("only the backups of this job")) },
+  }),
+  "backup.begin": command({
+    names: [],
+    api: null,
+    description: "Claim a task that is due",
+    fields: { task, id, node: name("the node"), incarnation: data<number>("its incarnation", { type: "integer" }) },
+  }),
+  "backup.finish": command({
+    names: [],
+    api: null,
+    description: "Record the outcome of an attempt",
+    fields: {
+      task,
+      id,
+      outcome: choice("how it went", BACKUP_OUTCOMES),
+      problem: optional(text("why it has not succeeded, as a clause", PROBLEM_LENGTH_MAX)),
+      backup: optional(data<LastBackup>("the backup that it has made", { type: "object" })),
+      mayHaveSnapshots: optional(flag("it may have left snapshots")),
+    },
+  }),
+  "backup.overdue": command({ names: [], api: null, description: "Report a task as overdue", fields: { task } }),
+};

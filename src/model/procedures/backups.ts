@@ -1,0 +1,128 @@
+import { JOB_ROLES_MAX } from "../backups/records.ts";
+import { jobSettingFields, targetSettingFields } from "../commands/backups.ts";
+import { as, flag, name, names, optional, secret, text } from "../commands/field.ts";
+import { answer, procedure } from "./declaration.ts";
+import type { ProcedureOutcome } from "./declaration.ts";
+import { content, line, path, shownAs } from "./field.ts";
+
+export interface BackupPasswordOutcome extends ProcedureOutcome {
+  /** The password of the repository; "" = it was given, or this is a dry run. */
+  readonly password: string;
+}
+
+const target = shownAs("target", name("the target"));
+const job = shownAs("job", name("the job"));
+const credentials = {
+  password: optional(secret(text("the password of the repository", 1_024))),
+  environment: optional(
+    as("environment-file", secret(content("lines of NAME=VALUE for restic, such as AWS_ACCESS_KEY_ID", 8_192))),
+  ),
+};
+const scope = {
+  all: optional(flag("all roles with data, also future ones, and the cluster's configuration")),
+  roles: optional(names("these roles", JOB_ROLES_MAX)),
+};
+
+export const backupProcedures = {
+  "backup target add": procedure({
+    api: "POST /backup-target-additions",
+    description: "Add a restic repository, and create it if it does not exist",
+    arguments: ["name", "repository"],
+    fields: {
+      name: name("its name"),
+      repository: line("a directory that all nodes have, sftp:USER@HOST:/PATH, or s3:https://HOST/BUCKET"),
+      ...credentials,
+      ...targetSettingFields,
+    },
+    answers: answer<BackupPasswordOutcome>(),
+    help: `Without a password, one is generated and printed. Examples:
+  muster backup target add nas sftp:backup@nas:/backups/office
+  muster backup target add cloud s3:https://s3.example.com/office --environment-file s3.env`,
+  }),
+  "backup target set": procedure({
+    api: "PATCH /backup-targets/:target",
+    description: "Change the limits of a target, or the credentials that Muster uses for it",
+    fields: { target, ...credentials, ...targetSettingFields },
+  }),
+  "backup target password": procedure({
+    api: "POST /backup-targets/:target/password",
+    description: "Show the password of a target",
+    fields: { target },
+    answers: answer<BackupPasswordOutcome>(),
+  }),
+  "backup target remove": procedure({
+    api: "DELETE /backup-targets/:target",
+    description: "Forget a target and its password. Its backups stay in the repository",
+    fields: { target },
+  }),
+  "backup job add": procedure({
+    api: "POST /backup-job-additions",
+    description: "Back up roles at certain times",
+    fields: {
+      name: name("its name"),
+      target: optional(shownAs("target", name("default: the only target"))),
+      ...scope,
+      ...jobSettingFields,
+    },
+    help: `Without a --keep option, it keeps 7 daily and 4 weekly backups. Example:
+  muster backup job add nightly --target nas --all --at 02:00 --keep-daily 7 --keep-weekly 4`,
+  }),
+  "backup job set": procedure({
+    api: "PATCH /backup-jobs/:job",
+    description: "Change the roles, times, retention or commands of a job",
+    fields: { job, ...scope, ...jobSettingFields },
+  }),
+  "backup job remove": procedure({
+    api: "DELETE /backup-jobs/:job",
+    description: "Remove a job. Its backups stay in the repository",
+    fields: { job },
+  }),
+  "backup run": procedure({
+    api: "POST /backup-runs",
+    description: "Make the backups of a job now",
+    arguments: ["job"],
+    fields: {
+      job: optional(shownAs("job", name("default: all jobs"))),
+      roles: optional(names("only these roles", JOB_ROLES_MAX)),
+    },
+    waits: true,
+  }),
+  "backup verify": procedure({
+    api: "POST /backup-verifications",
+    description: "Read all data of a target back, and check them",
+    arguments: ["target"],
+    fields: { target: optional(shownAs("target", name("default: all targets"))) },
+    waits: true,
+  }),
+  "backup cancel": procedure({
+    api: "POST /backup-cancellations",
+    description: "Stop the backups and verifications that run or are due, until their next time",
+    arguments: ["job"],
+    fields: { job: optional(shownAs("job", name("only the backups of this job"))) },
+  }),
+  "backup delete": procedure({
+    api: "DELETE /backups/:id",
+    description: "Delete one backup, and free its space",
+    fields: { id: shownAs("id", name("as 'backup list' shows it")) },
+  }),
+  "backup restore": procedure({
+    api: "POST /backup-restores",
+    description: "Restore a role, a copy of it, some of its files, or a whole cluster",
+    arguments: ["role"],
+    fields: {
+      role: optional(shownAs("role", name("its name in the backup"))),
+      backup: optional(shownAs("id", name("the backup, as 'backup list' shows it; default: the newest"))),
+      target: optional(shownAs("target", name("look only in this target"))),
+      inPlace: optional(flag("replace the role's present data. It is stopped meanwhile")),
+      as: optional(name("create a copy with this name, without addresses and network adapters")),
+      path: optional(path("restore only this file or directory, and replace nothing")),
+      all: optional(flag("restore the configuration, and every role that this cluster lacks")),
+      pool: optional(shownAs("pool", name("where new disks are created; default: the only pool"))),
+    },
+    help: `A role that does not exist is created again. Examples:
+  muster backup restore db --as db-test
+  muster backup restore db --in-place --backup 4f1c09ab
+  muster backup restore files --path /srv/files/hr/plan.ods
+  muster backup restore --all`,
+  }),
+};

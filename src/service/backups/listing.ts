@@ -1,0 +1,71 @@
+import { backupTargets, describeBackupStatus } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { taskKey } from "../../model/backups/records.ts";
+import type { BackupTarget } from "../../model/backups/records.ts";
+import type { BackupList, BackupStatus } from "../../model/backups/views.ts";
+import { hangSignal } from "../../platform/clock.ts";
+import type { Rpc } from "../peers/rpc.ts";
+import type { RepositoryAccess } from "./orders.ts";
+
+/** Answers about backups that need more than the state. */
+
+/** Below the time that clients wait for a query. */
+const LIST_LIMIT_MS = 28_000;
+
+/** The list that is being read, so that any number of readers start one restic for each target. */
+const pending = new Map<string, Promise<BackupList>>();
+
+/** @param isFresh a list that was begun earlier is not used */
+export async function listBackups(
+  access: RepositoryAccess,
+  targets: readonly BackupTarget[],
+  isFresh = false,
+): Promise<BackupList> {
+  const lists = await Promise.all(
+    targets.map((target) => {
+      if (isFresh) return listTarget(access, target);
+      const { name } = target;
+      if (!pending.has(name))
+        pending.set(
+          name,
+          listTarget(access, target).finally(() => pending.delete(name)),
+        );
+      return pending.get(name)!;
+    }),
+  );
+  return {
+    backups: lists.flatMap(({ backups }) => backups).sort((one, other) => one.atWallMs - other.atWallMs),
+    problems: lists.flatMap(({ problems }) => problems),
+  };
+}
+
+export function listAllBackups(service: RepositoryAccess & { state(): ClusterState }): Promise<BackupList> {
+  return listBackups(service, backupTargets(service.state()));
+}
+
+async function listTarget(access: RepositoryAccess, target: BackupTarget): Promise<BackupList> {
+  const { openRepository } = await import("./orders.ts");
+  const limit = hangSignal(LIST_LIMIT_MS);
+  try {
+    const catalogue = await openRepository(access, target, limit).catalogue();
+    return { backups: catalogue.flatMap(({ backup }) => backup ?? []), problems: [] };
+  } catch (error) {
+    const problem = limit.aborted ? "it does not answer in time" : (error as Error).message;
+    return { backups: [], problems: [`Target '${target.name}' cannot be read on ${access.nodeName}: ${problem}.`] };
+  }
+}
+
+/** With the progress that only the nodes know. */
+export async function backupStatusWithProgress(state: ClusterState, rpc: Rpc): Promise<BackupStatus> {
+  const status = describeBackupStatus(state);
+  const keys = status.backups.map(({ job, role }) =>
+    taskKey({ kind: "backup", job, role: role === null ? null : state.groupIdNamed(role)! }),
+  );
+  const nodes = new Set(status.backups.flatMap(({ node }) => node ?? []));
+  const answers = await Promise.all([...nodes].map((node) => rpc.ask(node, "backupProgress")));
+  const read: Readonly<Record<string, number>> = Object.assign({}, ...answers);
+  return {
+    ...status,
+    backups: status.backups.map((one, at) => (keys[at]! in read ? { ...one, readBytes: read[keys[at]!]! } : one)),
+  };
+}

@@ -1,0 +1,148 @@
+import { chmod, lstat, mkdtemp, readdir, rm } from "node:fs/promises";
+import { makeBackup } from "../../backup/attempt.ts";
+import type { Attempt } from "../../backup/attempt.ts";
+import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../backup/files.ts";
+import { removeSnapshotsOfGuest } from "../../backup/guests.ts";
+import { RepositoryLocked } from "../../backup/repository.ts";
+import { entriesToRemove, findBackupJob, findBackupTarget, fork, ONLY } from "../../core/index.ts";
+import { allPools, rolesWithData, sourcesOf, targetOfWork } from "../../core/index.ts";
+import type { ClusterState } from "../../core/index.ts";
+import { withOpenSecrets } from "../../model/backup.ts";
+import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
+import type { BackupTask, BackupWork } from "../../model/backups/records.ts";
+import type { CommandOf } from "../../model/commands/index.ts";
+import { snapshotVolume } from "../../model/pools.ts";
+import { pollUntil, sleepMs } from "../../platform/clock.ts";
+import { answerPoolOrder } from "../storage/pool-orders.ts";
+import type { Pools } from "../storage/pools.ts";
+import { backupOf } from "./configuration.ts";
+import { openRepository } from "./orders.ts";
+import type { RepositoryAccess } from "./orders.ts";
+
+/** Carries out the tasks that this node has claimed. */
+
+export interface TaskOptions extends RepositoryAccess {
+  readonly clusterId: string;
+  /** null = all nodes share one machine. */
+  readonly pools: Pools | null;
+  readonly state: () => ClusterState;
+}
+
+type Result = Pick<CommandOf<"backup.finish">, "outcome" | "problem" | "backup" | "mayHaveSnapshots">;
+
+const SPOOL_PARENT = "/var/tmp";
+const REPORT = { everyMs: 100, limitMs: 60_000 } as const;
+/** The programs of a backup can notice the failure of their role before the cluster does. */
+const NEWS_MS = 3_000;
+
+function spoolPrefix({ clusterId, nodeName }: Pick<TaskOptions, "clusterId" | "nodeName">): string {
+  return `muster-backup-${clusterId}-${nodeName}.`;
+}
+
+/** Removes what a service that was killed has left on this node. */
+export async function removeLeftovers(options: Omit<TaskOptions, "state">): Promise<void> {
+  if (options.pools !== null) await releaseSnapshots();
+  for (const name of (await readdir(SPOOL_PARENT)).filter((one) => one.startsWith(spoolPrefix(options))))
+    if ((await lstat(`${SPOOL_PARENT}/${name}`)).uid === process.getuid!())
+      await removeSpool(`${SPOOL_PARENT}/${name}`);
+}
+
+function removeSpool(path: string): Promise<void> {
+  return rm(path, { recursive: true, force: true, maxRetries: 5 });
+}
+
+/** Never throws. */
+export async function runTask(
+  options: TaskOptions,
+  { work, claim }: BackupTask,
+  stop: AbortSignal,
+  onProgress: (readBytes: number) => void,
+): Promise<Result> {
+  // Whatever is still running when the attempt has failed is stopped with it.
+  const over = new AbortController();
+  const signal = AbortSignal.any([stop, over.signal]);
+  let mayHaveSnapshots = false;
+  try {
+    signal.throwIfAborted();
+    const state = fork(options.state());
+    if (work.kind === "sweep") return await sweep(sourcesOf(state, work.role, options.nodeName));
+    const repository = openRepository(options, findBackupTarget(state, targetOfWork(state, work)), signal);
+    if (work.kind === "verification") await repository.verify();
+    if (work.kind === "cleanup") {
+      // The manifest goes first, but a backup that lacks any part is not listed either.
+      const removed = entriesToRemove(state, work.target, await repository.catalogue());
+      await repository.prune(removed.flatMap(({ snapshots }) => snapshots.toReversed()));
+    }
+    if (work.kind !== "backup") return { outcome: "succeeded" };
+    const onLeftover = (): void => void (mayHaveSnapshots = true);
+    const { id, sinceWallMs } = claim!;
+    const backup = await backUp(options, state, work, { id, sinceWallMs, repository, signal, onProgress, onLeftover });
+    return { outcome: "succeeded", backup, mayHaveSnapshots };
+  } catch (error) {
+    over.abort();
+    const { message: problem } = error as Error;
+    if (error instanceof RepositoryLocked) return { outcome: "postponed", problem, mayHaveSnapshots };
+    await sleepMs(NEWS_MS, stop);
+    if (stop.aborted) return { outcome: "interrupted", problem: (stop.reason as Error).message, mayHaveSnapshots };
+    return { outcome: "failed", problem, mayHaveSnapshots };
+  }
+}
+
+async function sweep(sources: readonly BackupSource[]): Promise<Result> {
+  for (const source of sources) {
+    if (source.kind === "guest") await removeSnapshotsOfGuest(source);
+    if (source.kind === "files") await removeSnapshotsOfFiles(source);
+  }
+  return { outcome: "succeeded" };
+}
+
+async function backUp(
+  options: TaskOptions,
+  state: ClusterState,
+  work: Extract<BackupWork, { kind: "backup" }>,
+  {
+    id,
+    sinceWallMs,
+    ...rest
+  }: Pick<Attempt, "repository" | "signal" | "onProgress" | "onLeftover"> & { id: string; sinceWallMs: number },
+) {
+  const { clusterId, nodeName, secrets } = options;
+  const role = work.role === null ? null : state.tables.groups.get(work.role)!.name;
+  const sources = work.role === null ? [] : sourcesOf(state, work.role, nodeName);
+  const cluster = withOpenSecrets(backupOf(state), (sealed) => secrets.read(sealed));
+  const disks = sources.flatMap((one) => (one.kind === "files" && one.snapshot.kind !== "cephfs" ? one : []));
+  const diskBytes = Object.fromEntries(disks.map(({ resource, directory }) => [resource, diskBytesAt(directory)]));
+  const spool = await mkdtemp(`${SPOOL_PARENT}/${spoolPrefix(options)}`);
+  try {
+    await chmod(spool, 0o711);
+    return await makeBackup({
+      ...rest,
+      backup: { id, clusterId, job: work.job, role, atWallMs: sinceWallMs },
+      clusterName: state.tables.cluster.get(ONLY)!.name,
+      hooks: findBackupJob(state, work.job),
+      sources,
+      settings:
+        role === null
+          ? { cluster, rolesWithData: rolesWithData(state).map(({ name }) => name) }
+          : { role: { document: cluster.document.roles![role]!, diskBytes } },
+      spool,
+      snapshotDisk: (source, name) => snapshotDisk(options, source, name),
+    });
+  } finally {
+    await removeSpool(spool).catch(() => undefined);
+  }
+}
+
+async function snapshotDisk({ pools, state }: TaskOptions, { snapshot, directory }: FilesSource, name: string) {
+  const { disk, copy } = snapshot as Extract<typeof snapshot, { kind: "disk" }>;
+  const answer = await answerPoolOrder({ name: "snapshot", order: { disk, copy, mountPoint: directory, name } }, pools);
+  if ("problem" in answer) throw new Error(`the snapshot of ${directory} failed: ${answer.problem}`);
+  if (copy === null) return null;
+  const device = (): string | undefined =>
+    allPools(state())
+      .flatMap(({ members }) => members.flatMap(({ report }) => report?.volumes ?? []))
+      .find((volume) => volume.name === snapshotVolume(disk.id, name))?.path;
+  if (!(await pollUntil(() => device() !== undefined, REPORT)))
+    throw new Error("its pool has not reported the snapshot");
+  return device()!;
+}
