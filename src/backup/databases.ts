@@ -1,5 +1,5 @@
 import { chown, mkdtemp, statfs } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { DatabaseSource } from "../model/backups/contents.ts";
 import { roundedSize } from "../model/sizes.ts";
 import { sleepMs } from "../platform/clock.ts";
@@ -33,7 +33,11 @@ async function withSpool<Result>(
   const [over, freeBytes] = [new AbortController(), await freeBytesIn(directory)];
   const check = async (): Promise<void> => {
     if ((await freeBytesIn(directory)) < freeBytes / 2)
-      over.abort(new Error(`it needs more than half of the ${roundedSize(freeBytes)} that are free in /var/tmp`));
+      over.abort(
+        new Error(
+          `it needs more than half of the ${roundedSize(freeBytes)} that are free in ${dirname(reading.spool)}`,
+        ),
+      );
   };
   const timer = setInterval(() => check().catch(() => undefined), SPACE_CHECK_MS);
   try {
@@ -80,14 +84,17 @@ export function capturePostgresql(source: DatabaseSource, reading: Reading): Cap
       (await run(tool("psql", "-XAt", "--dbname=postgres", `--command=${text}`), signal)).trim();
     if ((await query("select count(*) from pg_tablespace where oid >= 16384")) !== "0")
       throw new Error("the database has tablespaces, which pg_basebackup cannot write to a stream");
+    // pg_basebackup sends nothing during its own, which would look like a stall if it took long.
+    await query("checkpoint");
     const finished = new AbortController();
     const receiver = tool("pg_receivewal", "--directory=.", "--no-loop", "--no-sync", "--status-interval=1");
     const receiving = run(receiver, AbortSignal.any([signal, finished.signal]));
     const lost = receiving.then(() => Promise.reject(new Error("the server has stopped sending its log")));
     const untilReceived = async (): Promise<void> => {
       const position = await query("select pg_current_wal_flush_lsn()");
-      const question = `select 1 from pg_stat_replication where application_name = '${PGAPPNAME}' and write_lsn >= '${position}'`;
-      for (let polls = 0; (await query(question)) === ""; await sleepMs(POLL_MS))
+      const isReceived = `select 1 from pg_stat_replication
+        where application_name = '${PGAPPNAME}' and write_lsn >= '${position}'`;
+      for (let polls = 0; (await query(isReceived)) === ""; await sleepMs(POLL_MS))
         if (++polls > POLLS_MAX) throw new Error("pg_receivewal does not keep up with the server");
     };
     await Promise.race([lost, untilReceived()]);

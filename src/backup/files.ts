@@ -12,6 +12,7 @@ import { cephRemove, cephSnapshots } from "../storage/pool/ceph.ts";
 import { run, script } from "./programs.ts";
 import type { Capture, Reading } from "./reading.ts";
 import { literalPattern } from "./repository.ts";
+import { spaceAt } from "./space.ts";
 
 /** Backs up the files of a disk or volume. Errors are clauses. */
 
@@ -57,7 +58,8 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
   const path = snapshot ?? directory;
   const patterns = [OWN_FILES, ...excluded.map(literalPattern)].map((one) => `${literalPattern(path)}/${one}`);
   const store = async (): Promise<void> => {
-    await reading.store({ kind: "files", resource, name: basename(path), shownAt, excluded }, (options) =>
+    const { usedBytes } = await spaceAt(path, signal);
+    await reading.store({ kind: "files", resource, name: basename(path), usedBytes, shownAt, excluded }, (options) =>
       repository.storePath(path, options, [...patterns, `*${RESTORE_MARK}-*`], snapshot === null),
     );
     if (mountAt(directory) !== mount) throw new Error(`${directory} was mounted again meanwhile`);

@@ -12,6 +12,7 @@ import { identityOf } from "../storage/ceph/programs.ts";
 import { requirePrograms, run } from "./programs.ts";
 import type { Program } from "./programs.ts";
 import type { Capture, Reading } from "./reading.ts";
+import { usedBytesOf } from "./space.ts";
 
 /**
  * Backs up a virtual machine. Another process reads a snapshot of its disks, so the target is never in the guest's
@@ -80,7 +81,8 @@ function storeDisk(source: GuestSource, disk: VmDisk, snapshot: string | null, r
     const wantedBytes = await sizeInUse({ uuid: source.spec.uuid, isRunning: source.isRunning, disks: [] }, disk);
     const name = imageNameOf(disk);
     const producer = file === null ? exportImage(disk, snapshot!) : exportFile(disk, file, snapshot);
-    const readBytes = await reading.store({ kind: "disk", resource: source.resource, name }, (options) =>
+    const used = file?.isDevice === false && { usedBytes: await usedBytesOf(file.path, signal) };
+    const readBytes = await reading.store({ kind: "disk", resource: source.resource, name, ...used }, (options) =>
       repository.storeStream(producer, name, options),
     );
     // The size of a block device is not known here.

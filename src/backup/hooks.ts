@@ -10,8 +10,8 @@ const LIMIT_S = 600;
 const TIMED_OUT = "124";
 
 /**
- * Runs the second command when its input ends, and so also if the service dies. Each prints one line: its exit status
- * and the end of its output.
+ * Runs the second command when its input is closed, and so also if the service dies. Each prints one line: its exit
+ * status and the end of its output.
  */
 const SCRIPT = `
 run() {

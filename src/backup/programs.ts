@@ -48,7 +48,9 @@ export class ProgramFailure extends Error {
       .replace(/\s*\n\s*/g, " ")
       .replace(/\.$/, "");
     const name = program.replace(/^.*\//, "");
-    super(text === "" ? `${name} exited with ${code ?? "a signal"}` : `${name} failed: ${text.slice(-PROBLEM_MAX)}`);
+    // The errors of a script name their own programs.
+    const prefix = name === "bash" ? "" : `${name} failed: `;
+    super(text === "" ? `${name} exited with ${code ?? "a signal"}` : prefix + text.slice(-PROBLEM_MAX));
     this.code = code;
     this.errors = errors;
   }
@@ -122,7 +124,7 @@ export async function pipe(producer: Program, consumer: Program, signal: AbortSi
   const either = AbortSignal.any([signal, failed.signal]);
   const second = start(consumer, commands[1], ["pipe", "pipe", "pipe"], either);
   const first = start(producer, commands[0], ["ignore", second.input, "pipe"], either);
-  // The stream ends only after the producer has succeeded, so a consumer is stopped before it can store a short one.
+  // The stream is closed only after the producer has succeeded, so a consumer is stopped before it can store a short one.
   const produced = first.result.then(() => second.input.destroy());
   await Promise.all([produced, second.result].map((one) => one.catch((error: unknown) => failed.abort(error))));
   second.input.destroy();

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname } from "node:path";
 import { OWN_TAG, readCatalogue } from "../model/backups/catalogue.ts";
@@ -8,11 +7,10 @@ import type { BackupManifest } from "../model/backups/contents.ts";
 import type { BackupTarget } from "../model/backups/records.ts";
 import { pipe, ProgramFailure, run } from "./programs.ts";
 import type { Program } from "./programs.ts";
+import { watchForStall } from "./stalls.ts";
 
 /** A repository of restic 0.14 or later. Errors are clauses. */
 
-/** restic has no timeouts before 0.17. One that moves fewer bytes than this in that time is stopped. */
-const STALL = { everyMs: 2_000, limitMs: 120_000, bytes: 4_096 } as const;
 /** A small request must show sooner that the target is gone. */
 const ANSWER_LIMIT_MS = 25_000;
 /** Keeps the command line short. */
@@ -145,9 +143,14 @@ export class Repository {
     await this.#reading((lock) => this.#restic(["dump", ...lock, snapshot, `/${name}`], { to: consumer, onWritten }));
   }
 
+  /** Before 0.15, restic fills the holes of sparse files. */
+  async restoresHoles(): Promise<boolean> {
+    return (await this.#restic(["restore", "--help"])).includes("--sparse");
+  }
+
   /** @param only a path in the snapshot; null = everything */
   async restore(snapshot: string, directory: string, only: string | null, onWritten?: Call["onWritten"]) {
-    const hasSparse = (await this.#restic(["restore", "--help"])).includes("--sparse");
+    const hasSparse = await this.restoresHoles();
     const options = [...(hasSparse ? ["--sparse"] : []), ...(only ? [`--include=${literalPattern(only)}`] : [])];
     await this.#reading((lock) =>
       this.#restic(["restore", ...lock, ...options, `--target=${directory}`, snapshot], { onWritten }),
@@ -167,13 +170,18 @@ export class Repository {
     await this.#restic(["check", "--read-data", "--no-lock", "--quiet", `--limit-download=${1_024 * bandwidth}`]);
   }
 
+  /** Removes the locks that restic takes for stale: those of dead processes on this machine, and very old ones. */
+  async unlock(): Promise<void> {
+    await this.#restic(["unlock"], { limitMs: ANSWER_LIMIT_MS });
+  }
+
   /** Only restic's own rule removes locks: a node that has left the cluster may still be pruning. */
   async #withLock<Result>(call: () => Promise<Result>): Promise<Result> {
     try {
       return await call();
     } catch (error) {
       if (!(error instanceof RepositoryLocked)) throw error;
-      await this.#restic(["unlock"]);
+      await this.unlock();
       return call();
     }
   }
@@ -194,7 +202,7 @@ export class Repository {
         /^\s*(?:export\s+)?(\w+)=(?:"(.*)"|'(.*)'|(.*?))\s*$/.exec(line)?.filter((one) => one !== undefined) ?? [];
       return name === undefined ? [] : [[name, value!] as const];
     });
-    const watch = watchForStall(call);
+    const watch = watchForStall(call.limitMs, call.onWritten);
     const restic: Program = {
       ...call,
       command: ["restic", `--limit-upload=${1_024 * target.bandwidth}`, ...args],
@@ -218,31 +226,5 @@ export class Repository {
     } finally {
       watch.stop();
     }
-  }
-}
-
-/** Counts the ticks of a timer, so a pause of this machine is not taken for a stall. */
-function watchForStall({ limitMs = STALL.limitMs, onWritten }: Call) {
-  const stalled = new AbortController();
-  let [processId, progressBytes, idleMs] = [0, 0, 0];
-  const timer = setInterval(() => {
-    const bytes = bytesMovedBy(processId);
-    if (bytes === null) return;
-    onWritten?.(bytes.written);
-    // What it writes includes its own messages.
-    if (bytes.read - progressBytes >= STALL.bytes) [progressBytes, idleMs] = [bytes.read, 0];
-    else if ((idleMs += STALL.everyMs) >= limitMs)
-      stalled.abort(new Error(`restic has made no progress for ${limitMs / 1_000} s. Check that the target answers`));
-  }, STALL.everyMs);
-  return { signal: stalled.signal, onStart: (id: number) => void (processId = id), stop: () => clearInterval(timer) };
-}
-
-/** null = the kernel does not count that. */
-function bytesMovedBy(processId: number): { readonly read: number; readonly written: number } | null {
-  try {
-    const [, read, written] = /rchar: (\d+)\nwchar: (\d+)/.exec(readFileSync(`/proc/${processId}/io`, "utf8"))!;
-    return { read: Number(read), written: Number(written) };
-  } catch {
-    return null;
   }
 }

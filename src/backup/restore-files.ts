@@ -67,7 +67,7 @@ const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "check" | "stage">, string>>
 export async function replaceFiles(
   step: RestoreStep,
   { part, directory, kept }: Extract<Replacement, { kind: "files" }>,
-  { parts, token, signal, restore }: Restoring,
+  { parts, token, signal, requireSpace, restore }: Restoring,
 ): Promise<void> {
   mountAt(directory);
   if (step === "check") {
@@ -84,13 +84,15 @@ export async function replaceFiles(
     if (step !== "stage")
       return run({ command: script(SCRIPTS[step], stage, directory, parts[part]!.name, token, ...kept) }, signal);
     await run({ command: script(PREPARE, stage, "new") }, signal);
+    await requireSpace(stage, directory, [part]);
     return restore(part, `${stage}/new`, null);
   });
 }
 
 /** Descends as far as the path exists, and follows no link. It prints where it has put the file. */
 const PLACE = `from=$1 suffix=$3; cd -P "$2"; top=$PWD; shift 3; done=
-[ -e "$from/$(IFS=/; echo "$*")" ] || [ -L "$from/$(IFS=/; echo "$*")" ] || { echo "the backup has no such file" >&2; exit 1; }
+file=$from/$(IFS=/; echo "$*")
+[ -e "$file" ] || [ -L "$file" ] || { echo "the backup has no such file" >&2; exit 1; }
 while [ $# -gt 1 ] && [ -d "./$1" ] && [ ! -L "./$1" ]; do
   cd -P "./$1"; done=$done$1/; shift
   [ "$PWD/" = "$top/$done" ]

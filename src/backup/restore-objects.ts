@@ -51,13 +51,15 @@ function replacePath(
 function replaceWithFile(
   step: RestoreStep,
   path: string,
+  part: number,
   restoring: Restoring,
-  write: (path: string) => Promise<void>,
+  write = writeRaw(part, restoring),
 ) {
   const { signal } = restoring;
   return replacePath(step, path, restoring, async (staged, pins) => {
     await run({ command: script('umask 077; exec dd conv=excl status=none of="$1"', staged) }, signal);
     const file = await pins.file(`${path}${STAGED}`);
+    await restoring.requireSpace(file.path, path, [part]);
     await write(file.path);
     await run({ command: ["sync", file.path] }, signal);
   });
@@ -74,7 +76,7 @@ export function replaceFile(
   restoring: Restoring,
 ) {
   if (part === null) return replacePath(step, path, restoring, async () => undefined);
-  return replaceWithFile(step, path, restoring, writeRaw(part, restoring));
+  return replaceWithFile(step, path, part, restoring);
 }
 
 export function replaceDisk(
@@ -83,8 +85,8 @@ export function replaceDisk(
   restoring: Restoring,
 ) {
   if (disk.kind === "rbd") return replaceImage(step, part, disk, restoring);
-  if (disk.format === "raw") return replaceWithFile(step, disk.source, restoring, writeRaw(part, restoring));
-  return replaceWithFile(step, disk.source, restoring, async (path) => {
+  if (disk.format === "raw") return replaceWithFile(step, disk.source, part, restoring);
+  return replaceWithFile(step, disk.source, part, restoring, async (path) => {
     requirePrograms("qemu-nbd");
     const size = String(restoring.parts[part]!.sizeBytes);
     await run({ command: ["qemu-img", "create", "-q", "-f", "qcow2", path, size] }, restoring.signal);
@@ -134,6 +136,7 @@ export async function replaceDatabase(
     await run({ command: script('[ -d "$1" ] || { mkdir -p "$1"; chown -h "$2" "$1"; }', home, ids) }, signal);
   await replacePath(step, directory, restoring, async (pinned) => {
     await run({ command: script('mkdir -m 700 "$1"; chown -h "$2" "$1"', pinned, ids) }, signal);
+    await restoring.requireSpace(pinned, directory, log === null ? [part] : [part, log]);
     await dump(part, { command: ["tar", "--extract", `--directory=${staged}`], user });
     if (log !== null) await dump(log, { command: ["tar", "--extract", `--directory=${staged}/pg_wal`], user });
     if (server === "postgresql")

@@ -1,11 +1,16 @@
 import type { BackupOrder, BackupReference, Replacement } from "../model/backups/contents.ts";
 import type { JobControl } from "../model/operations.ts";
+import { roundedSize } from "../model/sizes.ts";
 import type { Repository } from "./repository.ts";
 import { extractPath, replaceFiles } from "./restore-files.ts";
 import { replaceDatabase, replaceDisk, replaceFile } from "./restore-objects.ts";
 import type { Restoring } from "./restoring.ts";
+import { spaceAt } from "./space.ts";
 
 /** A node's part of a restore. Errors are clauses. */
+
+/** The role runs while its backup is staged, and must not find its disk full. */
+const RESERVE_BYTES = 32 * 1024 ** 2;
 
 async function open(
   repository: Repository,
@@ -26,6 +31,20 @@ async function open(
     parts,
     token,
     signal: control.signal,
+    async requireSpace(directory, shownAs, positions) {
+      const needed = positions.map((at) => parts[at]!);
+      const fillsHoles = needed[0]!.kind === "files" && !(await repository.restoresHoles());
+      const sizes = needed.map(({ sizeBytes, usedBytes = sizeBytes }) =>
+        Math.min(sizeBytes, fillsHoles ? sizeBytes : usedBytes),
+      );
+      const neededBytes = sizes.reduce((sum, one) => sum + one, 0);
+      const { freeBytes } = await spaceAt(directory, control.signal);
+      if (neededBytes + Math.min(neededBytes, RESERVE_BYTES) <= freeBytes) return;
+      throw new Error(
+        `${shownAs} needs ${roundedSize(neededBytes)} beside the present data, and only ${roundedSize(freeBytes)} ` +
+          "are free. Grow its disk or volume, or delete what you no longer need",
+      );
+    },
     dump: (part, consumer) => repository.dump(entry!.snapshots[part]!, parts[part]!.name, consumer, progressOf(part)),
     restore: (part, directory, only) => repository.restore(entry!.snapshots[part]!, directory, only, progressOf(part)),
   } satisfies Restoring;

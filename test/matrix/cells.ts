@@ -1,3 +1,4 @@
+import { backup } from "./deployments/backup.ts";
 import { ceph } from "./deployments/ceph.ts";
 import { drbd } from "./deployments/drbd.ts";
 import { iscsi } from "./deployments/iscsi.ts";
@@ -7,7 +8,7 @@ import type { Fault } from "./faults.ts";
 import type { Deployment } from "./site.ts";
 import type { Victim } from "./victims.ts";
 
-export const DEPLOYMENTS: readonly Deployment[] = [drbd, iscsi, ceph, threeReplicas, twoReplicas];
+export const DEPLOYMENTS: readonly Deployment[] = [drbd, iscsi, ceph, threeReplicas, twoReplicas, backup];
 
 export interface Cell {
   /** DEPLOYMENT/VICTIM/FAULT */

@@ -342,7 +342,8 @@ async function fill(target: Target, { path }: Parts["fileSystem" | "memberDisk"]
     test $(df --output=avail -k ${path} | tail -n 1) -lt 64`,
   );
   // The disk may have moved.
-  return () => Promise.all(site.runningNodes.map((node) => site.lab.host(node).run(["rm", "-f", `${path}/filler`])));
+  const hosts = (): string[] => (site.nodes.includes(target.host) ? site.runningNodes : [target.host]);
+  return () => Promise.all(hosts().map((host) => site.lab.host(host).run(["rm", "-f", `${path}/filler`])));
 }
 
 function dropReplication(target: Target, { tcpPort }: Parts["replica" | "replication"]): Promise<Repair> {

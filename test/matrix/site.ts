@@ -54,6 +54,10 @@ export interface Deployment {
   prepare?(host: LabHost, site: Site): Promise<unknown>;
   /** Creates storage and roles in the new cluster. */
   setUp(site: Site): Promise<void>;
+  /** Resolves when what its faults are to interrupt is under way. */
+  beforeFault?(site: Site): Promise<void>;
+  /** Has it do its work again after the repair. @returns what is wrong; null = nothing */
+  afterRepair?(site: Site): Promise<string | null>;
 }
 
 export type Hosts = Readonly<Record<Position, string>>;

@@ -105,6 +105,7 @@ export class Trial {
   async inject(cell: Cell): Promise<void> {
     const site = this.#site;
     const { victim, fault } = cell;
+    if (this.#repairs.length === 0) await site.deployment.beforeFault?.(site);
     const { hosts, roles } = await site.placement();
     const host = hosts[victim.at];
     const local = roles.filter(({ ownerNode }) => ownerNode === host).map(({ name }) => name);
@@ -125,7 +126,8 @@ export class Trial {
     let text = "";
     const isShown = async (): Promise<boolean> =>
       pattern.test((text = (await this.#site.ask<ClusterView>("/cluster"))?.problems.join(" ") ?? ""));
-    if (!(await holdsWithin(STATE_LIMIT_MS, isShown))) this.#hiddenStates.push(`${pattern}, but: ${text || "nothing"}`);
+    if (!(await holdsWithin(victim.stateLimitMs ?? STATE_LIMIT_MS, isShown)))
+      this.#hiddenStates.push(`${pattern}, but: ${text || "nothing"}`);
   }
 
   /** Repairs all faults, waits for the recovery, and reads all data back. */
@@ -133,7 +135,7 @@ export class Trial {
     const site = this.#site;
     const repairedAtMs = Date.now();
     for (const repair of this.#repairs) await repair();
-    const unhealthy = await this.#recover();
+    const unhealthy = (await site.deployment.afterRepair?.(site)) ?? (await this.#recover());
     const toMs = Date.now();
     return {
       fromMs: this.#fromMs,

@@ -65,9 +65,9 @@ async function printProgress(client: ClusterClient, answered: AbortSignal): Prom
   const printed = new Set<string>();
   for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
     for (const one of (await client.ask("backup status").catch(() => null))?.backups ?? []) {
-      const isTold = one.state === "Running" || (one.state === "Waiting" && !one.reason.includes("its turn"));
+      const isShown = one.state === "Running" || (one.state === "Waiting" && !one.reason.includes("its turn"));
       const line = `${one.role ?? CONFIGURATION}: ${one.state === "Running" ? stateOf(one) : one.reason}`;
-      if (isTold && !answered.aborted && !printed.has(line)) printNote(line);
+      if (isShown && !answered.aborted && !printed.has(line)) printNote(line);
       printed.add(line);
     }
 }

@@ -100,15 +100,19 @@ export function nextBackupTask(
     });
   const busy = [...claimed, ...ready.map(({ task }) => task)];
   const isVerification = ({ work }: BackupTask): boolean => work.kind === "verification";
+  // The backups of a target come before its upkeep, unless they have followed each other for a day.
+  const isUrgent = ({ work, dueSinceWallMs }: BackupTask): boolean =>
+    !("role" in work) && nowWallMs >= dueSinceWallMs! + DAY_MS;
+  const goesFirst = (one: BackupTask, other: BackupTask): boolean =>
+    targetOfWork(state, one.work) === targetOfWork(state, other.work) &&
+    (other.work.kind === "backup"
+      ? one.work.kind === "cleanup" && isUrgent(one) && !claimed.some(isVerification)
+      : one.work.kind === "backup" && !isUrgent(other));
+  const isInTheWay = (one: BackupTask, task: BackupTask): boolean =>
+    areExclusive(state, one.work, task.work) ||
+    (one.claim!.node === self.name && isVerification(one) === isVerification(task));
   const mayBegin = (task: BackupTask): boolean =>
-    !claimed.some(
-      (one) =>
-        areExclusive(state, one.work, task.work) ||
-        (one.claim!.node === self.name && isVerification(one) === isVerification(task)),
-    ) &&
-    // The backups of a target come before its upkeep.
-    ("role" in task.work ||
-      !busy.some(({ work }) => work.kind === "backup" && targetOfWork(state, work) === targetOfWork(state, task.work)));
+    !claimed.some((one) => isInTheWay(one, task)) && !busy.some((one) => goesFirst(one, task));
   const own = ready.flatMap(({ task, node }) => (node === self.name ? task : []));
   const rank = ({ work }: BackupTask): number => PRIORITY.indexOf(work.kind);
   own.sort((one, other) => rank(one) - rank(other) || one.dueSinceWallMs! - other.dueSinceWallMs!);

@@ -8,7 +8,7 @@ import { replicationPartOf } from "../../model/resource-types.ts";
 import { hardwareValues } from "../../model/vm-plans.ts";
 import { isVm, rbdDiskOf, vmSpecOf } from "../../model/vms.ts";
 import type { VmDisk } from "../../model/vms.ts";
-import { VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
+import { isOnVolume, VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { foldName } from "../state/order.ts";
@@ -21,7 +21,7 @@ import { holdsData } from "./sources.ts";
 
 type Resources = NonNullable<RoleDocument["resources"]>;
 
-/** What tells a disk of this cluster from the one that was backed up. */
+/** What distinguishes a disk of this cluster from the one that was backed up. */
 const OF_THE_DEVICE = ["DiskId", "DiskDriver", "DiskSettings", "DiskCopies", "FileSystem", "FileSystemUuid"];
 
 function mapResources(resources: Resources, change: (resource: ResourceDocument, name: string) => ResourceDocument) {
@@ -108,7 +108,9 @@ export function destinationAsCopy(
   const mounts = Object.values(all).flatMap((one) => mountPointOf(described(one)) || []);
   const movePath = (text: string): string => {
     const at = mounts.findIndex((mount) => `${text}/`.startsWith(`${mount}/`));
-    return at < 0 ? text : `/srv/${word}${mounts.length > 1 ? `-${at + 1}` : ""}${text.slice(mounts[at]!.length)}`;
+    if (at < 0) return text;
+    const parent = isOnVolume(mounts[at]!) ? "/srv/" : mounts[at]!.replace(/[^/]*$/, "");
+    return `${parent}${word}${mounts.length > 1 ? `-${at + 1}` : ""}${text.slice(mounts[at]!.length)}`;
   };
   const resources = mapResources(onlyResources(all, names), ({ checkpoints: _own, ...resource }) => {
     const moved = Object.entries(resource.properties ?? {}).map(([name, value]) => [

@@ -58,6 +58,8 @@ export interface BackupPart {
   /** The only entry at the top of the snapshot. */
   readonly name: string;
   readonly sizeBytes: number;
+  /** The space that it took on its storage, if that may be less. */
+  readonly usedBytes?: number;
   /** Only for files: as in {@link FilesSource}. */
   readonly shownAt?: string;
   readonly excluded?: readonly string[];

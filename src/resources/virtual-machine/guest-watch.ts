@@ -107,7 +107,7 @@ export class GuestWatch {
     this.#isActive = false;
   }
 
-  /** Ends a freeze for a backup. No other begins after {@link deactivate}. */
+  /** Thaws a guest that is frozen for a backup. No freeze begins after {@link deactivate}. */
   thaw(): Promise<void> {
     return this.#freezes.thaw();
   }

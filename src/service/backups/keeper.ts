@@ -86,9 +86,13 @@ export class BackupKeeper {
     for (const { abort } of this.#runs.values()) abort.abort(new Error("its node has left the cluster"));
   }
 
+  get #taskOptions(): TaskOptions {
+    return { ...this.#options, state: () => this.#options.node.stateMachine.state };
+  }
+
   async #tidy(): Promise<void> {
     const { removeLeftovers } = await import("./tasks.ts");
-    await removeLeftovers(this.#options).catch(({ message }: Error) => this.#options.log(`backups: ${message}`));
+    await removeLeftovers(this.#taskOptions).catch(({ message }: Error) => this.#options.log(`backups: ${message}`));
   }
 
   #follow(state: ClusterState, task: BackupTask, mayStart: boolean, nowMs: number): void {
@@ -101,14 +105,18 @@ export class BackupKeeper {
   }
 
   #start(task: BackupTask, view: string | null): Run {
-    const { node, log } = this.#options;
+    const { log } = this.#options;
     const run: Run = { abort: new AbortController(), view, readBytes: 0, report: null };
     const [key, { id }] = [taskKey(task.work), task.claim!];
     this.#runs.set(id, run);
     const work = async () => {
       await this.#tidied;
-      const options = { ...this.#options, state: () => node.stateMachine.state };
-      return (await import("./tasks.ts")).runTask(options, task, run.abort.signal, (bytes) => (run.readBytes = bytes));
+      return (await import("./tasks.ts")).runTask(
+        this.#taskOptions,
+        task,
+        run.abort.signal,
+        (bytes) => (run.readBytes = bytes),
+      );
     };
     void work().then(({ problem, ...result }) => {
       if (problem !== undefined) log(`${key}: ${result.outcome}: ${problem}`);

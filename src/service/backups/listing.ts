@@ -66,6 +66,8 @@ export async function backupStatusWithProgress(state: ClusterState, rpc: Rpc): P
   const read: Readonly<Record<string, number>> = Object.assign({}, ...answers);
   return {
     ...status,
-    backups: status.backups.map((one, at) => (keys[at]! in read ? { ...one, readBytes: read[keys[at]!]! } : one)),
+    backups: status.backups.map((one, at) =>
+      Object.hasOwn(read, keys[at]!) ? { ...one, readBytes: read[keys[at]!]! } : one,
+    ),
   };
 }

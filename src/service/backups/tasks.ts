@@ -1,11 +1,12 @@
-import { chmod, lstat, mkdtemp, readdir, rm } from "node:fs/promises";
+import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { makeBackup } from "../../backup/attempt.ts";
 import type { Attempt } from "../../backup/attempt.ts";
 import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../backup/files.ts";
 import { removeSnapshotsOfGuest } from "../../backup/guests.ts";
 import { RepositoryLocked } from "../../backup/repository.ts";
 import { entriesToRemove, findBackupJob, findBackupTarget, fork, ONLY } from "../../core/index.ts";
-import { allPools, rolesWithData, sourcesOf, targetOfWork } from "../../core/index.ts";
+import { allPools, backupTargets, rolesWithData, sourcesOf, targetOfWork } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { withOpenSecrets } from "../../model/backup.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
@@ -30,7 +31,8 @@ export interface TaskOptions extends RepositoryAccess {
 
 type Result = Pick<CommandOf<"backup.finish">, "outcome" | "problem" | "backup" | "mayHaveSnapshots">;
 
-const SPOOL_PARENT = "/var/tmp";
+/** Not in the state directory, which the users of databases cannot enter. */
+const SPOOL_PARENT = process.getuid!() === 0 ? "/var/lib/muster-backup" : tmpdir();
 const REPORT = { everyMs: 100, limitMs: 60_000 } as const;
 /** The programs of a backup can notice the failure of their role before the cluster does. */
 const NEWS_MS = 3_000;
@@ -40,9 +42,16 @@ function spoolPrefix({ clusterId, nodeName }: Pick<TaskOptions, "clusterId" | "n
 }
 
 /** Removes what a service that was killed has left on this node. */
-export async function removeLeftovers(options: Omit<TaskOptions, "state">): Promise<void> {
+export async function removeLeftovers(options: TaskOptions): Promise<void> {
+  // Other nodes would have to wait until its locks expire.
+  for (const target of backupTargets(options.state()))
+    openRepository(options, target, new AbortController().signal)
+      .unlock()
+      .catch(() => undefined);
   if (options.pools !== null) await releaseSnapshots();
-  for (const name of (await readdir(SPOOL_PARENT)).filter((one) => one.startsWith(spoolPrefix(options))))
+  for (const name of (await readdir(SPOOL_PARENT).catch(() => [])).filter((one) =>
+    one.startsWith(spoolPrefix(options)),
+  ))
     if ((await lstat(`${SPOOL_PARENT}/${name}`)).uid === process.getuid!())
       await removeSpool(`${SPOOL_PARENT}/${name}`);
 }
@@ -112,6 +121,7 @@ async function backUp(
   const cluster = withOpenSecrets(backupOf(state), (sealed) => secrets.read(sealed));
   const disks = sources.flatMap((one) => (one.kind === "files" && one.snapshot.kind !== "cephfs" ? one : []));
   const diskBytes = Object.fromEntries(disks.map(({ resource, directory }) => [resource, diskBytesAt(directory)]));
+  if ((await mkdir(SPOOL_PARENT, { recursive: true })) !== undefined) await chmod(SPOOL_PARENT, 0o755);
   const spool = await mkdtemp(`${SPOOL_PARENT}/${spoolPrefix(options)}`);
   try {
     await chmod(spool, 0o711);

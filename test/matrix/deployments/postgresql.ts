@@ -17,7 +17,7 @@ const READERS = `${ROLE}-read`;
 /** The default HangTimeout, and the interval of the probes. */
 const HANG_MS = 20_000;
 
-const WRITING: Workload = {
+export const WRITING: Workload = {
   role: ROLE,
   protocol: "postgresql-busy",
   address: ADDRESS,
@@ -79,13 +79,13 @@ const VICTIMS: readonly Victim[] = [
   },
 ];
 
-const COMMON = {
+export const COMMON = {
   needs: [...HOST_PROGRAMS, "python3", "mkfs.ext4", "pg_createcluster"],
   memberDisk: DISK,
   prepare: (host, site) => (host.name === "witness" ? startWitness(host, site) : mountDisk(host, DISK)),
 } satisfies Partial<Deployment>;
 
-async function createRole(site: Site, more = ""): Promise<void> {
+export async function createRole(site: Site, more = ""): Promise<void> {
   const { client } = site.lab;
   const [, version] = /\) (\d+)/.exec(await sh(client, `${PROGRAMS}/postgres --version`))!;
   // The primary is lost again and again on purpose.

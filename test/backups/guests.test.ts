@@ -1,0 +1,167 @@
+import assert from "node:assert/strict";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { VmSnapshot, VmView } from "../../src/model/vm-requests.ts";
+import { vmSockets } from "../../src/model/vms.ts";
+import { MONITOR } from "../lab/support/faults.ts";
+import { checkSafety } from "../support/safety.ts";
+import { sh } from "../support/sh.ts";
+import { until } from "../support/until.ts";
+import { GuestClient, LineWriter } from "../vms/support/guest-client.ts";
+import { VmSite } from "../vms/support/site.ts";
+import type { TestVm } from "../vms/support/site.ts";
+import { PATH } from "../volumes/rig.ts";
+import { Backups } from "./support/backups.ts";
+import { startTarget } from "./support/targets.ts";
+
+/** Real guests with an agent, on a shared volume and on Ceph's images. */
+
+const WHOLE_LINES = `awk '$0 == n + 1 { n++ } END { print n + 0 }' /data/lines`;
+
+async function backupsOf(site: VmSite): Promise<Backups> {
+  return new Backups(site.cluster, await startTarget("directory", site.lab, site.shared), "n3");
+}
+
+function snapshotsOf(site: VmSite, { name }: TestVm): Promise<VmSnapshot[]> {
+  return site.cluster.json("n3", "vm", "snapshot", "list", name);
+}
+
+async function checkLines({ guest }: TestVm, acknowledged: number): Promise<void> {
+  await guest.untilReady();
+  const whole = Number(await guest.run(WHOLE_LINES));
+  checkSafety("lost write", () => assert.ok(whole >= acknowledged, `${whole} of ${acknowledged} lines`));
+  assert.equal(await guest.run("cat /data/later 2> /dev/null; cat /data/cached"), "cached");
+}
+
+/** @returns the lines that the last backup must have */
+async function backUpAndRestore(site: VmSite, backups: Backups, vm: TestVm): Promise<number> {
+  const { name, guest } = vm;
+  await site.start(vm);
+  await guest.run("head -c 24m /dev/urandom > /data/large; sync");
+  const lines = new LineWriter(guest);
+  await lines.start();
+
+  const first = await backups.startSlowly(name);
+  await lines.untilMore();
+  await backups.muster(`role move ${name} --migration live`);
+  await backups.until(name, "is repeated", ({ state }) => state === "Succeeded");
+  assert.notEqual((await site.cluster.group("n3", name)).ownerNode, first);
+  assert.deepEqual([await snapshotsOf(site, vm), (await backups.idsOf(name)).length], [[], 1]);
+
+  // Only a freeze writes this file to the disk in time.
+  await guest.run("echo 0 > /proc/sys/vm/dirty_writeback_centisecs; echo cached > /data/cached");
+  const { acknowledged } = lines;
+  await backups.muster(`backup run --roles ${name}`);
+  assert.equal((await backups.until(name, "is done", () => true)).last!.consistency, "application");
+  await lines.untilMore();
+  lines.stop();
+  await guest.run("echo later > /data/later; sync");
+
+  await backups.muster(`backup restore ${name} --as ${name}-old`);
+  const copy = await site.cluster.json<VmView>("n3", "vm", "show", `${name}-old`);
+  assert.deepEqual([copy.hardware!.networks, copy.hardware!.uuid === vm.uuid], [[], false]);
+  await backups.muster(`vm start ${name}-old`);
+  await backups.muster(`vm stop ${name}-old --turn-off`);
+  await backups.muster(`vm delete ${name}-old --delete-files`);
+
+  await backups.muster(`vm set ${name} --memory 128M`);
+  assert.match(await backups.muster(`backup restore ${name} --in-place`), /Set Memory of/);
+  await checkLines(vm, acknowledged);
+  return acknowledged;
+}
+
+test(
+  "guests are backed up while they write and migrate, and boot in a new cluster",
+  { timeout: 1_800_000 },
+  async () => {
+    const kept = mkdtempSync(join(tmpdir(), "muster-repository-"));
+    try {
+      const saved = await VmSite.with({}, async (site) => {
+        const backups = await backupsOf(site);
+        await backups.setUp();
+        const [onVolume, onImage] = [
+          await site.createVm("web", { disk: "volume" }),
+          await site.createVm("mail", { disk: "rbd" }),
+        ];
+        const counts = [
+          await backUpAndRestore(site, backups, onVolume),
+          await backUpAndRestore(site, backups, onImage),
+        ];
+        await sh(site.lab.host("n1"), `echo notes > ${PATH}/notes`);
+        await backups.muster("vm stop mail");
+        await backups.muster("backup run");
+        await backups.untilCleanedUp();
+        assert.deepEqual(
+          [await snapshotsOf(site, onImage), await sh(site.lab.host("n1"), `ls ${PATH}/.snap`)],
+          [[], ""],
+        );
+        cpSync(backups.target.repository, kept, { recursive: true });
+        return [onVolume, onImage].map((vm, at) => ({ vm, count: counts[at]! }));
+      });
+      await VmSite.with({ hasVolume: false }, async (site) => {
+        const backups = await backupsOf(site);
+        cpSync(kept, backups.target.repository, { recursive: true });
+        await backups.addTarget();
+        await backups.muster("backup restore --all");
+        await backups.muster("vm start mail");
+        for (const { vm, count } of saved)
+          await checkLines({ ...vm, guest: new GuestClient(site.lab.client, vm.guest.address) }, count);
+        assert.equal(await sh(site.lab.host("n2"), `cat ${PATH}/notes`), "notes");
+      });
+    } finally {
+      rmSync(kept, { recursive: true, force: true });
+    }
+  },
+);
+
+test("a guest thaws when Muster dies, and a backup without its snapshot or its agent reports that", () =>
+  VmSite.with({ hasCeph: false }, async (site) => {
+    const backups = await backupsOf(site);
+    const vm = await site.createVm("web", {
+      disk: "directory",
+      values: { Firmware: "uefi", HeartbeatTimeout: 0, Memory: 256 },
+    });
+    const host = site.lab.host(await site.start(vm));
+    await backups.setUp("--roles web");
+    await vm.guest.run("head -c 24m /dev/urandom > /data/large; sync");
+
+    await backups.startSlowly("web");
+    const [{ name }] = (await snapshotsOf(site, vm)) as [VmSnapshot];
+    const request = { execute: "blockdev-snapshot-delete-internal-sync", arguments: { device: "disk0", name } };
+    const script = `const s = require("net").connect("${vmSockets(vm.uuid).control}"); setTimeout(process.exit, 2000);
+      s.write('{"execute": "qmp_capabilities"}${JSON.stringify(request)}')`;
+    await host.run([process.execPath, "-e", script]);
+    await backups.until("web", "fails", ({ reason }) => /was deleted meanwhile/.test(reason));
+    assert.deepEqual(await backups.idsOf("web"), []);
+    await backups.muster("backup run");
+    assert.match(await backups.restic("ls latest --tag part=0"), /uefi-variables.fd/);
+
+    const write = (limitMs: number) => vm.guest.attempt("date > /data/now && echo written", limitMs);
+    const freeze = async () => {
+      const client = `require("net").connect("${vmSockets(vm.uuid).freeze}").pipe(process.stdout)`;
+      const child = host.spawn([process.execPath, "-e", client], { stdio: ["ignore", "pipe", "ignore"] });
+      assert.equal(String(await new Promise((resolve) => child.stdout!.once("data", resolve))), "ok\n");
+      assert.equal(await write(2_000), null);
+      return () => sh(host, "kill -KILL $(pgrep -f '[n]et.*freeze')");
+    };
+    await (
+      await freeze()
+    )();
+    assert.equal(await write(10_000), "written");
+
+    // Under a hold, the guest outlives a monitor that hangs.
+    await backups.muster("cluster hold");
+    await freeze();
+    const monitor = host.processTable().find(({ commandLine }) => MONITOR.test(commandLine))!;
+    process.kill(monitor.processId, "SIGSTOP");
+    await until("the guest thaws itself", async () => (await write(5_000)) === "written").finally(() =>
+      process.kill(monitor.processId, "SIGCONT"),
+    );
+    await backups.muster("cluster release");
+
+    await vm.guest.run("mv /bin/qemu-ga /bin/gone; kill $(pidof qemu-ga)");
+    assert.match(await backups.muster("backup run"), /not frozen: .*agent/);
+    assert.equal((await backups.until("web", "is done", () => true)).last!.consistency, "crash");
+  }));

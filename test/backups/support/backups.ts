@@ -1,0 +1,112 @@
+import assert from "node:assert/strict";
+import type { BackupList, BackupStatus, RoleBackupView } from "../../../src/model/backups/views.ts";
+import { parseCommandLine } from "../../../src/model/command-line.ts";
+import type { LabCluster } from "../../lab/support/cluster.ts";
+import { sh } from "../../support/sh.ts";
+import { until } from "../../support/until.ts";
+import type { Target } from "./targets.ts";
+
+const POLL = { everyMs: 300 };
+const COMMAND_LIMIT_MS = 600_000;
+
+/** The backups of a lab's cluster, with the target `nas` and the job `nightly`. */
+export class Backups {
+  readonly cluster: LabCluster;
+  readonly target: Target;
+  /** The node that gets the commands. */
+  node: string;
+
+  constructor(cluster: LabCluster, target: Target, node: string) {
+    this.cluster = cluster;
+    this.target = target;
+    this.node = node;
+  }
+
+  /** @param line without `muster`. @returns the exit code, and both outputs */
+  async try(line: string): Promise<{ readonly code: number | null; readonly text: string }> {
+    const host = this.cluster.host(this.node);
+    const { code, stdout, stderr } = await host.run([...host.musterCommand, ...parseCommandLine(line)], {
+      timeoutMs: COMMAND_LIMIT_MS,
+    });
+    if (process.env["VERBOSE"] !== undefined)
+      console.error(`${Math.round(performance.now() / 1_000)} s $ muster ${line}\n${stdout}${stderr}`);
+    return { code, text: stdout + stderr };
+  }
+
+  async muster(line: string): Promise<string> {
+    const { code, text } = await this.try(line);
+    assert.equal(code, 0, `muster ${line}\n${text}`);
+    return text;
+  }
+
+  async refused(line: string, reason: RegExp): Promise<void> {
+    const { code, text } = await this.try(line);
+    assert.notEqual(code, 0, `muster ${line}\n${text}`);
+    assert.match(text.replaceAll(/\s+/g, " "), reason);
+  }
+
+  addTarget(more = ""): Promise<string> {
+    return this.muster(`backup target add nas ${this.target.repository} ${this.target.options.join(" ")} ${more}`);
+  }
+
+  /** Nothing runs by the clock, and no verification is added to the times of a test. */
+  async setUp(jobOptions = "--all"): Promise<void> {
+    await this.addTarget("--verify-days 0");
+    await this.muster(`backup job add nightly --at none ${jobOptions}`);
+  }
+
+  status(): Promise<BackupStatus> {
+    return this.cluster.api(this.node).get<BackupStatus>("/v1/backup-status");
+  }
+
+  /** The ids of the complete backups of a role, oldest first. */
+  async idsOf(role: string): Promise<string[]> {
+    const { backups, problems } = await this.cluster.api(this.node).get<BackupList>("/v1/backups");
+    assert.deepEqual(problems, []);
+    return backups.filter((one) => one.role === role).map(({ id }) => id);
+  }
+
+  async until(role: string, what: string, isTrue: (backup: RoleBackupView) => boolean): Promise<RoleBackupView> {
+    let view: RoleBackupView | undefined;
+    const check = async (): Promise<boolean> => {
+      view = (await this.status()).backups.find((one) => one.role === role);
+      return view !== undefined && isTrue(view);
+    };
+    await until(() => `the backup of ${role} ${what}: ${JSON.stringify(view)}`, check, {
+      ...POLL,
+      ignoresErrors: true,
+    });
+    return view!;
+  }
+
+  /** Starts a backup that takes long, and waits until it is in the middle of the data. @returns its node */
+  async startSlowly(role: string): Promise<string> {
+    await this.muster("backup target set nas --bandwidth 1");
+    await this.muster(`backup run --roles '${role}' --no-wait`);
+    const { node } = await this.until(role, "reads", ({ readBytes = 0 }) => readBytes > 1_000_000);
+    // Only the next attempt gets this.
+    await this.muster("backup target set nas --bandwidth 0");
+    return node!;
+  }
+
+  async untilCleanedUp(): Promise<void> {
+    await until(
+      "the cleanup is done",
+      async () => (await this.status()).targets[0]!.cleanup.state === "Succeeded",
+      POLL,
+    );
+  }
+
+  /** Runs restic itself on a node. */
+  restic(args: string, node = this.node): Promise<string> {
+    return sh(this.cluster.host(node), `${this.resticCommand} ${args}`);
+  }
+
+  get resticCommand(): string {
+    return `restic --no-cache --repo ${this.target.repository} --password-file ${this.target.options[1]}`;
+  }
+
+  async problems(): Promise<string> {
+    return (await this.cluster.view(this.node))!.problems.join(" ");
+  }
+}
