@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { lchown, lstat, mkdir, readFile, readlink, realpath, statfs } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { programsOf } from "../model/postgresql.ts";
 import type { ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import { TOOL_PATH } from "../platform/run.ts";
@@ -116,11 +116,14 @@ export class Directory {
   /**
    * A server takes the first timeline of which it has no history. Another one may have taken that and failed before
    * this one heard of it, and pg_rewind could not distinguish the two. Empty files make it skip those numbers.
+   *
+   * They are archived too: a restore searches for the newest timeline only up to the first history that is missing.
    */
   async reserveTimeline(timeline: number): Promise<void> {
     const first = (await this.lastTimeline()) + 1;
     const names = Array.from({ length: Math.max(0, timeline - first) }, (_, index) => historyFile(first + index));
-    if (names.length > 0) await this.#shell('cd "$1"; shift; touch -- "$@"', [this.data, ...names]);
+    const requests = names.map((name) => `pg_wal/archive_status/${basename(name)}.ready`);
+    if (names.length > 0) await this.#shell('cd "$1"; shift; touch -- "$@"', [this.data, ...names, ...requests]);
   }
 
   /** May be repeated after an interruption. @param source the directory to move here; "" = an empty database */
