@@ -1,5 +1,14 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
-import { DOMAIN, FILE_SERVER_PROGRAMS, HOST_PROGRAMS, QUICK, SUITES, UPDATING, WIRE } from "./suites.ts";
+import {
+  DOMAIN,
+  FILE_SERVER_PROGRAMS,
+  HOST_PROGRAMS,
+  QUICK,
+  REPLICATED_PROGRAMS,
+  SUITES,
+  UPDATING,
+  WIRE,
+} from "./suites.ts";
 import type { Suite } from "./suites.ts";
 
 /**
@@ -58,7 +67,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
   machines: { files: ["confinement", "hostile-guests", "opened-files", "vms"] },
-  "replicated PostgreSQL": { files: ["failover", "traps"] },
+  "replicated PostgreSQL": { files: ["failover", "traps"], needs: REPLICATED_PROGRAMS },
   metrics: null,
   console: { files: ["documentation", "errands", "pages"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },

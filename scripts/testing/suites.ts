@@ -106,6 +106,7 @@ const LAB_PROGRAMS = [
   ...FILE_SERVER_PROGRAMS,
 ];
 const PYTHON_MODULES = ["dracclient", "winrm"].map((name) => `../lib/python3/dist-packages/${name}`);
+export const REPLICATED_PROGRAMS = [...HOST_PROGRAMS, "pg_createcluster", "mkfs.ext4", "systemctl", "dbus-daemon"];
 export const WIRE = ["ip", "nft", "openssl", "ping"];
 export const UPDATING = ["apt-ftparchive", "dbus-daemon", "ip", "python3", "systemctl"];
 export const QEMU_PROGRAMS = [
@@ -456,7 +457,7 @@ export const SUITES: readonly Suite[] = [
     name: "replicated PostgreSQL",
     covers: "real servers on lab hosts: failovers, the traps of replication, full and hung disks, administration",
     command: nodeTest(1, "test/postgresql/*.test.ts"),
-    needs: [...HOST_PROGRAMS, "pg_createcluster", "mkfs.ext4", "systemctl", "dbus-daemon"],
+    needs: [...REPLICATED_PROGRAMS, "pgbackrest"],
     isBuilt: true,
   },
   {

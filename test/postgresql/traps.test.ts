@@ -8,25 +8,13 @@ import { ADDRESS, DIRECTORY, READ_ADDRESS, ROLE, Site } from "./support/site.ts"
 
 const TABLESPACE = "/var/lib/other";
 const LOCAL = "set synchronous_commit = local;";
-const BLOCK =
-  "add table inet trap; add chain inet trap in { type filter hook input priority -10; }; add rule inet trap in";
 
-/** Drops replication to and from the node, but neither heartbeats nor clients. */
-async function blockReplication(site: Site, node: string): Promise<void> {
-  const others = "ip saddr { 10.77.0.1-10.77.0.9, 10.78.0.1-10.78.0.9 }";
-  await site.sh(
-    node,
-    `nft '${BLOCK} ${others} tcp sport 5432 drop; add rule inet trap in ${others} tcp dport 5432 drop'`,
-  );
-}
-
-const unblock = (site: Site, node: string): Promise<string> => site.sh(node, "nft delete table inet trap");
 const lastSteps = async (site: Site, node: string): Promise<string> => (await site.steps(node)).slice(-12).join("\n");
 
 async function standbyAhead(site: Site): Promise<void> {
   await site.set("AsynchronousReplicas=n3 ReplicaTimeout=60s");
   await site.untilComplete(1);
-  await blockReplication(site, "n2");
+  await site.blockReplication("n2");
   await site.sql("n1", `${LOCAL} create table only_there as select generate_series(1, 50000)`);
   await until("n3 has the table", () =>
     site.sql("n3", "select from only_there limit 1").then(
@@ -36,7 +24,7 @@ async function standbyAhead(site: Site): Promise<void> {
   );
   await site.lab.powerOff("n1");
   await site.set("AsynchronousReplicas= ReplicaTimeout=2s");
-  await unblock(site, "n2");
+  await site.unblockReplication("n2");
   assert.equal(await site.primary({ notOn: "n1" }), "n2");
   await site.boot("n1");
   await site.untilComplete();
@@ -50,13 +38,13 @@ async function standbyAhead(site: Site): Promise<void> {
 async function unheardPromotion(site: Site): Promise<void> {
   const before = await site.timeline();
   await site.set("ReplicaTimeout=60s");
-  await blockReplication(site, "n1");
+  await site.blockReplication("n1");
   await site.muster(`role move ${ROLE} --to n1 --no-wait`);
   await until("n1 is promoted", async () => (await site.sql("n1", "select pg_is_in_recovery()").catch(String)) === "f");
   await site.sql("n1", `${LOCAL} create table only_there ()`);
   await site.muster(`role move ${ROLE} --to n3 --no-wait`);
   await until("n3 is promoted", async () => (await site.sql("n3", "select pg_is_in_recovery()").catch(String)) === "f");
-  await unblock(site, "n1");
+  await site.unblockReplication("n1");
   await site.set("ReplicaTimeout=2s");
   await site.untilComplete();
   assert.equal(await site.timeline(), before + 2);

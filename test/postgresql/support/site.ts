@@ -27,6 +27,8 @@ export const PROGRAMS =
 
 const WRITER = fileURLToPath(new URL("writer.ts", import.meta.url));
 const WITNESS_PORT = 3_345;
+const BLOCK =
+  "add table inet trap; add chain inet trap in { type filter hook input priority -10; }; add rule inet trap in";
 
 export interface SiteOptions extends Pick<LabOptions, "hasSystemd"> {
   /** Two get a witness on the client's host. */
@@ -248,6 +250,19 @@ export class Site {
       return texts.some((text) => pattern.test(text));
     };
     await until(() => `a condition matches ${pattern}: ${texts.join(" ")}`, holds, { everyMs: 200 });
+  }
+
+  /** Drops replication to and from the node, but neither heartbeats nor clients. */
+  async blockReplication(node: string): Promise<void> {
+    const others = "ip saddr { 10.77.0.1-10.77.0.9, 10.78.0.1-10.78.0.9 }";
+    await this.sh(
+      node,
+      `nft '${BLOCK} ${others} tcp sport 5432 drop; add rule inet trap in ${others} tcp dport 5432 drop'`,
+    );
+  }
+
+  async unblockReplication(node: string): Promise<void> {
+    await this.sh(node, "nft delete table inet trap");
   }
 
   async boot(node: string): Promise<void> {
