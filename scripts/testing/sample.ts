@@ -1,5 +1,6 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
 import {
+  BACKUP_PROGRAMS,
   DOMAIN,
   FILE_SERVER_PROGRAMS,
   HOST_PROGRAMS,
@@ -68,6 +69,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
   machines: { files: ["confinement", "hostile-guests", "opened-files", "vms"] },
   "replicated PostgreSQL": { files: ["failover", "traps"], needs: REPLICATED_PROGRAMS },
+  backups: { files: ["files"], needs: BACKUP_PROGRAMS },
   metrics: null,
   console: { files: ["documentation", "errands", "pages"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },

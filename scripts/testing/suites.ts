@@ -62,6 +62,11 @@ export const FILE_SERVER_PROGRAMS = [
   "nfs-ls",
   "../lib/python3/dist-packages/impacket",
 ];
+/** For the backup of a file server over SFTP. */
+export const BACKUP_PROGRAMS = [
+  ...HOST_PROGRAMS,
+  ..."restic setfacl setfattr ssh sshd smbd mkfs.ext4 systemctl dbus-daemon".split(" "),
+];
 /** From systemctl on, they are for services of systemd as roles. */
 /** A domain controller, its members and a client. */
 export const DOMAIN = [
@@ -458,6 +463,19 @@ export const SUITES: readonly Suite[] = [
     covers: "real servers on lab hosts: failovers, the traps of replication, full and hung disks, administration",
     command: nodeTest(1, "test/postgresql/*.test.ts"),
     needs: [...REPLICATED_PROGRAMS, "pgbackrest"],
+    isBuilt: true,
+  },
+  {
+    name: "backups",
+    covers: "real restic with a directory, SFTP and S3: files, databases and guests are restored; faults on the way",
+    command: nodeTest(1, "test/backups/*.test.ts"),
+    needs: [
+      ...BACKUP_PROGRAMS,
+      ...QEMU_PROGRAMS,
+      ..."nbdcopy modprobe pg_createcluster mariadbd mariadb-backup ceph-mon ceph-osd ceph-mds ceph-fuse radosgw".split(
+        " ",
+      ),
+    ],
     isBuilt: true,
   },
   {

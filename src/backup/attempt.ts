@@ -66,7 +66,7 @@ export async function makeBackup(attempt: Attempt): Promise<LastBackup> {
   await writeFile(path, JSON.stringify(manifest, null, 2), { mode: 0o600 });
   if (parts.length === 0) sizeBytes = JSON.stringify(manifest).length;
   const tags = manifestTags({ ...backup, consistency, sizeBytes }, parts.length);
-  await repository.storePath(path, { host, tags }).finally(() => rm(path));
+  addedBytes += (await repository.storePath(path, { host, tags }).finally(() => rm(path))).addedBytes;
   return { id: backup.id, consistency, sizeBytes, addedBytes, note: notes.join(" ").slice(0, PROBLEM_LENGTH_MAX) };
 }
 

@@ -15,6 +15,7 @@ const SPACE_CHECK_MS = 500;
 const POLL_MS = 200;
 const POLLS_MAX = 3_000;
 const TAR_BLOCK_BYTES = 512;
+const SLOT_BYTES_MAX = 512 * 1024 ** 2;
 
 async function freeBytesIn(directory: string): Promise<number> {
   const { bavail, bsize } = await statfs(directory);
@@ -61,52 +62,89 @@ async function storeArchive(
   if (bytes === 0 || bytes % TAR_BLOCK_BYTES !== 0) throw new Error(`its archive is cut off after ${bytes} bytes`);
 }
 
+/** The clients of a running server. A replicated one admits root as its replication user. */
+async function clientsOf(source: DatabaseSource, name: string, directory: string, signal: AbortSignal) {
+  const { directory: data, programs, isReplicated } = source;
+  const lock = await run({ command: ["sed", "-n", "4,5p", `${data}/postmaster.pid`], user: source.user }, signal);
+  const [PGPORT = "", PGHOST = ""] = lock.split("\n");
+  const environment = { PGPORT, PGHOST, PGDATABASE: "postgres", ...(isReplicated && { PGUSER: REPLICATION_USER }) };
+  const place = { user: isReplicated ? undefined : source.user, directory, environment };
+  const tool = (program: string, ...args: string[]): Program => ({
+    ...place,
+    command: [join(programs, program), "--no-password", ...args],
+  });
+  const query = async (text: string): Promise<string> => (await run(tool("psql", "-XAtc", text), signal)).trim();
+  return {
+    place,
+    tool,
+    query,
+    async until(what: string, text: string): Promise<void> {
+      for (let polls = 0; (await query(text)) === ""; await sleepMs(POLL_MS))
+        if (++polls > POLLS_MAX) throw new Error(what);
+    },
+    receiver: {
+      ...tool("pg_receivewal", "--directory=.", "--no-loop", "--no-sync", "--status-interval=1"),
+      environment: { ...environment, PGAPPNAME: name },
+    },
+    slotHolder: {
+      ...place,
+      command: script('exec "$1" -Xw -o /dev/null <<< "$2"', join(programs, "psql"), slotScript(name)),
+    },
+  };
+}
+
 /**
- * A base backup, and the log that was written meanwhile. pg_basebackup cannot stream both to one output, and fetches
- * the log too late on a busy server. A slot would keep it, but a slow target could then fill the database's disk.
+ * Keeps a checkpoint from removing the log that the receiver has not read yet. pg_receivewal takes only a permanent
+ * slot, which would fill the disk if its node were lost. This one goes with its session, and holds a bounded amount.
+ */
+function slotScript(name: string): string {
+  return String.raw`\set ON_ERROR_STOP on
+    select pg_create_physical_replication_slot('${name}', true, true);
+    select pg_replication_slot_advance(slot_name, greatest(restart_lsn,
+      (select min(write_lsn) from pg_stat_replication where application_name = '${name}'),
+      now - least(now - '0/0', ${SLOT_BYTES_MAX})))
+    from pg_replication_slots, pg_current_wal_flush_lsn() now where slot_name = '${name}' \watch 1`;
+}
+
+/**
+ * A base backup, and the log that was written meanwhile, which is collected on the node. pg_basebackup cannot stream
+ * both to one output, and would fetch the log too late on a busy server.
  */
 export function capturePostgresql(source: DatabaseSource, reading: Reading): Capture {
-  const { directory: data, programs, isReplicated } = source;
-  // A replicated server admits root as its replication user.
-  const user = isReplicated ? undefined : source.user;
   const store = async (spool: string, signal: AbortSignal): Promise<void> => {
-    const lock = await run({ command: ["sed", "-n", "4,5p", `${data}/postmaster.pid`], user: source.user }, signal);
-    const [PGPORT = "", PGHOST = ""] = lock.split("\n");
-    const PGAPPNAME = `backup_${reading.id}`;
-    const environment = { PGPORT, PGHOST, PGAPPNAME, ...(isReplicated && { PGUSER: REPLICATION_USER }) };
-    const tool = (name: string, ...args: string[]): Program => ({
-      command: [join(programs, name), "--no-password", ...args],
-      user,
-      directory: spool,
-      environment,
-    });
-    const query = async (text: string): Promise<string> =>
-      (await run(tool("psql", "-XAt", "--dbname=postgres", `--command=${text}`), signal)).trim();
+    const name = `backup_${reading.id}`;
+    const { place, tool, query, until, receiver, slotHolder } = await clientsOf(source, name, spool, signal);
     if ((await query("select count(*) from pg_tablespace where oid >= 16384")) !== "0")
       throw new Error("the database has tablespaces, which pg_basebackup cannot write to a stream");
     // pg_basebackup sends nothing during its own, which would look like a stall if it took long.
     await query("checkpoint");
     const finished = new AbortController();
-    const receiver = tool("pg_receivewal", "--directory=.", "--no-loop", "--no-sync", "--status-interval=1");
-    const receiving = run(receiver, AbortSignal.any([signal, finished.signal]));
-    const lost = receiving.then(() => Promise.reject(new Error("the server has stopped sending its log")));
-    const untilReceived = async (): Promise<void> => {
-      const position = await query("select pg_current_wal_flush_lsn()");
-      const isReceived = `select 1 from pg_stat_replication
-        where application_name = '${PGAPPNAME}' and write_lsn >= '${position}'`;
-      for (let polls = 0; (await query(isReceived)) === ""; await sleepMs(POLL_MS))
-        if (++polls > POLLS_MAX) throw new Error("pg_receivewal does not keep up with the server");
-    };
-    await Promise.race([lost, untilReceived()]);
+    const keepRunning = (program: Program): Promise<never> =>
+      run(program, AbortSignal.any([signal, finished.signal])).then(() =>
+        Promise.reject(new Error("the server has stopped sending its log")),
+      );
+    const holding = keepRunning(slotHolder);
+    await Promise.race([
+      holding,
+      until("it has no slot", `select 1 from pg_replication_slots where slot_name = '${name}'`),
+    ]);
+    const receiving = keepRunning(receiver);
+    const untilReceived = async (): Promise<void> =>
+      until(
+        "pg_receivewal does not keep up with the server",
+        `select 1 from pg_stat_replication
+        where application_name = '${name}' and write_lsn >= '${await query("select pg_current_wal_flush_lsn()")}'`,
+      );
     const base = tool("pg_basebackup", "--pgdata=-", "--format=tar", "--wal-method=none", "--checkpoint=fast");
-    await Promise.race([lost, storeArchive(reading, source, "database", base)]);
-    await Promise.race([lost, untilReceived()]);
+    for (const step of [untilReceived, () => storeArchive(reading, source, "database", base), untilReceived])
+      await Promise.race([holding, receiving, step()]);
     finished.abort();
-    await receiving.catch(() => undefined);
+    await Promise.allSettled([holding, receiving]);
     // The last file has its full size already.
     const archive = script(String.raw`exec tar --create --transform='s/\.partial$//' -- *`);
-    await storeArchive(reading, source, "log", { command: archive, user, directory: spool });
+    await storeArchive(reading, source, "log", { ...place, command: archive });
   };
+  const user = source.isReplicated ? undefined : source.user;
   return { consistency: "application", isFixed: false, store: () => withSpool(reading, user, store) };
 }
 

@@ -58,7 +58,7 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
   const path = snapshot ?? directory;
   const patterns = [OWN_FILES, ...excluded.map(literalPattern)].map((one) => `${literalPattern(path)}/${one}`);
   const store = async (): Promise<void> => {
-    const { usedBytes } = await spaceAt(path, signal);
+    const { usedBytes } = (await spaceAt(path, signal)) ?? {};
     await reading.store({ kind: "files", resource, name: basename(path), usedBytes, shownAt, excluded }, (options) =>
       repository.storePath(path, options, [...patterns, `*${RESTORE_MARK}-*`], snapshot === null),
     );

@@ -38,7 +38,7 @@ async function open(
         Math.min(sizeBytes, fillsHoles ? sizeBytes : usedBytes),
       );
       const neededBytes = sizes.reduce((sum, one) => sum + one, 0);
-      const { freeBytes } = await spaceAt(directory, control.signal);
+      const { freeBytes = Infinity } = (await spaceAt(directory, control.signal)) ?? {};
       if (neededBytes + Math.min(neededBytes, RESERVE_BYTES) <= freeBytes) return;
       throw new Error(
         `${shownAs} needs ${roundedSize(neededBytes)} beside the present data, and only ${roundedSize(freeBytes)} ` +

@@ -7,9 +7,9 @@ import type { GuestAgent } from "./guest-agent.ts";
 import { connectWithin } from "./json-lines.ts";
 
 /**
- * Freezes the file systems of a guest for a snapshot. Only its monitor can reach the agent, so that serves a socket:
- * the guest is frozen while a client is connected. It thaws when the client dies, and by a timer of its own when the
- * monitor does too. Each side of the freeze is answered by one line: {@link OK}, or else the reason.
+ * Freezes the file systems of a guest for a snapshot. Only its monitor can reach the agent, so that serves a socket,
+ * and the guest is frozen while a client is connected. QEMU does not outlive the monitor. If the agent dies, a timer in
+ * the guest thaws it. Freeze and thaw are each answered by one line: {@link OK}, or else the reason.
  */
 
 const OK = "ok";

@@ -4,6 +4,7 @@ import { createInterface } from "node:readline";
 import { test } from "node:test";
 import type { LabHost } from "../../src/lab/lab.ts";
 import type { ResourceView } from "../../src/model/views.ts";
+import { sleepMs } from "../../src/platform/clock.ts";
 import { Site } from "../lab/support/site.ts";
 import { checkSafety } from "../support/safety.ts";
 import { sh } from "../support/sh.ts";
@@ -113,7 +114,7 @@ async function run(site: Site, backups: Backups, kind: Kind): Promise<void> {
   const writer = startWriter(cluster.lab.client, kind);
   await backups.setUp("--roles db");
 
-  // Neither the writes nor a move wait for a slow target, and the log outlasts checkpoints.
+  // Neither the writes nor a move wait for a slow target.
   await backups.startSlowly("db");
   await writer.untilMore();
   await backups.muster("role move db --to n2");
@@ -121,12 +122,20 @@ async function run(site: Site, backups: Backups, kind: Kind): Promise<void> {
   assert.equal((await backups.idsOf("db")).length, 1);
   await writer.untilMore();
   const acknowledged = writer.count;
-  await backups.muster("backup run");
+  const isPostgresql = kind.remote.includes("psql");
+  let isOver = false;
+  const recycle = async (): Promise<void> => {
+    // Each round removes the log that was written before it.
+    while (!isOver)
+      await local("db", "insert into pad values ('x'); select pg_switch_wal(); checkpoint").then(() => sleepMs(500));
+  };
+  await Promise.all([isPostgresql && recycle(), backups.muster("backup run").finally(() => (isOver = true))]);
+  if (isPostgresql) assert.equal(await local("db", "select count(*) from pg_replication_slots where temporary"), "0");
   assert.equal((await backups.status()).backups[0]!.last!.consistency, "application");
   await writer.untilMore();
   await writer.stop();
   const checkRows = async (role: string): Promise<void> => {
-    const found = await local(role, `select count(distinct n) from orders where n <= ${acknowledged}`);
+    const found = await local(role, `select count(distinct n) from orders where n between 1 and ${acknowledged}`);
     checkSafety("lost write", () => assert.equal(Number(found), acknowledged));
     assert.equal(await local(role, `select count(*) from orders where n = ${writer.count}`), "0");
   };

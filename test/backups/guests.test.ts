@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { VmSnapshot, VmView } from "../../src/model/vm-requests.ts";
 import { vmSockets } from "../../src/model/vms.ts";
-import { MONITOR } from "../lab/support/faults.ts";
 import { checkSafety } from "../support/safety.ts";
 import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";
@@ -116,7 +115,7 @@ test(
   },
 );
 
-test("a guest thaws when Muster dies, and a backup without its snapshot or its agent reports that", () =>
+test("a guest thaws when the service or its agent dies, and a backup without its snapshot or its agent reports that", () =>
   VmSite.with({ hasCeph: false }, async (site) => {
     const backups = await backupsOf(site);
     const vm = await site.createVm("web", {
@@ -151,17 +150,10 @@ test("a guest thaws when Muster dies, and a backup without its snapshot or its a
     )();
     assert.equal(await write(10_000), "written");
 
-    // Under a hold, the guest outlives a monitor that hangs.
-    await backups.muster("cluster hold");
     await freeze();
-    const monitor = host.processTable().find(({ commandLine }) => MONITOR.test(commandLine))!;
-    process.kill(monitor.processId, "SIGSTOP");
-    await until("the guest thaws itself", async () => (await write(5_000)) === "written").finally(() =>
-      process.kill(monitor.processId, "SIGCONT"),
-    );
-    await backups.muster("cluster release");
+    await vm.guest.run("cd /; mv /bin/qemu-ga /bin/gone; kill -KILL $(pidof qemu-ga)");
+    await until("the guest thaws itself", async () => (await write(5_000)) === "written");
 
-    await vm.guest.run("mv /bin/qemu-ga /bin/gone; kill $(pidof qemu-ga)");
-    assert.match(await backups.muster("backup run"), /not frozen: .*agent/);
+    assert.match(await backups.muster("backup run"), /file systems were not frozen/);
     assert.equal((await backups.until("web", "is done", () => true)).last!.consistency, "crash");
   }));

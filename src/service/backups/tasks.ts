@@ -10,7 +10,7 @@ import { allPools, backupTargets, rolesWithData, sourcesOf, targetOfWork } from 
 import type { ClusterState } from "../../core/index.ts";
 import { withOpenSecrets } from "../../model/backup.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
-import type { BackupTask, BackupWork } from "../../model/backups/records.ts";
+import type { BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { snapshotVolume } from "../../model/pools.ts";
 import { pollUntil, sleepMs } from "../../platform/clock.ts";
@@ -43,17 +43,21 @@ function spoolPrefix({ clusterId, nodeName }: Pick<TaskOptions, "clusterId" | "n
 
 /** Removes what a service that was killed has left on this node. */
 export async function removeLeftovers(options: TaskOptions): Promise<void> {
-  // Other nodes would have to wait until its locks expire.
-  for (const target of backupTargets(options.state()))
-    openRepository(options, target, new AbortController().signal)
-      .unlock()
-      .catch(() => undefined);
+  removeOwnLocks(options, backupTargets(options.state()));
   if (options.pools !== null) await releaseSnapshots();
   for (const name of (await readdir(SPOOL_PARENT).catch(() => [])).filter((one) =>
     one.startsWith(spoolPrefix(options)),
   ))
     if ((await lstat(`${SPOOL_PARENT}/${name}`)).uid === process.getuid!())
       await removeSpool(`${SPOOL_PARENT}/${name}`);
+}
+
+/** A restic that was killed leaves its lock. Only its own node can see that it is dead; others wait 30 minutes. */
+function removeOwnLocks(options: TaskOptions, targets: readonly BackupTarget[]): void {
+  for (const target of targets)
+    openRepository(options, target, new AbortController().signal)
+      .unlock()
+      .catch(() => undefined);
 }
 
 function removeSpool(path: string): Promise<void> {
@@ -71,11 +75,13 @@ export async function runTask(
   const over = new AbortController();
   const signal = AbortSignal.any([stop, over.signal]);
   let mayHaveSnapshots = false;
+  let target: BackupTarget | null = null;
   try {
     signal.throwIfAborted();
     const state = fork(options.state());
     if (work.kind === "sweep") return await sweep(sourcesOf(state, work.role, options.nodeName));
-    const repository = openRepository(options, findBackupTarget(state, targetOfWork(state, work)), signal);
+    target = findBackupTarget(state, targetOfWork(state, work));
+    const repository = openRepository(options, target, signal);
     if (work.kind === "verification") await repository.verify();
     if (work.kind === "cleanup") {
       // The manifest goes first, but a backup that lacks any part is not listed either.
@@ -92,6 +98,7 @@ export async function runTask(
     const { message: problem } = error as Error;
     if (error instanceof RepositoryLocked) return { outcome: "postponed", problem, mayHaveSnapshots };
     await sleepMs(NEWS_MS, stop);
+    removeOwnLocks(options, target === null ? [] : [target]);
     if (stop.aborted) return { outcome: "interrupted", problem: (stop.reason as Error).message, mayHaveSnapshots };
     return { outcome: "failed", problem, mayHaveSnapshots };
   }

@@ -21,6 +21,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/pool/rebuild": "pool-rebuild.ts",
   "stories/pool/interruptions": "pool-interruptions.ts",
   "stories/pool/ceph": "pool-ceph.ts",
+  "stories/backup/disaster": "backup-disaster.ts",
 };
 
 const STORY_LIMIT_MS = 3_600_000;

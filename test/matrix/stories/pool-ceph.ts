@@ -10,7 +10,7 @@ import { report } from "./pool-site.ts";
 
 /** A pool of Ceph gives disks by their size, takes snapshots, refuses to promise too much, and erases images. */
 
-install(["ceph-mon", "ceph-osd", "ceph-mgr"]);
+install(["ceph-mon", "ceph-osd", "ceph-mgr", "restic"]);
 await withLab({ hosts: ["n1"], kernel: { storage: "ceph", needsGate: true } }, async (lab) => {
   const [cluster, host] = [new LabCluster(lab), lab.host("n1")];
   const muster = (line: string): Promise<string> => cluster.muster("n1", ...line.split(" "));
@@ -41,6 +41,18 @@ await withLab({ hosts: ["n1"], kernel: { storage: "ceph", needsGate: true } }, a
   );
   assert.equal(seen, "before\n");
   await muster("disk snapshot delete app-data nightly");
+
+  await sh(host, "echo secret > /run/password");
+  await muster("backup target add nas /tmp/nas --password-file /run/password");
+  await muster("backup job add nightly --roles app");
+  await muster("backup run");
+  assert.match(await muster("backup list"), /app .* crash /);
+  assert.equal(await sh(host, `ls /sys/bus/rbd/devices | wc -l; rbd --id muster snap list ${CEPH_POOL}/app-data`), "1");
+  await sh(host, "echo latest > /srv/app/marker");
+  await muster("backup restore app --in-place");
+  assert.equal(await sh(host, "cat /srv/app/marker"), "after");
+  await muster("backup job remove nightly");
+  report("a backup has read a snapshot of the image");
   await muster("disk snapshot create app-data second");
   const pool = await cluster.json<PoolView>("n1", "pool", "show", "fast");
   assert.deepEqual(pool.disks, [{ name: "app-data", sizeBytes: 128 * 1024 ** 2, copies: [] }]);

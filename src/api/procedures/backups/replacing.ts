@@ -50,7 +50,9 @@ export class Replacer {
 
   async commit(): Promise<void> {
     const where = `The former data have ${RESTORE_MARK} and ${this.#token} in their paths, on ${this.#node()}.`;
-    this.#work.undo(() => this.take("revert"), `The data are partly restored. ${where} Repeat the restore.`);
+    // The role may need the space to start again.
+    const revert = (): Promise<void> => this.take("revert").then(() => this.take("discard"));
+    this.#work.undo(revert, `The data are partly restored. ${where} Repeat the restore.`);
     await this.take("commit");
   }
 
