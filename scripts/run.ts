@@ -29,6 +29,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     machines: { file: "bench/vms.ts", needsBuild: true, env: BUILT },
     monitor: { file: "bench/monitor.ts", needsBuild: true },
     nlb: { file: "bench/nlb.ts", needsBuild: true },
+    backup: { file: "bench/backup.ts", needsBuild: true, env: BUILT },
     pool: { file: "bench/pool.ts", needsBuild: true, env: BUILT },
     postgresql: { file: "bench/postgresql.ts", needsBuild: true, env: BUILT },
     scale: { file: "bench/scale.ts", needsBuild: true },

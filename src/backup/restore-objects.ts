@@ -18,7 +18,7 @@ const STAGED = `${RESTORE_MARK}-new`;
 
 /** In the directory $1, for the name $2 and the token $3. Only what was staged can have taken the name. */
 const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "stage">, string>> = {
-  check: `[ ! -e "$2" ] || { echo "$1/$2 exists already" >&2; exit 1; }`,
+  check: `[ ! -e "$2" ] || { echo "$(pwd -P)/$2 exists already" >&2; exit 1; }`,
   commit: `if [ -e "$2" ]; then mv -T "./$2" "./$2${RESTORE_MARK}-$3"; fi
     if [ -e "$2${STAGED}" ]; then mv -T "./$2${STAGED}" "./$2"; fi; sync .`,
   revert: `if [ -e "$2" ] && [ ! -e "$2${STAGED}" ]; then mv -T "./$2" "./$2${STAGED}"; fi

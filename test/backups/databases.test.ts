@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { truncateSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, truncateSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import type { LabHost } from "../../src/lab/lab.ts";
@@ -79,6 +81,12 @@ function startWriter(host: LabHost, { remote }: Kind) {
   return writer;
 }
 
+async function addDisk(site: Site, backups: Backups, name: string): Promise<void> {
+  truncateSync(site.disk(name).file, 1024 ** 3);
+  for (const host of site.cluster.lab.hosts) await site.disk(name).attach(host);
+  await backups.muster(`disk add ${name} ${site.disk(name).id}`);
+}
+
 async function failToRestore(backups: Backups, owner: LabHost, data: string): Promise<void> {
   const { cluster } = backups;
   await sh(owner, `fallocate -l $(($(df --output=avail -m ${PLACE} | tail -1) - 50))M ${PLACE}/filler`);
@@ -101,14 +109,9 @@ async function failToRestore(backups: Backups, owner: LabHost, data: string): Pr
 async function run(site: Site, backups: Backups, kind: Kind): Promise<void> {
   const { cluster } = site;
   const hasDisk = kind.create.includes("--disk");
-  const addDisk = async (name: string): Promise<void> => {
-    truncateSync(site.disk(name).file, 1024 ** 3);
-    for (const host of cluster.lab.hosts) await site.disk(name).attach(host);
-    await backups.muster(`disk add ${name} ${site.disk(name).id}`);
-  };
   const local = async (role: string, sql: string): Promise<string> =>
     sh(cluster.host((await cluster.group("n3", role)).ownerNode!), `${kind.local(role)} "${sql}"`);
-  if (hasDisk) await addDisk("data");
+  if (hasDisk) await addDisk(site, backups, "data");
   await backups.muster(`role create db ${kind.create} --address ${ADDRESS} --preferred-owners n1,n2`);
   await local("db", kind.setUp);
   const writer = startWriter(cluster.lab.client, kind);
@@ -140,7 +143,7 @@ async function run(site: Site, backups: Backups, kind: Kind): Promise<void> {
     assert.equal(await local(role, `select count(*) from orders where n = ${writer.count}`), "0");
   };
 
-  if (hasDisk) await addDisk("old-data");
+  if (hasDisk) await addDisk(site, backups, "old-data");
   await backups.muster("backup restore db --as old");
   await backups.muster("role start old");
   await checkRows("old");
@@ -159,15 +162,51 @@ async function run(site: Site, backups: Backups, kind: Kind): Promise<void> {
   await backups.muster("role move db --to n1");
   await checkRows("db");
   assert.doesNotMatch(
-    await sh(cluster.host("n2"), `find ${PLACE} /var/lib/postgresql/muster -maxdepth 2; :`),
+    await sh(cluster.host("n1"), `find ${PLACE} /var/lib/postgresql/muster -maxdepth 2; :`),
     /muster-restore/,
   );
   await backups.muster("backup verify");
 }
 
+async function withTarget(kind: Kind, body: (site: Site, backups: Backups) => Promise<unknown>): Promise<void> {
+  await Site.with(3, async (site) => {
+    const target = await startTarget(kind.target, site.cluster.lab, site.shared);
+    await body(site, new Backups(site.cluster, target, "n3")).finally(target.close);
+  });
+}
+
 for (const [name, kind] of Object.entries(KINDS))
   test(`${name} has every row that was acknowledged before its backup to ${kind.target}`, () =>
-    Site.with(3, async (site) => {
-      const target = await startTarget(kind.target, site.cluster.lab, site.shared);
-      await run(site, new Backups(site.cluster, target, "n3"), kind).finally(target.close);
-    }));
+    withTarget(kind, (site, backups) => run(site, backups, kind)));
+
+test("MariaDB returns in a new cluster without a pool, and after its role was deleted", async (t) => {
+  const [kind, kept] = [KINDS["MariaDB"]!, mkdtempSync(join(tmpdir(), "muster-repository-"))];
+  t.after(() => rmSync(kept, { recursive: true }));
+  await withTarget(kind, async (site, backups) => {
+    await addDisk(site, backups, "data");
+    await backups.muster(`role create db ${kind.create} --address ${ADDRESS} --preferred-owners n1`);
+    await sh(site.cluster.host("n1"), `${kind.local("db")} "${kind.setUp}; insert into orders values (7)"`);
+    await backups.setUp();
+    await backups.muster("backup run");
+    await backups.untilCleanedUp();
+    cpSync(`${site.shared}/repository`, kept, { recursive: true });
+  });
+  await withTarget(kind, async (site, backups) => {
+    const checkRow = async (): Promise<void> => {
+      await site.cluster.untilOnline("n3", "db");
+      assert.equal(await sh(site.cluster.lab.client, `${kind.remote} "select n from orders"`), "7");
+    };
+    cpSync(kept, `${site.shared}/repository`, { recursive: true });
+    await backups.refused(`backup target add nas ${backups.target.repository}`, /exists already. Give its password/);
+    await backups.addTarget();
+    await backups.refused("backup restore --all", /Role 'db' is not restored. The role needs a disk 'data'/);
+    await addDisk(site, backups, "data");
+    await backups.muster("backup restore --all");
+    await checkRow();
+    await backups.muster("role stop db");
+    await backups.muster("role delete db --force");
+    await backups.refused("backup restore db", /mariadb exists already.*add --in-place/);
+    await backups.muster("backup restore db --in-place");
+    await checkRow();
+  });
+});

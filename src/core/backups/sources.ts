@@ -143,7 +143,7 @@ function snapshotMethodOf(state: ClusterState, resource: ResourceRecord, node: s
   const copy = copyOn(pooled.ledger.complete, node);
   if (copy === undefined) return { kind: "none", why: `its copy on ${node} is not complete` };
   const { usedBytes = 0, capacityBytes = 1, metadataPercent = 0 } = memberOfCopy(pooled.pool, copy)?.report ?? {};
-  // The pool cannot drop a snapshot that is mounted, so a backup gives it up well before the pool would.
+  // A snapshot takes space as the disk changes, and the pool would soon drop it.
   if (Math.max((100 * usedBytes) / capacityBytes, metadataPercent) >= USE_PERCENT.warning)
     return { kind: "none", why: `its pool is more than ${USE_PERCENT.warning} % full on ${node}` };
   return { kind: "disk", disk, copy: deviceOfCopy(copy), fileSystem };

@@ -15,7 +15,8 @@ import { createPool, diskNamed, GIB, report, untilPool, withPoolSite } from "./p
 
 /**
  * Every kind of role, on a pool, is backed up under load. An owner loses power during a backup. Then the lab is
- * destroyed, and a new one gets everything back from the repository and its password.
+ * destroyed, and a new one gets everything back from the repository and its password. MariaDB does not start on these
+ * hosts, so test/backups/databases.test.ts does the same for it.
  */
 
 const NODES = ["n1", "n2"];
@@ -25,7 +26,6 @@ const FILL = `mkdir -p hr; echo plan > hr/plan; chown -R 70001:70000 hr; setfacl
 const DESCRIBE = "getfacl -Rn hr; cat hr/plan";
 /** At any instant, `first` is equal to `last` or one ahead. restic reads `large` between them. */
 const COUNT = `n=0; while n=$((n + 1)); do for name in first last; do echo $n > next; mv next $name; done; sleep 0.1; done`;
-const MARIADB = "mariadb --no-defaults --socket=/srv/shop/mariadb/mariadb.sock mysql -Ne";
 const REPLICATED = "cd /; runuser -u postgres -- psql -XAt -h /run/muster-postgresql/5433/socket -p 5433 -c";
 
 async function on(site: Site, role: string, script: string): Promise<string> {
@@ -41,7 +41,6 @@ async function describeData(site: Site): Promise<string[]> {
   return [
     await on(site, "files", `cd ${FILES}; ${DESCRIBE}; sha256sum large`),
     await sh(site.lab.host("n2"), `cd ${SHARED}; cat notes`),
-    await on(site, "shop", `${MARIADB} 'select * from stock'`),
     await on(site, "orders", `${REPLICATED} 'select * from stock'`),
     await sh(site.lab.host("n1"), `qemu-io -r -U -f qcow2 -c 'read -q -P 7 1M 1M' -c length ${await imageOf(site)}`),
     await site.muster("share user list"),
@@ -51,7 +50,6 @@ async function describeData(site: Site): Promise<string[]> {
 
 async function createRoles(site: Site): Promise<void> {
   await site.muster(`role create data --template postgresql --size 400M --address ${ADDRESS}`);
-  await site.muster("role create shop --template mariadb --size 400M --address 10.77.0.71");
   await site.muster("role create orders --template postgresql --replicas 1 --address 10.77.0.72 --port 5433");
   await site.muster("role create files --template file-server --size 200M --address 10.77.0.73");
   await site.muster("volume add shared --size 300M");
@@ -66,7 +64,6 @@ async function createRoles(site: Site): Promise<void> {
   await site.muster("vm start guest");
   await on(site, "files", `cd ${FILES}; ${FILL}; head -c 30M /dev/urandom > large`);
   const stock = "create table stock (n int); insert into stock values (42)";
-  await on(site, "shop", `${MARIADB} '${stock}'`);
   await on(site, "orders", `${REPLICATED} '${stock}'`);
   await createTable(site.lab, (await diskNamed(site, "data-data")).ownerNode!);
 }
@@ -93,7 +90,7 @@ async function loseOwner(site: Site, backups: Backups): Promise<void> {
   report(`${lost} was lost during a backup, which was repeated`);
 }
 
-install(["restic", "nbdcopy", "mariadb-backup", "mariadbd", "setfacl", "smbd", "qemu-img", "qemu-system-x86_64"]);
+install(["restic", "nbdcopy", "setfacl", "smbd", "qemu-img", "qemu-system-x86_64"]);
 const kept = mkdtempSync(join(tmpdir(), "muster-repository-"));
 let saved = { data: [""], rows: 0 };
 try {

@@ -42,7 +42,11 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
   if (isReplicated) work.warn("Its replicas keep their former data as data.abandoned-TIME, until you delete those.");
   const changes = hardwareChanges(work, present, destination.document);
   if (work.dryRun) return work.outcome(name);
-  const recovery = `muster backup restore ${quoteWord(name)} --in-place --backup ${backup.stored.id}`;
+  // A repetition finds them stopped, and leaves them so.
+  const starts = [...new Set(users.map(({ role }) => `muster role start ${quoteWord(role)}`))];
+  const recovery = [`muster backup restore ${quoteWord(name)} --in-place --backup ${backup.stored.id}`, ...starts].join(
+    " && ",
+  );
   await work.recordOperation({ title: `Restore the role '${name}'`, subject: name, recovery, isCancellable: true });
   const unmount = await mountStorage(work, present);
   await replacer.stage();
@@ -113,11 +117,13 @@ function usersOf(work: Work, name: string, { resources = {} }: RoleDocument, isR
   const own = Object.keys(isReplicated ? {} : resources)
     .filter((one) => !isStorage(resources[one]!) && resources[one]!.type !== VOLUME_SERVER)
     .filter((one) => describeResource(state, one).wantedState === "Online");
-  const user = (title: string, stop: Command, start: Command) => ({ title, stop, start });
+  const user = (role: string, title: string, stop: Command, start: Command) => ({ role, title, stop, start });
   return [
-    ...roles.map((group) => user(`role '${group}'`, { verb: "group.offline", group }, { verb: "group.online", group })),
+    ...roles.map((group) =>
+      user(group, `role '${group}'`, { verb: "group.offline", group }, { verb: "group.online", group }),
+    ),
     ...own.map((resource) =>
-      user(`'${resource}'`, { verb: "resource.offline", resource }, { verb: "resource.online", resource }),
+      user(name, `'${resource}'`, { verb: "resource.offline", resource }, { verb: "resource.online", resource }),
     ),
   ];
 }

@@ -84,12 +84,17 @@ async function followOne(work: Work, one: BackupWork, title: string): Promise<st
   }
 }
 
-function conclude(work: Work, { succeededAtWallMs, last }: BackupTask, before: BackupTask | undefined, title: string) {
+function conclude(work: Work, task: BackupTask, before: BackupTask | undefined, title: string): string | null {
+  const { succeededAtWallMs, last } = task;
   if (before?.dueSinceWallMs !== undefined && succeededAtWallMs === before.succeededAtWallMs)
     return `The ${title} was cancelled.`;
   const figures =
     last && `: ${last.id}, ${roundedSize(last.sizeBytes)}, of which ${roundedSize(last.addedBytes)} are new`;
-  work.step(`Make the ${title}${figures ?? ""}`);
+  work.step(
+    task.work.kind === "verification"
+      ? `Read all data of '${task.work.target}' back: no damage`
+      : `Make the ${title}${figures}`,
+  );
   if (last?.note) work.warn(`${capitalized(title)}: ${last.note}`);
   return null;
 }
