@@ -75,6 +75,13 @@ export const poolRows: Rows = {
   "disk snapshot create": [
     { before: withDisk, ...snapshot },
     { before: withSnapshot, ...snapshot, error: /exists already/ },
+    {
+      before: withDisk,
+      line: "data muster-backup-1",
+      form: ["data", { snapshot: "muster-backup-1" }],
+      input: { resource: "data", snapshot: "muster-backup-1" },
+      error: /backups delete such/,
+    },
   ],
   "disk snapshot delete": [
     { before: withSnapshot, ...snapshot },

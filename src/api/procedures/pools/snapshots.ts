@@ -13,6 +13,7 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { requirePool, snapshotsOf } from "../../../service/pool-figures.ts";
+import { refuseNameOfBackups } from "../snapshot-names.ts";
 import type { Work } from "../work.ts";
 import { askNode, untilDone } from "./nodes.ts";
 import { untilErased } from "./removal.ts";
@@ -23,6 +24,7 @@ type Input = InputOf<"disk snapshot create">;
 
 export async function createSnapshot(work: Work, { resource, snapshot: name }: Input): Promise<ProcedureOutcome> {
   if (!SNAPSHOT_NAME.test(name)) throw invalid("snapshot", "use up to 24 small letters, digits and '-'");
+  refuseNameOfBackups(name);
   const disk = await findDisk(work.reader, resource);
   const pool = requirePool(work.state, disk);
   const see = `muster disk snapshot list ${quoteWord(disk.name)}`;

@@ -4,6 +4,7 @@ import { quoteWord } from "../../../model/quote.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import type { VmSnapshot, SnapshotAction } from "../../../model/vm-requests.ts";
 import type { VmDisk } from "../../../model/vms.ts";
+import { refuseNameOfBackups } from "../snapshot-names.ts";
 import type { Work } from "../work.ts";
 import { warnOfCapacity } from "./checks.ts";
 import { refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
@@ -59,6 +60,7 @@ export async function changeSnapshot(
   // QEMU takes a number for the id of a snapshot.
   if (!/^[A-Za-z][\w.-]{0,62}$/.test(name))
     throw invalid("snapshot", "use up to 63 letters, digits, '_', '.' and '-', beginning with a letter");
+  if (action === "create") refuseNameOfBackups(name);
   const vm = await findVm(work, vmName);
   const own = vm.hardware.disks.filter(isOwn);
   const raw = own.find((disk) => !takesSnapshots(disk));
