@@ -208,6 +208,27 @@ groups:
         annotations:
           summary: 'Virtual machine {{ $labels.role }} of cluster {{ $labels.cluster }} runs with other hardware than is configured.'
           command: 'muster vm show ''{{ $labels.role }}'''
+      - alert: MusterBackupFailed
+        expr: 'max by (cluster, role, backup_job) (muster_backup_failed) == 1'
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backup of {{ $labels.role }} by job {{ $labels.backup_job }} in cluster {{ $labels.cluster }} has failed.'
+          command: 'muster backup status'
+      - alert: MusterBackupOverdue
+        expr: 'max by (cluster, role, backup_job) (muster_backup_overdue) == 1'
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backup of {{ $labels.role }} by job {{ $labels.backup_job }} in cluster {{ $labels.cluster }} is overdue.'
+          command: 'muster backup status'
+      - alert: MusterBackupVerificationFailed
+        expr: 'max by (cluster, target) (muster_backup_verification_failed) == 1'
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The verification of backup target {{ $labels.target }} of cluster {{ $labels.cluster }} has failed.'
+          command: 'muster backup status'
       - alert: MusterUpdateFailed
         expr: 'max by (cluster) (muster_update_failed) == 1'
         for: 0m

@@ -1,5 +1,6 @@
 import { family } from "../http/prometheus.ts";
 import type { Labels, Sample } from "../http/prometheus.ts";
+import type { BackupStatus } from "../model/backups/views.ts";
 import { COPY_STATES } from "../model/disks.ts";
 import type { DiskView } from "../model/disks.ts";
 import type { DomainView } from "../model/domain.ts";
@@ -22,6 +23,7 @@ import type { VmView } from "../model/vm-requests.ts";
 import { VOLUME_STATES } from "../model/volumes.ts";
 import type { VolumeView } from "../model/volumes.ts";
 import type { Outages } from "../service/events/event-figures.ts";
+import { backupFamilies } from "./backup-metrics.ts";
 import { poolFamilies } from "./pool-metrics.ts";
 import { replicaFamilies } from "./replica-metrics.ts";
 import { updateFamilies } from "./update-metrics.ts";
@@ -34,6 +36,7 @@ export interface ViewFigures {
   readonly resources: readonly ResourceView[];
   readonly disks: readonly DiskView[];
   readonly pools: readonly PoolView[];
+  readonly backups: BackupStatus;
   readonly iscsiTargets: readonly IscsiTargetView[];
   readonly replicas: readonly ReplicaSetView[];
   readonly vms: readonly VmView[];
@@ -58,6 +61,7 @@ export function viewFamilies(view: ViewFigures, own: Labels): string[] {
     conditionFamily(view, own),
     ...copyFamilies(view, own),
     ...poolFamilies(view.pools, own),
+    ...backupFamilies(view.backups, own),
     ...replicaFamilies(view.replicas, own),
     ...iscsiFamilies(view, own),
     ...vmFamilies(view.vms, own),

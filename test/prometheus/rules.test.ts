@@ -30,6 +30,7 @@ const own = '{cluster="shop",node="n1"';
 const [UP_1, UP_2] = ['up{job="muster",instance="n1"}', 'up{job="muster",instance="n2"}'];
 const [HOST_1, HOST_2] = ['{cluster="www",instance="h1"', '{cluster="www",instance="h2"'];
 const CONDITION = 'muster_resource_condition{cluster="shop",role="guest",resource="machine"';
+const BACKUP = '{cluster="shop",role="web",backup_job="nightly"}';
 const AT_REST: Series = {
   [UP_1]: "1",
   [UP_2]: "1",
@@ -50,6 +51,9 @@ const AT_REST: Series = {
   'muster_iscsi_disk_failed{cluster="shop",role="san",target="t",disk="d"}': "0",
   'muster_vm_moving{cluster="shop",role="guest"}': "0",
   'muster_vm_restart_pending{cluster="shop",role="guest"}': "0",
+  [`muster_backup_failed${BACKUP}`]: "0",
+  [`muster_backup_overdue${BACKUP}`]: "0",
+  'muster_backup_verification_failed{cluster="shop",target="nas"}': "0",
   'muster_update_failed{cluster="shop"}': "0",
   'muster_update_running{cluster="shop"}': "0",
   [`muster_nlb_member${HOST_1}}`]: "1",
@@ -121,6 +125,9 @@ const CASES: Readonly<Record<string, readonly [changes: Series, labels: Series]>
   MusterResourceCondition: withValue(`${CONDITION},kind="guestAsleep"}`, "1"),
   MusterVmMovingLong: withValue('muster_vm_moving{cluster="shop",role="guest"}', "1"),
   MusterVmRestartPending: withValue('muster_vm_restart_pending{cluster="shop",role="guest"}', "1"),
+  MusterBackupFailed: withValue(`muster_backup_failed${BACKUP}`, "1"),
+  MusterBackupOverdue: withValue(`muster_backup_overdue${BACKUP}`, "1"),
+  MusterBackupVerificationFailed: withValue('muster_backup_verification_failed{cluster="shop",target="nas"}', "1"),
   MusterUpdateFailed: withValue('muster_update_failed{cluster="shop"}', "1"),
   MusterUpdateRunsLong: withValue('muster_update_running{cluster="shop"}', "1"),
   MusterNlbClusterSilent: [allGone("muster_nlb_"), { cluster: "www" }],

@@ -1,5 +1,6 @@
 import * as Type from "typebox";
 import {
+  describeBackupStatus,
   describeDisks,
   describeDomain,
   describeFileServers,
@@ -103,6 +104,7 @@ async function viewOf(
       quorum: describeQuorum(state),
       disks: describeDisks(state),
       pools: await poolsWithFigures(state, facade.rpc, facade.nodeName),
+      backups: describeBackupStatus(state),
       replicas: await replicaSetsWithFigures(state, facade.rpc),
       vms: describeVms(state),
       iscsiTargets: describeIscsiTargets(state),

@@ -28,7 +28,7 @@ export function samplesOf(text: string): Map<string, number> {
       lines = 0;
       continue;
     }
-    const sample = /^([a-z_]+)(\{(?:[a-z]+="(?:[^"\\\n]|\\["\\n])*",?)*\}) (-?[0-9.e+-]+)$/.exec(line);
+    const sample = /^([a-z_]+)(\{(?:[a-z_]+="(?:[^"\\\n]|\\["\\n])*",?)*\}) (-?[0-9.e+-]+)$/.exec(line);
     assert.ok(sample !== null, `no sample: ${line}`);
     assert.equal(sample[1], current);
     assert.ok(Number.isFinite(Number(sample[3])), line);
