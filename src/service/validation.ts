@@ -7,7 +7,7 @@ import {
   describeNodes,
 } from "../core/index.ts";
 import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
-import { describeUnfilteredVms, levelOf } from "../core/index.ts";
+import { backupRisks, describeUnfilteredVms, levelOf } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
 import { PORT_FIRST } from "../engine/corosync/configuration.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
@@ -129,6 +129,7 @@ export class ClusterValidation {
       maintenance,
       risks,
       readiness: describeReadiness(state),
+      backupRisks: backupRisks(state),
       acceptedRoles: describeRoles(state)
         .filter((role) => role.properties["AcceptedRisk"] === 1)
         .map(({ name }) => name),

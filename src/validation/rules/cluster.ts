@@ -61,6 +61,14 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
     needs: "cluster",
     judge: ({ cluster }) => ownRisks(cluster!, "roles"),
   },
+  backups: {
+    title: "The data of every role are backed up outside the cluster",
+    why: "Replication copies mistakes too, and a backup on the cluster's own storage is lost with it.",
+    needs: "cluster",
+    *judge({ cluster }) {
+      for (const line of cluster!.backupRisks) yield warning(problemOf(line));
+    },
+  },
   "guest-filters": {
     title: "The network adapters of virtual machines are filtered",
     why: "Without the filter, a guest can pose as a node, a role or another guest.",

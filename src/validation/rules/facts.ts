@@ -119,6 +119,8 @@ export interface ClusterFacts {
   readonly maintenance: readonly HealthLine[];
   readonly risks: Fact<Readonly<Record<"quorum" | "network" | "roles", KnownRisks>>>;
   readonly readiness: readonly Omit<ReadinessView, "ageMs">[];
+  /** Roles with data that no job backs up, and targets on the cluster's own storage. */
+  readonly backupRisks: readonly HealthLine[];
   /** Roles with AcceptedRisk=1. */
   readonly acceptedRoles: readonly string[];
   readonly unfilteredMachines: readonly UnfilteredVm[];

@@ -338,6 +338,15 @@ export const ON_NODES: readonly Mistake[] = [
     finds: ["node-loss", /If n2 is lost, 'web' has no other node/],
   },
   {
+    name: "a backup target on a node",
+    plant:
+      "curl -sf --unix-socket /var/lib/muster/nodes/n3/api.sock http://localhost/v1/backup-targets " +
+      "-H 'content-type: application/json' " +
+      `-d '{"name":"own","repository":"sftp:n2:/own","password":"x","verifyDays":0}'`,
+    undo: "muster backup target remove own",
+    finds: ["backups", /'own' is on the node n2/],
+  },
+  {
     name: "a node left paused",
     plant: "muster node pause n3",
     undo: "muster node resume n3",

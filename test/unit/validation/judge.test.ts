@@ -82,6 +82,13 @@ describe("the judge", () => {
       withCluster({ unfilteredMachines: [{ role: "vm", resource: "vm machine", adapters: ["net0"] }] }),
       "guest-filters warning",
     ],
+    [
+      "a role with data and no backup",
+      withCluster({
+        backupRisks: [{ text: "No job backs up the data of role 'db'.", command: "muster backup status" }],
+      }),
+      "backups warning",
+    ],
     ["a virtual node", withCluster({ hypervisors: [{ node: "n3", hypervisor: "kvm" }] }), "virtual-nodes warning"],
     [
       "the same with the profile slow",
@@ -98,7 +105,7 @@ describe("the judge", () => {
     const passed = judge(withThird({ problem: "it is down" })).filter(({ outcome }) => outcome === "passed");
     assert.deepEqual(
       passed.map(({ id }) => id),
-      ["redundancy", "health", "quorum", "roles", "node-loss", "guest-filters"],
+      ["redundancy", "health", "quorum", "roles", "node-loss", "backups", "guest-filters"],
     );
   });
 

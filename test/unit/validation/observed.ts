@@ -55,6 +55,7 @@ export const CLUSTER: ClusterFacts = {
   maintenance: [],
   risks: { value: { quorum: NO_RISKS, network: NO_RISKS, roles: NO_RISKS } },
   readiness: [],
+  backupRisks: [],
   acceptedRoles: [],
   unfilteredMachines: [],
   canFilter: true,
