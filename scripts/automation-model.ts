@@ -120,6 +120,7 @@ function valueType({ reads, asks, object, isOptional: mayBeNone }: Value, answer
   const from = asks === undefined ? answer : `AnswerOf<"${asks}">`;
   return `${from}${reads
     .split(".")
+    .filter((part) => part !== "")
     .map((part) => `["${part}"]`)
     .join("")}`;
 }

@@ -26,7 +26,7 @@ export interface Change {
 /** A value that is queried on every read. */
 export interface Value {
   readonly description: string;
-  /** Where it stands in the answer: "answeredBy.version". */
+  /** Where it stands in the answer: "answeredBy.version"; "" = it is the whole answer. */
   readonly reads: string;
   /** The question, when it is not the one that describes the object. */
   readonly asks?: QueryName;

@@ -39,6 +39,16 @@ const Cluster: ObjectDeclaration = {
       asks: "update status",
       isOptional: true,
     },
+    BackupStatus: {
+      description: "The targets and jobs of backups, and each role's last backup",
+      reads: "",
+      asks: "backup status",
+    },
+    BackupList: {
+      description: "The complete backups in all targets, and the targets that could not be read. It runs restic",
+      reads: "",
+      asks: "backup list",
+    },
   },
   bags: {
     CommonProperties: {

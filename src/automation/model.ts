@@ -31,6 +31,10 @@ export interface Cluster extends Everything {
   readonly UpdateOptions: Promise<AnswerOf<"update status">["properties"]>;
   /** The update run or scan in progress, or else the last run; null = there is none. */
   readonly UpdateRun: Promise<AnswerOf<"update status">["run"]>;
+  /** The targets and jobs of backups, and each role's last backup. */
+  readonly BackupStatus: Promise<AnswerOf<"backup status">>;
+  /** The complete backups in all targets, and the targets that could not be read. It runs restic. */
+  readonly BackupList: Promise<AnswerOf<"backup list">>;
   /** Properties of the cluster. */
   readonly CommonProperties: Promise<Properties>;
   /** All nodes. */

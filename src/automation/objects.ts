@@ -112,6 +112,7 @@ async function describe({ client, declaration, name, role }: Place): Promise<Fie
 
 /** @param path "answeredBy.version" */
 function at(answer: unknown, path: string): unknown {
+  if (path === "") return answer;
   return path.split(".").reduce((part, name) => (part as Fields | null)?.[name], answer);
 }
 

@@ -59,6 +59,17 @@ class Cluster(Root):
         return self._read("run", "update status")
 
     @property
+    def BackupStatus(self):
+        """The targets and jobs of backups, and each role's last backup."""
+        return self._read("", "backup status")
+
+    @property
+    def BackupList(self):
+        """The complete backups in all targets, and the targets that could not be read. It runs
+        restic."""
+        return self._read("", "backup list")
+
+    @property
     def CommonProperties(self):
         """Properties of the cluster."""
         return self._bag("properties", ("cluster set", "properties"))

@@ -276,7 +276,7 @@ class Properties(_Closed, dict):
 
 
 def _at(answer, path):
-    for name in path.split("."):
+    for name in path.split(".") if path else ():
         answer = None if answer is None else answer.get(name)
     return answer
 
