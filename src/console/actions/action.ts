@@ -18,6 +18,8 @@ export interface Action {
   readonly kind: Kind;
   /** How many existing objects of its kind it is done to. With "none", it is offered on the page of the list. */
   readonly subjects: "none" | "one" | "many";
+  /** Without subjects: the input that takes the first argument of its command. */
+  readonly argument?: string | undefined;
   /** An operator may do it to the roles that the user has; otherwise it needs full access. */
   readonly isOperation?: boolean;
   /** It gets a button of its own instead of a place in the menu. */

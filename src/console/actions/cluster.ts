@@ -285,7 +285,7 @@ const backupActions: readonly Action[] = [
     name: "cluster backup",
     label: "Download backup",
     about: "Save what the cluster keeps: roles, settings, users and its database. Secrets are encrypted",
-    kind: "backup",
+    kind: "configuration",
     subjects: "none",
     isFrequent: true,
     inputs: () => [
@@ -301,7 +301,7 @@ const backupActions: readonly Action[] = [
     name: "cluster restore",
     label: "Restore",
     about: "Restore the cluster from a backup. Unchanged roles keep running",
-    kind: "backup",
+    kind: "configuration",
     subjects: "none",
     isFrequent: true,
     isDestructive: true,

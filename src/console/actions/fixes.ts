@@ -24,6 +24,8 @@ function choiceOf(name: string, args: readonly string[]): Choice | null {
     else if (isPair(word)) values[word.slice(0, split)] = word.slice(split);
     else subjects.push(word);
   }
+  const { argument } = actions.get(name)!;
+  if (argument !== undefined && subjects.length > 0) values[argument] = subjects[0]!;
   for (const [key, value] of Object.entries(values)) if (isPlaceholder(value)) values[key] = "";
   if (actions.get(name)!.subjects === "none") return { name, values };
   return subjects.length === 0 || subjects.some(isPlaceholder) ? null : { name, subjects, values };

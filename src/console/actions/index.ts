@@ -1,6 +1,7 @@
 import { namedCommands } from "../../model/commands/syntax.ts";
 import { PROCEDURE_NAMES } from "../../model/procedures/index.ts";
 import type { Action, Input, Request } from "./action.ts";
+import { backupForms } from "./backups.ts";
 import { balancingActions } from "./balancing.ts";
 import { clusterActions, tokenForms } from "./cluster.ts";
 import { declaredAction } from "./declared.ts";
@@ -55,6 +56,7 @@ const FORMS: ProcedureForms = {
   ...vmForms,
   ...diskForms,
   ...poolForms,
+  ...backupForms,
   ...serverForms,
   ...volumeForms,
   ...domainForms,

@@ -11,7 +11,7 @@ interface KindOfThing {
 
 export const kinds = {
   cluster: { title: "Cluster", list: "/cluster" },
-  backup: { title: "Backup", list: "/backup" },
+  configuration: { title: "Configuration", list: "/backup" },
   domain: { title: "Domain", list: "/domain" },
   database: { title: "Key", list: "/database" },
   role: { title: "Role", list: "/roles", hasPage: true },
@@ -31,6 +31,9 @@ export const kinds = {
   "iscsi disk": { title: "Virtual disk", list: "/iscsi" },
   share: { title: "Share", list: "/shares", hasPage: true },
   "share user": { title: "Share user", list: "/share-users" },
+  backup: { title: "Backup", list: "/backups" },
+  "backup target": { title: "Backup target", list: "/backups" },
+  "backup job": { title: "Backup job", list: "/backups" },
   network: { title: "Network", list: "/networks", hasPage: true },
   witness: { title: "Witness", list: "/quorum" },
   alert: { title: "Alert", list: "/alerts", hasPage: true },

@@ -16,7 +16,7 @@ import type { Kind } from "./kinds.ts";
 
 /** What a form can have besides its declaration. By default its preview is slow, because it calls the nodes. */
 export interface ProcedureForm<Answer = ProcedureOutcome> extends Partial<
-  Pick<Action, "label" | "isFrequent" | "isDestructive" | "isSlow">
+  Pick<Action, "label" | "argument" | "isFrequent" | "isDestructive" | "isSlow">
 > {
   /** The page that offers it, if not that of its noun. It then has no subject. */
   readonly page?: Kind;
@@ -49,6 +49,7 @@ export function procedureAction(name: ProcedureName, form: ProcedureForm = {}): 
     about: declaration.description,
     kind,
     subjects: subject === undefined ? "none" : "one",
+    argument: form.argument,
     isFrequent: form.isFrequent ?? isCreating,
     isDestructive: form.isDestructive ?? isRemoving,
     isSlow: form.isSlow ?? !isRemoving,

@@ -1,5 +1,6 @@
 import {
   Activity,
+  Archive,
   Boxes,
   ChartNoAxesGantt,
   ClipboardCheck,
@@ -21,11 +22,13 @@ import {
 import type { LucideIcon } from "lucide-preact";
 import { kinds } from "../actions/kinds.ts";
 import type { Kind } from "../actions/kinds.ts";
-import type { Page, Section } from "../app/page.ts";
+import { lazily } from "../app/lazily.tsx";
+import type { Page, PageProps, Section } from "../app/page.ts";
 import { paramsOf } from "../app/router.ts";
 import type { Query } from "../app/router.ts";
 import * as users from "./access/users.tsx";
 import * as audit from "./audit/view.tsx";
+import * as backups from "./backups/view.tsx";
 import * as balancing from "./balancing/view.tsx";
 import * as backup from "./cluster/backup.tsx";
 import * as database from "./cluster/database.tsx";
@@ -56,7 +59,6 @@ import * as iscsi from "./storage/iscsi.tsx";
 import * as pools from "./storage/pools.tsx";
 import * as volumes from "./storage/volumes.tsx";
 import * as failovers from "./timeline/failovers.tsx";
-import * as timeline from "./timeline/view.tsx";
 import * as updateSettings from "./updates/settings.tsx";
 import * as updates from "./updates/view.tsx";
 import * as validation from "./validation/view.tsx";
@@ -64,6 +66,9 @@ import * as hosts from "./vms/list.tsx";
 import * as host from "./vms/vm.tsx";
 
 /** The navigation: every section with its pages. */
+
+/** It is loaded on its own, to keep the first page small. */
+const Timeline = lazily<PageProps>(() => import("./timeline/view.tsx"));
 
 const page = (path: string, title: string, View: Page["View"]): Page => ({ path, title, View });
 const list = (kind: Kind, title: string, View: Page["View"]): Page => page(kinds[kind].list, title, View);
@@ -123,6 +128,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       ],
       [one("disk", disks.One), one("pool", pools.One), one("volume", volumes.One)],
     ),
+    section("Backups", Archive, [list("backup", "Backups", backups.View)]),
     section("Networks", Network, [list("network", "Networks", networks.List)], [one("network", networks.One)]),
     section("Quorum", Vote, [list("witness", "Quorum", quorum.View)]),
   ],
@@ -136,7 +142,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section(
       "Timeline",
       ChartNoAxesGantt,
-      [page("/timeline", "Timeline", timeline.View), page("/failovers", "Failovers", failovers.View)],
+      [page("/timeline", "Timeline", Timeline), page("/failovers", "Failovers", failovers.View)],
       [page("/failovers/:id/:name", "Failover", failover.View)],
     ),
     section("Operations", ListChecks, [list("operation", "Operations", operations.List)]),
@@ -151,7 +157,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section("Access", KeyRound, [list("user", "Users", users.List)], [one("user", users.One)]),
     section("Cluster settings", Settings, [
       list("cluster", "Properties", cluster.List),
-      list("backup", "Backup", backup.List),
+      list("configuration", "Backup", backup.List),
       list("domain", "Active Directory", domain.List),
       list("database", "Database", database.List),
     ]),

@@ -48,6 +48,8 @@ const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
 const SENT_BY: Readonly<Record<string, string>> = {
   "node.add": "node token",
   "node.replace": "node replace",
+  "backuptarget.create": "backup target add",
+  "backupjob.create": "backup job add",
   "disk.add": "disk add",
   "disk.create": "disk create",
   "disk.replace": "disk replace",

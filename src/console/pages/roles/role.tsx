@@ -17,6 +17,7 @@ import { RestartPending } from "../../parts/RestartPending.tsx";
 import { roleSubject } from "../../parts/RoleTable.tsx";
 import { SettingsOfParts } from "../../parts/SettingsOfParts.tsx";
 import { Usage } from "../../parts/Usage.tsx";
+import { BackupsOfRole } from "../backups/tasks.tsx";
 import { essentialsOf } from "./essentials.tsx";
 import { Placement, Status, useWhy, Where } from "./Placement.tsx";
 import { Replicas } from "./Replicas.tsx";
@@ -92,6 +93,7 @@ function Overview({ role, resources }: { readonly role: GroupView; readonly reso
           <ResourceTree resources={resources} />
         </Card>
       </div>
+      <BackupsOfRole role={name} />
       <Usage kind="role" name={name} />
       <div class="columns">
         <Placement why={why} />

@@ -22,6 +22,7 @@ import { SettingsOfParts } from "../../parts/SettingsOfParts.tsx";
 import { Table } from "../../parts/Table.tsx";
 import { Usage } from "../../parts/Usage.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
+import { BackupsOfRole } from "../backups/tasks.tsx";
 import { Placement, Status, useWhy, Where } from "../roles/Placement.tsx";
 import { vmSubject, memoryOf } from "./list.tsx";
 
@@ -90,6 +91,7 @@ function Overview({ vm }: { readonly vm: VmView }) {
           <OperationsOf resource={resource} empty="It has not been migrated recently." />
         </Card>
       </div>
+      <BackupsOfRole role={name} />
       <Usage kind="role" name={name} />
       <div class="columns">
         <Placement why={why} verb="Migrate" />

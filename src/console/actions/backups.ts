@@ -1,0 +1,86 @@
+import { KEEP_RULES } from "../../model/backups/records.ts";
+import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
+import { writeList } from "../../model/property-lists.ts";
+import type { Input, Outcome, Request } from "./action.ts";
+import { changed, MORE, namesIn } from "./inputs.ts";
+import type { ProcedureForm, ProcedureForms } from "./procedures.ts";
+
+/** The forms for the backups of roles, and for their targets and jobs. */
+
+async function targetInputs(inputs: readonly Input[], { api, subject }: Request): Promise<Input[]> {
+  const own = (await api.ask("backup status")).targets.find(({ name }) => name === subject);
+  const hint =
+    subject === "" ? "Leave it empty to generate one for a new repository." : "The repository must have it already.";
+  return changed(inputs, {
+    password: { control: "password", written: "none", hint },
+    "environment-file": { label: "Environment", group: MORE },
+    bandwidth: { group: MORE, current: own?.bandwidth.toString() },
+    "verify-days": { group: MORE, current: own?.verifyDays.toString() },
+  });
+}
+
+const ONLY_THESE = "It backs up all roles now. To limit it, name some.";
+
+async function jobInputs(inputs: readonly Input[], { api, subject }: Request): Promise<Input[]> {
+  const { targets, jobs } = await api.ask("backup status");
+  const own = jobs.find(({ name }) => name === subject);
+  const keep = KEEP_RULES.map((rule) => [`keep-${rule.slice(4).toLowerCase()}`, { current: own?.[rule].toString() }]);
+  return changed(inputs, {
+    target: { label: "Target", options: namesIn(targets) },
+    // It cannot be turned off. Naming roles replaces it.
+    all: own?.roles === null ? null : { label: "All roles", group: undefined },
+    roles: { current: own?.roles ? writeList(own.roles) : undefined, ...(own?.roles === null && { hint: ONLY_THESE }) },
+    at: { label: "Times", current: own && writeList(own.at) },
+    ...Object.fromEntries(keep),
+    before: { label: "Command before", group: MORE, current: own?.before },
+    after: { label: "Command after", group: MORE, current: own?.after },
+  });
+}
+
+/** A request for all jobs or targets, unless one is chosen. */
+function forAll(label: string, field: "job" | "target", choice: string): ProcedureForm {
+  return {
+    label,
+    page: "backup",
+    argument: field,
+    isSlow: false,
+    async inputs(inputs, { api }) {
+      const options = namesIn((await api.ask("backup status"))[`${field}s`]);
+      return changed(inputs, {
+        [field]: { label: choice, hint: `Default: all ${field}s.`, control: "select", options },
+      });
+    },
+  };
+}
+
+async function restoreInputs(inputs: readonly Input[], { api, values }: Request): Promise<Input[]> {
+  const [{ targets }, roles, pools] = await Promise.all([
+    api.ask("backup status"),
+    api.ask("role list"),
+    api.ask("pool list"),
+  ]);
+  return changed(inputs, {
+    role: { label: "Role", hint: "Its name in the backup.", options: namesIn(roles), isRequired: !values["all"] },
+    backup: { hint: "Its id. Default: the newest." },
+    target: { label: "Target", options: namesIn(targets), group: MORE },
+    "in-place": { group: undefined },
+    as: { label: "As a copy" },
+    all: { label: "Whole cluster", group: undefined },
+    pool: { control: "select", options: namesIn(pools), group: MORE },
+  });
+}
+
+const showPassword = ({ password }: BackupPasswordOutcome): Outcome => (password === "" ? {} : { toCopy: password });
+
+export const backupForms: ProcedureForms = {
+  "backup target add": { inputs: targetInputs, show: showPassword },
+  "backup target set": { inputs: targetInputs },
+  "backup target password": { label: "Show password", isSlow: false, show: showPassword },
+  "backup job add": { isSlow: false, inputs: jobInputs },
+  "backup job set": { isSlow: false, inputs: jobInputs },
+  "backup run": { ...forAll("Back up now", "job", "Job"), isFrequent: true },
+  "backup verify": forAll("Verify", "target", "Target"),
+  "backup cancel": { ...forAll("Cancel backups", "job", "Job"), isDestructive: true },
+  "backup delete": { label: "Delete backup", isSlow: true },
+  "backup restore": { page: "backup", argument: "role", isFrequent: true, isDestructive: true, inputs: restoreInputs },
+};

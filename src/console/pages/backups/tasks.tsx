@@ -1,0 +1,95 @@
+import type { BackupTaskView, RoleBackupView } from "../../../model/backups/views.ts";
+import { roundedSize } from "../../../model/sizes.ts";
+import { kinds } from "../../actions/kinds.ts";
+import { useAnswer } from "../../data/answers.ts";
+import { ActionButton } from "../../parts/Actions.tsx";
+import { Card } from "../../parts/Card.tsx";
+import { reasonColumn } from "../../parts/columns.tsx";
+import { Link } from "../../parts/links.tsx";
+import { momentText } from "../../parts/moments.ts";
+import { Badge } from "../../parts/StateMark.tsx";
+import type { Variant } from "../../parts/StateMark.tsx";
+import { Table } from "../../parts/Table.tsx";
+import type { Column } from "../../parts/Table.tsx";
+
+/** The state of a backup is in no change of the cluster. */
+export const FOLLOWING = { on: ["role"], everyMs: 3_000 } as const;
+export const CONFIGURATION = "Cluster configuration";
+
+const VARIANTS: Readonly<Record<BackupTaskView["state"], Variant>> = {
+  None: "off",
+  Succeeded: "good",
+  Waiting: "busy",
+  Running: "busy",
+  Overdue: "warn",
+  Failed: "bad",
+};
+
+export function TaskMark({ task: { state } }: { readonly task: BackupTaskView }) {
+  return <Badge variant={VARIANTS[state]} word={state === "None" ? "None yet" : state} />;
+}
+
+export function timeColumn<Row>(name: string, timeOf: (row: Row) => number | null): Column<Row> {
+  return { name, value: (row) => timeOf(row) ?? 0, cell: (row) => (timeOf(row) ? momentText(timeOf(row)!) : "–") };
+}
+
+export function sizeColumn<Row>(sizeOf: (row: Row) => number | undefined): Column<Row> {
+  const cell = (row: Row): string => (sizeOf(row) === undefined ? "–" : roundedSize(sizeOf(row)!));
+  return { name: "Size", value: (row) => sizeOf(row) ?? -1, cell, isMinor: true };
+}
+
+const ROLE_COLUMN: Column<RoleBackupView> = {
+  name: "Role",
+  value: ({ role }) => role ?? CONFIGURATION,
+  cell: ({ role }) => (role === null ? CONFIGURATION : <Link kind="role" name={role} />),
+};
+
+function buttonsOf({ role, job, last }: RoleBackupView) {
+  if (role === null) return null;
+  return (
+    <div class="actions">
+      <ActionButton choice={{ name: "backup run", values: { job, roles: role } }} text="Back up" variant="small" />
+      {last && <ActionButton choice={{ name: "backup restore", values: { role, backup: last.id } }} variant="small" />}
+    </div>
+  );
+}
+
+interface Props {
+  readonly backups: readonly RoleBackupView[];
+  /** They are all of one role. */
+  readonly isOfOne?: boolean;
+}
+
+export function LastBackups({ backups, isOfOne = false }: Props) {
+  return (
+    <Table<RoleBackupView>
+      name="Last backups"
+      rows={backups}
+      keyOf={({ role, job }) => `${job} ${role}`}
+      isPart
+      empty={isOfOne ? "No job backs up the data of this role." : "No job backs up any role."}
+      columns={[
+        ...(isOfOne ? [] : [ROLE_COLUMN]),
+        { name: "Job", value: ({ job }) => job, isMinor: !isOfOne },
+        { name: "State", value: ({ state }) => state, cell: (one) => <TaskMark task={one} /> },
+        timeColumn("Last backup", (one) => one.succeededAtWallMs),
+        sizeColumn(({ last }) => last?.sizeBytes),
+        { name: "Consistency", value: ({ last }) => last?.consistency ?? "–", isMinor: true },
+        reasonColumn(({ reason, readBytes }) => (readBytes ? `${reason} ${roundedSize(readBytes)} are read.` : reason)),
+        { name: "Actions", isAction: true, value: () => "", cell: buttonsOf },
+      ]}
+    />
+  );
+}
+
+/** For the page of a role. It is left out if the role has no data of its own. */
+export function BackupsOfRole({ role }: { readonly role: string }) {
+  const status = useAnswer("backup status", "", FOLLOWING).value;
+  const backups = status?.backups.filter((one) => one.role === role) ?? [];
+  if (backups.length === 0 && status?.unprotected.includes(role) !== true) return null;
+  return (
+    <Card title="Backups" tools={<a href={kinds.backup.list}>All backups</a>}>
+      <LastBackups backups={backups} isOfOne />
+    </Card>
+  );
+}
