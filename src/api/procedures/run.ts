@@ -4,8 +4,12 @@ import type { Procedure } from "../../model/procedures/declaration.ts";
 import { procedures } from "../../model/procedures/index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
 import { quoteWord } from "../../model/quote.ts";
+import { HIDDEN } from "../../model/secrets.ts";
 import { handlers } from "./index.ts";
 import type { Work } from "./work.ts";
+
+/** An address with a password is refused, and its refusal is audited. */
+const URL_PASSWORD = /(\/\/[^/@:]*:).*@/;
 
 /**
  * Every run of a procedure begins and finishes here. Nothing in it depends on the connection, so it continues when its
@@ -45,8 +49,7 @@ function titleOf(name: ProcedureName, input: Readonly<Record<string, unknown>>):
     name,
     ...shown
       .flatMap((field) => input[field] ?? [])
-      .map(String)
-      .map(quoteWord),
+      .map((value) => quoteWord(String(value).replace(URL_PASSWORD, `$1${HIDDEN}@`))),
   ].join(" ");
 }
 
