@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../src/core/index.ts";
+import { BACKUP_OUTCOMES } from "../../src/model/backups/records.ts";
 import type { Field, Fields } from "../../src/model/commands/field.ts";
 import { commands } from "../../src/model/commands/index.ts";
 import type { Command, Verb } from "../../src/model/commands/index.ts";
@@ -132,6 +133,8 @@ const FIELDS: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   rule: fc.constantFrom("apart", "new"),
   domain: fc.constantFrom("west", "new"),
   pool: fc.constantFrom("main", "main", "new"),
+  job: fc.constantFrom("nightly", "nightly", "new"),
+  task: fc.constantFrom("backup/nightly/", "verification/nas", "cleanup/nas"),
   sizeBytes: fc.constantFrom(2 ** 28, 2 ** 28 + 1, 2 ** 40, 1),
   network: fc.constantFrom("Network 1", "Network 1", "Network 2", "Network 2", "new"),
   privateProperties: fc.oneof(
@@ -242,6 +245,7 @@ function fieldValue(verb: string, field: string, declared: Field): fc.Arbitrary<
         refusedIds: fc.array(name),
       }),
     ),
+    ...(object.startsWith("backup") && { target: fc.constantFrom("nas", "new"), id: fc.constant("00c0ffee") }),
     ...(verb === "login.revoke" && { login: fc.record({ id: name, who: name, sinceWallMs: fc.nat() }) }),
     properties: fc.oneof(
       { weight: 3, arbitrary: owner === undefined ? bag : allowed(owner) },
@@ -398,6 +402,12 @@ const poolReport = (node: number) => ({
 });
 const POOLED = { verb: "disk.allocate", name: "pooled", pool: "main", sizeBytes: 2 ** 28, nodes: ["node1", "node2"] };
 const CEPH_POOL = { verb: "pool.create", name: "ceph", ceph: { pool: "rbd", settings: {} } };
+const NAS = { verb: "backuptarget.create", name: "nas", repository: "sftp:nas:/b", password: "sealed:a" };
+const NIGHTLY = [NAS, { verb: "backupjob.create", name: "nightly", target: "nas", roles: null }];
+const BACKUP_DUE = [...NIGHTLY, { verb: "backupjob.run", job: "nightly" }];
+const ATTEMPT = { task: "backup/nightly/", id: "00c0ffee" };
+const BACKUP_BEGUN = [...BACKUP_DUE, { verb: "backup.begin", ...ATTEMPT, node: "node1", incarnation: 1 }];
+const BACKUP = { consistency: "crash", sizeBytes: 1, addedBytes: 1, note: "" };
 
 /** Valid commands for the verbs that need a certain state, or several fields that fit each other. */
 const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
@@ -485,6 +495,26 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       [POOLED, { verb: "disk.erase", resource: "pooled" }],
     ].map((steps) => [steps.at(-1)!.verb, fc.constant(steps)]),
   ),
+  ...Object.fromEntries(
+    [
+      [NAS],
+      [NAS, { verb: "backuptarget.set", target: "nas", bandwidth: 10 }],
+      [NAS, { verb: "backuptarget.delete", target: "nas" }],
+      [NAS, { verb: "backup.verify", target: "nas" }],
+      [NAS, { verb: "backup.delete", target: "nas", id: ATTEMPT.id }],
+      NIGHTLY,
+      [...NIGHTLY, { verb: "backupjob.set", job: "nightly", keepDaily: 1 }],
+      [...NIGHTLY, { verb: "backupjob.schedule", job: "nightly", dueAtWallMs: null, nextAtWallMs: 9_000_000 }],
+      BACKUP_DUE,
+      [...BACKUP_DUE, { verb: "backup.overdue", task: ATTEMPT.task }],
+      BACKUP_BEGUN,
+      [...BACKUP_BEGUN, { verb: "backup.cancel" }],
+      [...BACKUP_BEGUN, { verb: "backupjob.delete", job: "nightly" }],
+    ].map((steps) => [steps.at(-1)!.verb, fc.constant(steps)]),
+  ),
+  "backup.finish": fc
+    .constantFrom(...BACKUP_OUTCOMES)
+    .map((outcome) => [...BACKUP_BEGUN, { verb: "backup.finish", ...ATTEMPT, outcome, backup: BACKUP }]),
   "update.due": fc.constant([
     { verb: "update.set", properties: { Schedule: "0 3 * * *" } },
     { verb: "update.due", atWallMs: 9_000_000 },
@@ -600,6 +630,7 @@ function checkOne(driver: Driver, given: unknown): void {
   assert.equal(core.recomputedHashes(driver.state).state, core.stateHash(driver.state));
   assert.equal(core.snapshot(core.restore(core.snapshot(driver.state))), core.snapshot(driver.state));
   core.describeCluster(driver.state);
+  core.describeBackupStatus(driver.state);
 }
 
 test(`${RUNS} commands of every kind, one after the other on clusters that they change`, (context) => {
