@@ -56,6 +56,10 @@ test("a password is known to its program alone, and a backup brings it back, her
       /till-progam|Enviroment/,
     );
   }
+  const target = { name: "nas", repository: "sftp:127.0.29.1:/none", password: SECRET, environment: `A=${SECRET}` };
+  const addTarget = () => launcher.client("n1").send("POST", "/v1/backup-targets", { body: target });
+  await addTarget();
+  await assert.rejects(addTarget(), { code: "MUSTER_NAME_IN_USE" });
   const backup = first.path("backup.json");
   const key = first.path("old-key");
   assert.equal((await launcher.muster("cluster", "backup", backup)).exitCode, 0);
@@ -75,6 +79,7 @@ test("a password is known to its program alone, and a backup brings it back, her
       ["history"],
       ["audit"],
       ["events", "--level", "audit"],
+      ["backup", "status", "--json"],
       ["cluster", "export"],
       ["resource", "show", "till-program"],
     ].map(async (line) => (await launcher.muster(...line)).stdout),
@@ -93,5 +98,6 @@ test("a password is known to its program alone, and a backup brings it back, her
   const moved = await other.muster("cluster", "restore", backup, "--key", key);
   assert.equal(moved.exitCode, 0, moved.stderr);
   assert.ok(environmentOf(await untilOnline(other, "till-program")).includes(`DB_PASSWORD=${SECRET}`));
+  assert.equal((await other.muster("backup", "target", "password", "nas")).stdout.trim(), SECRET);
   assert.equal(await other.interrupt(), 0);
 });

@@ -38,6 +38,10 @@ const VM = "new --rbd pool --size 1G";
 
 /** By command and parameter: the other words, with PATH for the path, and the mistakes that are possible. */
 const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly Mistake[]]>> = {
+  "backup target add --environment-file": ["new /mnt/new --environment-file PATH", READ],
+  "backup target add --password-file": ["new /mnt/new --password-file PATH", READ],
+  "backup target set --environment-file": ["nas --environment-file PATH", READ],
+  "backup target set --password-file": ["nas --password-file PATH", READ],
   "cluster apply file": ["PATH", READ],
   "cluster backup file": ["PATH", [...WRITTEN, "other"]],
   "cluster certificate files": ["PATH", READ],
@@ -114,6 +118,7 @@ async function tryMistakes(
   for (const line of [
     `share user add alice --password-file ${SECRET}`,
     `iscsi target add first --chap-user a --chap-secret-file ${SECRET}`,
+    "backup target add nas /mnt/nas",
     `cluster backup ${BACKUP}`,
   ])
     await site.muster(parseCommandLine(line));

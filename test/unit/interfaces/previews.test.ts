@@ -11,6 +11,7 @@ import type { ProcedureOutcome } from "../../../src/model/procedures/declaration
 import { serverRole } from "../api/servers.ts";
 import { addReplicatedRole } from "./replicated-role.ts";
 import { directory, file } from "./rows.ts";
+import { STORED } from "./simulated-backups.ts";
 import { openSite } from "./site.ts";
 
 /** For each command of docs/reference/destructive-commands.md, --dry-run foretells what happens. */
@@ -37,6 +38,9 @@ const SHARE = [
   "share add docs --write alice",
 ];
 const LUN = ["iscsi target add first", "iscsi disk add lun --target first --size 10M"];
+
+const TARGET = [...DISK, "role create app --disk data -- /srv/app", "backup target add nas /mnt/nas"];
+const JOB = [...TARGET, "backup job add nightly --all"];
 
 const ALONE = ["replica set orders n1 --asynchronous", "replica remove orders n2"];
 
@@ -77,6 +81,16 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
   "pool delete": [
     [POOL, "main"],
     [POOLED, "main"],
+  ],
+  "backup restore": [
+    [TARGET, "app --in-place"],
+    [TARGET, "app"],
+  ],
+  "backup delete": [[TARGET, STORED.id]],
+  "backup job set": [[JOB, "nightly --keep-daily 1"]],
+  "backup target remove": [
+    [TARGET, "nas"],
+    [JOB, "nas"],
   ],
   "replica promote": [[ALONE, "orders n1 --force"]],
   "replica rebuild": [[[], "orders n1"]],

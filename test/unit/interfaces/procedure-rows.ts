@@ -1,4 +1,5 @@
 import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
+import { backupRows } from "./backup-rows.ts";
 import { domainRows } from "./domain-rows.ts";
 import { poolRows } from "./pool-rows.ts";
 import { replicaRows } from "./replica-rows.ts";
@@ -129,7 +130,11 @@ const vmRows: Rows = {
       error: /give one of disk0/,
     },
   ],
-  "vm snapshot create": [snapshotRow("second"), snapshotRow("1st", /beginning with a letter/)],
+  "vm snapshot create": [
+    snapshotRow("second"),
+    snapshotRow("1st", /beginning with a letter/),
+    snapshotRow("muster-backup2", /backups delete such/),
+  ],
   "vm snapshot revert": [{ ...snapshotRow("first"), warning: /is lost/ }, snapshotRow("second", /does not exist/)],
   "vm snapshot delete": [snapshotRow("first"), snapshotRow("second", /does not exist/)],
   "vm delete": [
@@ -358,6 +363,7 @@ const otherRows: Rows = {
   ...serverRows,
   ...volumeRows,
   ...domainRows,
+  ...backupRows,
 };
 
 export const rows: Rows = Object.fromEntries(

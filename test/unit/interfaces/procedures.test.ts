@@ -62,7 +62,11 @@ for (const name of PROCEDURE_NAMES)
     for (const row of own) {
       const expected = await send(script, name, row);
       assert.match(expected.error?.message ?? "", row.error ?? /^$/);
-      assert.equal(expected.isChanged, row.error === undefined, `whether '${row.line}' has changed something`);
+      assert.equal(
+        expected.isChanged,
+        row.error === undefined && !row.isReading,
+        `whether '${row.line}' has changed something`,
+      );
       assert.match(expected.warnings.join("\n"), row.warning ?? /^$/);
       assert.deepEqual(await send(form, name, row), expected, `the form of: ${row.line}`);
       const typed = await send(commandLine, name, row);

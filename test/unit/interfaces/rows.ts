@@ -22,6 +22,8 @@ export interface Row<Input = object> {
   readonly error?: RegExp;
   /** What a rejected request must leave as it was. Default: the whole database, and the files of the nodes. */
   readonly compares?: (site: Site) => string;
+  /** It is accepted, and must change nothing. */
+  readonly isReading?: true;
   /** Absent = there is none. */
   readonly warning?: RegExp;
 }

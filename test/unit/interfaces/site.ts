@@ -7,12 +7,14 @@ import { describeVolumes, replicaSets } from "../../../src/core/index.ts";
 import type { PoolOrder } from "../../../src/model/pool-orders.ts";
 import { snapshotVolume } from "../../../src/model/pools.ts";
 import type { VmOrder, VmSnapshot } from "../../../src/model/vm-requests.ts";
+import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { DEVICE_BYTES, PoolNodes } from "../../support/pool-nodes.ts";
 import { FacadeOfCore } from "../api/facade.ts";
 import { confirmChanges } from "../api/servers.ts";
 import { capturePrinted } from "../cli/in-process.ts";
 import { Forms } from "../console/forms.ts";
 import { reportAll } from "./replicated-role.ts";
+import { finishBackups, simulateBackups } from "./simulated-backups.ts";
 
 /** The real API and core in this process, with three simulated nodes that have disks, Ceph and QEMU. */
 
@@ -83,17 +85,19 @@ function simulatePools({ answers }: FacadeOfCore, pools: PoolNodes, calls: strin
 const FOLLOWED = /^(group\.(online|offline|move)|resource\.offline|volume\.add)$/;
 
 /** The nodes react within each command. Ids are made from the log position, so nothing may depend on a timer. */
-function reactAtOnce(facade: FacadeOfCore, pools: PoolNodes, calls: string[]): void {
+function reactAtOnce(facade: FacadeOfCore, pools: PoolNodes, calls: string[], isAudited: boolean): void {
   const send = facade.command.bind(facade);
   facade.command = async (command, ...rest) => {
-    if (command.verb === "audit.record") return { error: null, note: null, at: { epoch: 1, index: 0 } };
-    const outcome = await send(command, ...rest);
+    if (command.verb === "audit.record" && !isAudited) return { error: null, note: null, at: { epoch: 1, index: 0 } };
+    const hasSecrets = command.verb.startsWith("backuptarget.");
+    const outcome = await send(hasSecrets ? sealCommand(facade.state(), facade.secrets, command) : command, ...rest);
     if (/^(share|iscsi)\.|^resource.set$/.test(command.verb)) await confirmChanges(facade);
     // A repair changes the disk, and leaves the configuration as it was.
     if (command.verb === "disk.consent" && command.repair === "safe") calls.push(`repair of ${command.resource}`);
     if (command.verb === "resource.set" && replicaSets(facade.state()).length > 0) reportAll(facade);
     if (command.verb === "replica.choose") facade.passTime(20_000);
     if (/^(pool|disk)\./.test(command.verb) && facade.state().tables.pools.size > 0) pools.follow();
+    if (command.verb === "backupjob.run" || command.verb === "backup.verify") await finishBackups(facade);
     if (FOLLOWED.test(command.verb)) facade.followVolumes();
     return outcome;
   };
@@ -115,7 +119,7 @@ const url = await (await server).listen({ host: "127.0.0.1", port: 0 });
 after(async () => (await server).close());
 
 /** A new cluster, which replaces the previous one. */
-export function openSite() {
+export function openSite({ isAudited = false } = {}) {
   const facade = (current = new FacadeOfCore());
   const calls: string[] = [];
   simulateNodes(facade, calls);
@@ -125,7 +129,8 @@ export function openSite() {
     (command) => void send(command, 0).catch(() => undefined),
   );
   simulatePools(facade, pools, calls);
-  reactAtOnce(facade, pools, calls);
+  simulateBackups(facade, calls);
+  reactAtOnce(facade, pools, calls, isAudited);
   return {
     facade,
     pools,

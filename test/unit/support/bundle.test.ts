@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -43,6 +43,17 @@ test("a long log keeps its end, a file that hangs fails alone, and an unreadable
   assert.equal(parts.get("corosync.log")!.status, "absent");
   assert.equal(parts.get("cluster-show.json")!.status, "failed");
   assert.match(parts.get("redaction")!.reason!, /only by their form.*database\.sqlite/);
+});
+
+test("the cache of restic is not collected", async () => {
+  const { directory, order } = newNode();
+  const cache = clusterPaths.resticCache(directory, "n1");
+  mkdirSync(cache);
+  writeFileSync(join(cache, "index"), "cached");
+  const lines: string[] = [];
+  await collect({ ...order, dryRun: true }, (part) => void lines.push(JSON.stringify(part)));
+  assert.match(lines.join(), /service\.log/);
+  assert.doesNotMatch(lines.join(), /restic-cache/);
 });
 
 test("what a node sent before it failed is kept, and the rest is listed", async () => {

@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Cluster } from "../../../src/automation/index.ts";
+import { createCluster } from "../../../src/automation/objects.ts";
+import { fixOf } from "../../../src/console/actions/fixes.ts";
+import { parseCommandLine } from "../../../src/model/command-line.ts";
+import { MusterError } from "../../../src/model/errors.ts";
+import { file } from "../interfaces/rows.ts";
+import { finishBackups, PASSWORD, STORED } from "../interfaces/simulated-backups.ts";
+import { openSite, TOKEN } from "../interfaces/site.ts";
+import type { Site } from "../interfaces/site.ts";
+import { samplesOf } from "./exposition.ts";
+
+/** What the interfaces show of backups, and what they must not show. */
+
+const NAS = { name: "nas", repository: "sftp:backup@nas:/old", password: PASSWORD };
+
+const read = async ({ url }: Site, path: string): Promise<string> =>
+  (await fetch(`${url}${path}`, { headers: { authorization: `Bearer ${TOKEN}` } })).text();
+
+test("no dry run, audit entry, event, answer or stored record has the credentials of a target", async () => {
+  const site = openSite({ isAudited: true });
+  const given = (password: string): string =>
+    `--password-file ${file("restic", password)} --environment-file ${file("env", "A=1\nKEY=hunter22\n")}`;
+  const shown: string[] = [];
+  for (const line of [
+    () => `add nas ${NAS.repository} ${given("wrong sesame")}`,
+    () => `add nas ${NAS.repository} ${given(PASSWORD)}`,
+    () => `add nas ${NAS.repository} ${given(PASSWORD)}`,
+    () => "add cloud s3:https://key:hunter22@s3.example.com/office",
+    () => `set nas ${given("wrong sesame")}`,
+    () => `set nas ${given(PASSWORD)}`,
+  ])
+    for (const options of ["--dry-run", "--dry-run --json", "--json"]) {
+      const printed = site.muster(parseCommandLine(`backup target ${line()} ${options}`));
+      shown.push(await printed.catch((error: unknown) => JSON.stringify(MusterError.from(error).toBody())));
+    }
+  shown.push(await site.muster(["backup", "target", "password", "nas", "--dry-run", "--json"]));
+  assert.match(await site.muster(["backup", "target", "password", "nas"]), /open sesame/);
+  for (const path of ["/v1/audit", "/v1/events", "/v1/backup-status", "/v1/backup", "/metrics"])
+    shown.push(await read(site, path));
+  const all = [...shown, ...site.facade.written, site.facade.durable()].join("\n");
+  assert.match(all, /muster backup target password nas/);
+  assert.match(all, /muster backup target add cloud/);
+  assert.doesNotMatch(all, /sesame|hunter22/);
+});
+
+test("a form shows a generated password, and has none in its command line", async () => {
+  const { forms } = openSite();
+  const { toCopy } = await forms.submit("backup target add", [], { name: "new", repository: "/mnt/new" });
+  assert.match(toCopy!, /^[\w-]{32}$/);
+  assert.equal((await forms.submit("backup target password", ["new"])).toCopy, toCopy);
+  const added = await forms.submit("backup target add", [], { ...NAS, "environment-file": "KEY=hunter22" });
+  assert.equal(added.toCopy, undefined);
+  assert.equal(added.line, `muster backup target add nas ${NAS.repository} --environment-file FILE`);
+});
+
+test("advice about a backup becomes a filled form, or a link", () => {
+  const fix = (line: string) => fixOf(line, () => "role");
+  assert.deepEqual(fix("muster backup run nightly --roles app"), {
+    choice: { name: "backup run", values: { job: "nightly", roles: "app" } },
+  });
+  assert.deepEqual(fix("muster backup status"), { href: "/backups", label: "Show details" });
+});
+
+test("a script reads the status and the stored backups", async () => {
+  const cluster = createCluster(openSite().client) as Cluster;
+  await cluster.Run("backup target add", NAS);
+  assert.equal((await cluster.BackupStatus).targets[0]!.repository, NAS.repository);
+  assert.deepEqual(await cluster.BackupList, { backups: [STORED], problems: [] });
+});
+
+test("errors name a target that does not exist, and one that cannot be used", async () => {
+  const { client } = openSite();
+  await assert.rejects(client.procedure("backup verify", { target: "nas" }), { code: "MUSTER_BACKUP_NOT_FOUND" });
+  await assert.rejects(client.procedure("backup target add", { ...NAS, password: "x" }), {
+    code: "MUSTER_BACKUP_FAILED",
+  });
+});
+
+test("metrics show each role's last backup, failures and unprotected roles", async () => {
+  const site = openSite();
+  const { client, facade } = site;
+  const values = async (labels: string, ...names: readonly string[]) => {
+    const samples = samplesOf(await read(site, "/metrics"));
+    return names.map((name) => samples.get(`muster_backup_${name}{cluster="test"${labels}}`));
+  };
+  const ofRole = () =>
+    values(',role="app",backup_job="nightly"', "failed", "overdue", "size_bytes", "success_timestamp_seconds");
+  const ofTarget = () => values(',target="nas"', "verification_failed", "verification_timestamp_seconds");
+  await client.procedure("disk add", { name: "data", disk: "wwn:shared" });
+  await client.procedure("role create", { name: "app", disks: ["data"], program: ["/srv/app"] });
+  assert.deepEqual(await values("", "unprotected_roles"), [1]);
+
+  await client.procedure("backup target add", NAS);
+  await client.procedure("backup job add", { name: "nightly", all: true });
+  await facade.command({ verb: "backupjob.schedule", job: "nightly", dueAtWallMs: null, nextAtWallMs: 1 });
+  await facade.command({ verb: "backupjob.schedule", job: "nightly", dueAtWallMs: 1, nextAtWallMs: 2 });
+  await facade.command({ verb: "backup.overdue", task: `backup/nightly/${facade.state().groupIdNamed("app")}` });
+  await finishBackups(facade, "the target is full");
+  assert.deepEqual(await values("", "unprotected_roles"), [0]);
+  assert.deepEqual(await values(',role="(configuration)",backup_job="nightly"', "failed"), [1]);
+  assert.deepEqual(await ofRole(), [1, 1, undefined, undefined]);
+  assert.deepEqual(await ofTarget(), [0, undefined]);
+
+  await client.procedure("backup verify", {});
+  assert.deepEqual(await ofRole(), [0, 0, STORED.sizeBytes, 1]);
+  assert.deepEqual(await ofTarget(), [0, 1]);
+});

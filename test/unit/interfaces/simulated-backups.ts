@@ -1,0 +1,69 @@
+import { mock } from "node:test";
+import { Repository } from "../../../src/backup/repository.ts";
+import { backupTasks, describeDocument } from "../../../src/core/index.ts";
+import type { BackupOrder } from "../../../src/model/backups/contents.ts";
+import { taskKey } from "../../../src/model/backups/records.ts";
+import type { Command } from "../../../src/model/commands/index.ts";
+import type { FacadeOfCore } from "../api/facade.ts";
+
+/** Backups without restic. Every repository has one backup, of the role `app` with its disk `data`. */
+
+export const STORED = {
+  id: "00c0ffee",
+  target: "nas",
+  clusterId: "c",
+  job: "nightly",
+  role: "app",
+  atWallMs: 0,
+  consistency: "crash",
+  sizeBytes: 4_096,
+} as const;
+
+export const PASSWORD = "open sesame";
+
+let current: FacadeOfCore;
+
+mock.method(Repository.prototype, "catalogue", async () => [{ ...STORED, backup: STORED, snapshots: [] }]);
+mock.method(Repository.prototype, "manifest", async () => ({
+  format: 1,
+  consistency: STORED.consistency,
+  notes: [],
+  parts: [{ kind: "files", resource: "data", name: "data", sizeBytes: STORED.sizeBytes }],
+  role: { document: describeDocument(current.state(), true).roles![STORED.role], diskBytes: {} },
+}));
+
+/** A repository whose name ends in "old" exists, and has {@link PASSWORD}. */
+export function simulateBackups(facade: FacadeOfCore, calls: string[]): void {
+  current = facade;
+  const open = ({ target: { repository, password }, creates }: BackupOrder<"open">) => {
+    if (creates) calls.push(`create ${repository}`);
+    if (!repository.endsWith("old")) return { result: calls.includes(`create ${repository}`) ? "new" : null };
+    return facade.secrets.read(password) === PASSWORD
+      ? { result: "old" }
+      : { problem: "restic failed: wrong password" };
+  };
+  facade.answers.backupJob = (node, { start }) => {
+    const { name, order } = start!;
+    if (name === "open") return { kind: "done", result: open(order as BackupOrder<"open">) };
+    calls.push(`${"step" in order ? order.step : name} on ${node}`);
+    return { kind: "done", result: { result: "path" in order ? order.path : null } };
+  };
+}
+
+/** Node n1 does all backups and verifications that are due. @param problem present = they fail */
+export async function finishBackups(facade: FacadeOfCore, problem?: string): Promise<void> {
+  const backup = { ...STORED, addedBytes: 0, note: "" };
+  for (const { work, dueSinceWallMs } of backupTasks(facade.state())) {
+    if (dueSinceWallMs === undefined || work.kind === "cleanup") continue;
+    const attempt = { task: taskKey(work), id: STORED.id };
+    const end: Command = {
+      verb: "backup.finish",
+      ...attempt,
+      outcome: problem ? "failed" : "succeeded",
+      problem,
+      backup,
+    };
+    await facade.command({ verb: "backup.begin", ...attempt, node: "n1", incarnation: 1 });
+    await facade.command(end);
+  }
+}
