@@ -210,7 +210,7 @@ export { currentReport, disksWithoutSpace, placeCopies } from "./pools/placement
 export { diskSpecNamed } from "./state/disks.ts";
 export { backupRisks, describeBackupStatus, describeBackupTask } from "./answers/backup-status.ts";
 export { obstacleOfWork, whyTargetIsAtRisk } from "./answers/backup-status.ts";
-export { backupDuties, isStopped, nextBackupTask, viewOfAttempt } from "./backups/duties.ts";
+export { backupDuties, isStopped, nextBackupTask, operationOn, viewOfAttempt } from "./backups/duties.ts";
 export { entriesToRemove } from "./backups/retention.ts";
 export { holdersOfData, rolesOfJob, rolesWithData, sourcesOf } from "./backups/sources.ts";
 export { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget } from "./state/backups.ts";

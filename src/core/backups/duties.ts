@@ -52,7 +52,7 @@ export function siteOfRole(state: ClusterState, id: GroupId): Site {
 }
 
 /** A restore, or a snapshot or resize of a guest, may have left the data half changed. */
-function operationOn(state: ClusterState, roleName: string) {
+export function operationOn(state: ClusterState, roleName: string) {
   return allOperations(state).find(
     ({ status, procedure }) => procedure?.subject === roleName && (status === "running" || procedure.isInterrupted),
   );

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import type { BackupList, BackupStatus, RoleBackupView } from "../../../src/model/backups/views.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
+import type { ClusterView } from "../../../src/model/views.ts";
 import type { LabCluster } from "../../lab/support/cluster.ts";
+import { ask } from "../../storage/rounds/commands.ts";
 import { sh } from "../../support/sh.ts";
 import { until } from "../../support/until.ts";
 import type { Target } from "./targets.ts";
@@ -56,12 +58,12 @@ export class Backups {
   }
 
   status(): Promise<BackupStatus> {
-    return this.cluster.api(this.node).get<BackupStatus>("/v1/backup-status");
+    return this.#ask<BackupStatus>("/v1/backup-status");
   }
 
   /** The ids of the complete backups of a role, oldest first. */
   async idsOf(role: string): Promise<string[]> {
-    const { backups, problems } = await this.cluster.api(this.node).get<BackupList>("/v1/backups");
+    const { backups, problems } = await this.#ask<BackupList>("/v1/backups");
     assert.deepEqual(problems, []);
     return backups.filter((one) => one.role === role).map(({ id }) => id);
   }
@@ -107,6 +109,13 @@ export class Backups {
   }
 
   async problems(): Promise<string> {
-    return (await this.cluster.view(this.node))!.problems.join(" ");
+    return (await this.#ask<ClusterView>("/v1/cluster")).problems.join(" ");
+  }
+
+  /** The socket of a host with its own kernel cannot be reached from outside. */
+  async #ask<Answer>(path: string): Promise<Answer> {
+    const { cluster, node } = this;
+    if (!cluster.lab.hasKernels) return cluster.api(node).get<Answer>(path);
+    return (await ask<Answer>(cluster.host(node), path)) ?? assert.fail(`${node} does not answer ${path}`);
   }
 }

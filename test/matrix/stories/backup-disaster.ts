@@ -111,7 +111,7 @@ try {
     report(consistencies.join(", "));
     assert.ok(consistencies.includes("files: crash") && consistencies.includes("shared volume: crash"));
     await untilNoSnapshot(site);
-    await backups.untilCleanedUp().catch(() => report("the lock of the lost node delays the cleanup"));
+    await backups.untilCleanedUp();
     saved = { data: await describeData(site), rows: client.writes[rows - 1]!.number };
     cpSync(backups.target.repository, kept, { recursive: true });
   });
@@ -133,7 +133,7 @@ try {
     checkSafety("lost write", () => assert.ok(Number(rows) >= 10 && Number(rows) >= saved.rows - 1, rows));
     const [first, last] = (await on(site, "files", `cat ${FILES}/first ${FILES}/last`)).split("\n").map(Number);
     assert.ok(first! - last! === 0 || first! - last! === 1, `the files are not from one instant: ${first}, ${last}`);
-    assert.equal((await site.cluster.group("n1", "plain")).state, "Online");
+    assert.equal((await site.ask<{ state: string }>("/groups/plain"))!.state, "Online");
     await backups.muster(`backup restore 'shared volume' --in-place`);
     await backups.muster("backup restore files --as old");
     await backups.muster("backup run");

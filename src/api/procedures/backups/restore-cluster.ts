@@ -1,5 +1,5 @@
 import { applyRestore } from "../../../client/restore.ts";
-import { changesBackTo, configurationAfterRoles, fork, rolesToRestore } from "../../../core/index.ts";
+import { changesBackTo, configurationAfterRoles, fork, operationOn, rolesToRestore } from "../../../core/index.ts";
 import type { ClusterBackup } from "../../../model/backup.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -7,7 +7,7 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { finish } from "../../../model/sliced.ts";
 import { VOLUME_SERVER } from "../../../model/volumes.ts";
 import { asText } from "../../routes/document.ts";
-import type { Work } from "../work.ts";
+import { Work } from "../work.ts";
 import { openBackup, storedBackups } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
 import { failed } from "./nodes.ts";
@@ -30,28 +30,40 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
       "Several clusters have used this target, and the newest backup was chosen. To choose another: --backup ID",
     );
   const { manifest } = await openBackup(work, stored);
+  for (const role of manifest.rolesWithData ?? []) {
+    const unfinished = operationOn(work.state, role);
+    if (unfinished !== undefined)
+      throw failed(`Operation ${unfinished.id} (${unfinished.title}) is not finished.`, "See: muster status");
+  }
   const { found, missing } = rolesToRestore(work.state, manifest, stored, backups);
   const problems = missing.map((role) => `Role '${role}' has no backup.`);
-  const attempt = (role: string, action: () => Promise<unknown>): Promise<unknown> =>
-    action().catch(async (error: unknown) => {
-      const { code, message, next } = MusterError.from(error);
-      if (code === "MUSTER_CANCELLED") throw error;
-      problems.push([`Role '${role}' is not restored. ${message}`, next, ...(await work.rollBack())].join(" "));
-    });
+  const noteFailure = (role: string | null, error: unknown, remains: readonly string[] = []): void => {
+    const { code, message, next } = MusterError.from(error);
+    if (code === "MUSTER_CANCELLED") throw error;
+    problems.push([`Role '${role}' is not restored. ${message}`, next, ...remains].join(" "));
+  };
   const opened: OpenBackup[] = [];
-  for (const one of found) await attempt(one.role!, async () => opened.push(await openBackup(work, one)));
-  const isVolume = ({ manifest: { role } }: OpenBackup): boolean =>
-    Object.values(role!.document.resources ?? {}).some(({ type }) => type === VOLUME_SERVER);
-  await work.recordOperation({ title: "Restore the cluster", recovery: "muster backup restore --all" });
-  for (const backup of opened.toSorted((one, other) => Number(isVolume(other)) - Number(isVolume(one))))
-    await attempt(backup.stored.role!, async () => {
-      const { name, pending } = await restoreAsNew(work, backup, {
-        pool: input.pool,
-        mayReplace: false,
-        starts: isVolume(backup),
-      });
+  for (const one of found)
+    await openBackup(work, one).then(
+      (backup) => opened.push(backup),
+      (error: unknown) => noteFailure(one.role, error),
+    );
+  for (const backup of opened.toSorted((one, other) => Number(isVolume(other)) - Number(isVolume(one)))) {
+    // With an operation of its own, an interruption names the role that is half restored.
+    const own = new Work(work.facade, work.request);
+    try {
+      const how = { pool: input.pool, mayReplace: false, starts: isVolume(backup) };
+      const { name, steps, warnings, pending } = await restoreAsNew(own, backup, how);
+      await own.finishOperation(null);
+      for (const step of steps) work.step(step);
+      for (const warning of warnings) work.warn(warning);
       if (pending !== undefined) await work.complete({ verb: "group.online", group: name });
-    });
+    } catch (error) {
+      const remains = await own.rollBack();
+      await own.finishOperation(MusterError.from(error));
+      noteFailure(backup.stored.role, error, remains);
+    }
+  }
   problems.push(...(await restoreConfiguration(work, manifest.cluster!, manifest.rolesWithData ?? [])));
   if (problems.length === 0 || work.dryRun) {
     for (const problem of problems) work.warn(problem);
@@ -64,6 +76,10 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
     ["The restore is incomplete.", ...problems].join("\n"),
     "The rest is restored. Fix what is listed, then repeat the command: it does only what is left.",
   );
+}
+
+function isVolume({ manifest: { role } }: OpenBackup): boolean {
+  return Object.values(role!.document.resources ?? {}).some(({ type }) => type === VOLUME_SERVER);
 }
 
 /** @returns what could not be restored, as sentences */

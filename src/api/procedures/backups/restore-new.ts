@@ -51,14 +51,16 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   if (how.copy !== undefined) describeCopy(work, saved, destination);
   if (work.dryRun) return work.outcome(name);
   requireVolumes(work, destination);
-  const recovery = `muster role delete ${quoteWord(name)} --force`;
+  const removal = `muster role delete ${quoteWord(name)} --force`;
+  const repetition = `muster backup restore ${quoteWord(name)} --in-place --backup ${backup.stored.id}`;
+  const recovery = how.copy === undefined ? `${removal} && ${repetition}` : removal;
   await work.recordOperation({ title: `Restore the role '${name}'`, subject: name, recovery, isCancellable: true });
   for (const disk of disks) await disk.create();
   await work.refresh();
   const document = withDisks(destination.document, documentOf(work, AVAILABLE_STORAGE)?.resources ?? {});
   work.undo(
     async () => work.state.groupIdNamed(name) && work.command({ verb: "group.delete", group: name, force: true }),
-    `The role remains incomplete. To remove it: ${recovery}`,
+    `The role remains incomplete. To remove it: ${removal}`,
   );
   await applyRole(work, name, storageOf(document));
   await mountStorage(work, document);
