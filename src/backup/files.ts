@@ -38,7 +38,8 @@ export async function anyFileIn(directory: string, excluded: readonly string[], 
 /** "major:minor" of what is mounted there. @throws Error, because the empty directory below would be taken for it */
 export function mountAt(directory: string): string {
   const mount = mountsOf("self").findLast(({ path }) => path === directory);
-  if (mount === undefined) throw new Error(`${directory} is not mounted`);
+  // A volume that is not mounted has an empty tmpfs in its place.
+  if (mount === undefined || mount.type === "tmpfs") throw new Error(`${directory} is not mounted`);
   return mount.number;
 }
 

@@ -4,7 +4,7 @@ import type { GroupId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
 import { isErasedBy, snapshotOfVolume } from "../../model/pools.ts";
 import { isVm } from "../../model/vms.ts";
-import { VOLUME_ACCESS, volumeNameOf } from "../../model/volumes.ts";
+import { volumeNameOf } from "../../model/volumes.ts";
 import { incarnationOf } from "../operations/procedures.ts";
 import { allOperations } from "../operations/steps.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf } from "../state/backups.ts";
@@ -16,7 +16,7 @@ import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
 import { mountOn } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
-import { holdsData, resourcesOf, sourcesOf } from "./sources.ts";
+import { holdsData, isVolumeMount, resourcesOf, sourcesOf } from "./sources.ts";
 
 /** When and where the tasks of backups run. No decision about a role depends on any of this. */
 
@@ -45,7 +45,7 @@ export function siteOfRole(state: ClusterState, id: GroupId): Site {
   const node = nodes.get(String(owner))?.name;
   if (node === undefined || !isNodeUp(state, node)) return off;
   const missing = resources.find(
-    (one) => one.type === VOLUME_ACCESS && mountOn(state, volumeNameOf(one), owner!)?.isMounted !== true,
+    (one) => isVolumeMount(one) && mountOn(state, volumeNameOf(one), owner!)?.isMounted !== true,
   );
   if (missing !== undefined) return { waitsFor: `volume '${volumeNameOf(missing)}' is not mounted on ${node}` };
   return { node, view: `${row?.generation} ${replicas === null ? states.join() : ""}` };

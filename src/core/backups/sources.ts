@@ -39,6 +39,11 @@ export function hasFiles(resource: Described): boolean {
   return type === VOLUME_SERVER ? !passesCoordinator(volumeSpecOf(privateProperties)) : mountPointOf(resource) !== "";
 }
 
+/** Whether its files are read through the node's mount of a volume, which follows the start of the resource. */
+export function isVolumeMount(resource: Described): boolean {
+  return resource.type === VOLUME_ACCESS || (resource.type === VOLUME_SERVER && hasFiles(resource));
+}
+
 export function holdsData(resource: Described): boolean {
   return isVm(resource) || databaseServerOf(resource) !== null || hasFiles(resource);
 }

@@ -43,8 +43,8 @@ async function describeData(site: Site): Promise<string[]> {
     await sh(site.lab.host("n2"), `cd ${SHARED}; cat notes`),
     await on(site, "orders", `${REPLICATED} 'select * from stock'`),
     await sh(site.lab.host("n1"), `qemu-io -r -U -f qcow2 -c 'read -q -P 7 1M 1M' -c length ${await imageOf(site)}`),
-    await site.muster("share user list"),
-    await site.muster("kv get greeting"),
+    await site.cluster.muster("n1", "share", "user", "list"),
+    await site.cluster.muster("n1", "kv", "get", "greeting"),
   ];
 }
 

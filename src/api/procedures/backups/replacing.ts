@@ -41,10 +41,9 @@ export class Replacer {
 
   /** Reads the backup onto the storage. The present data are not touched. */
   async stage(): Promise<void> {
-    this.#work.undo(
-      () => this.take("discard"),
-      `Files with ${RESTORE_MARK} in their names may remain. You can delete them.`,
-    );
+    const remains = `Files with ${RESTORE_MARK} in their names may remain. You can delete them.`;
+    // They are in the way of nothing else that is to be undone.
+    this.#work.undo(() => this.take("discard").catch(() => remains), remains);
     await this.take("stage");
   }
 

@@ -8,6 +8,8 @@ import type { PropertyBag } from "../../../model/property-definition.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { isVm, vmSpecOf } from "../../../model/vms.ts";
 import { VOLUME_SERVER } from "../../../model/volumes.ts";
+import type { VolumeView } from "../../../model/volumes.ts";
+import { pollUntil } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import type { OpenBackup } from "./choice.ts";
 import { failed } from "./nodes.ts";
@@ -17,6 +19,8 @@ import { documentOf, Replacer } from "./replacing.ts";
  * Replaces the data of a role. It runs while the backup is read, and stops only for the exchange. Its former data are
  * deleted when it is online again, and return if it is not. These throw MusterError.
  */
+
+const POLL_MS = 100;
 
 export async function restoreInPlace(work: Work, backup: OpenBackup, name: string): Promise<ProcedureOutcome> {
   const present = documentOf(work, name)!;
@@ -139,6 +143,9 @@ export async function mountStorage(work: Work, { resources = {} }: RoleDocument)
   for (const resource of storage)
     if (describeResource(work.state, resource).state !== "Online")
       await work.complete({ verb: "resource.online", resource });
+  const isMounted = ({ server, disk, nodes }: VolumeView): boolean =>
+    disk !== null || !storage.includes(server) || nodes.every(({ isPending }) => !isPending);
+  await pollUntil(() => describeVolumes(work.state).every(isMounted), { everyMs: POLL_MS, limitMs: work.limitMs });
   return unmount;
 }
 
