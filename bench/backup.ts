@@ -56,7 +56,7 @@ await VmSite.with({ hasCeph: false }, async (site) => {
     string,
     number[]
   >;
-  for (let trial = 0; trial < trials; trial++) {
+  for (let trial = 0; trial < (trials ?? 3); trial++) {
     await backups.setUp("--roles web");
     const backUp = (name: string) =>
       longestWrite(async () => figures[name]!.push(await timed(() => backups.muster("backup run"))));

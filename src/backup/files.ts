@@ -53,7 +53,7 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
   const { resource, directory, shownAt, excluded } = source;
   const { repository, signal } = reading;
   const mount = mountAt(directory);
-  const holdsOthers = excluded.some((path) => path !== "lost+found") && directory === shownAt;
+  const holdsOthers = excluded.some((path) => path !== "lost+found");
   if (holdsOthers && (await anyFileIn(directory, excluded, signal)) === "") return [];
   const snapshot = await takeSnapshot(source, reading);
   const path = snapshot ?? directory;

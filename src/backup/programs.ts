@@ -44,6 +44,7 @@ export class ProgramFailure extends Error {
 
   constructor(program: string, code: number | null, errors: string) {
     const text = errors
+      .replaceAll(/^\S+: warning: .*$/gm, "")
       .trim()
       .replace(/\s*\n\s*/g, " ")
       .replace(/\.$/, "");

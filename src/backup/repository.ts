@@ -13,8 +13,11 @@ import { watchForStall } from "./stalls.ts";
 
 /** A small request must show sooner that the target is gone. */
 const ANSWER_LIMIT_MS = 25_000;
+/** restic tries for much longer to lock a read-only repository. */
+const LOCK_LIMIT_MS = 4_000;
 /** Keeps the command line short. */
 const FORGOTTEN_AT_ONCE = 1_000;
+const NO_REPOSITORY = /config file: .*(no such file|does not exist)/i;
 const INCOMPLETE = 3;
 const ENOENT = 2;
 
@@ -70,7 +73,7 @@ export class Repository {
     try {
       return JSON.parse(await this.#restic(["cat", "config", "--no-lock"], { limitMs: ANSWER_LIMIT_MS })).id;
     } catch (error) {
-      if (/config file: .*(no such file|does not exist)/i.test((error as ProgramFailure).errors ?? "")) return null;
+      if (NO_REPOSITORY.test((error as ProgramFailure).errors ?? "")) return null;
       throw error;
     }
   }
@@ -80,8 +83,13 @@ export class Repository {
   }
 
   /** Fails unless a backup could begin now. @throws RepositoryLocked */
-  async probe(): Promise<void> {
-    await this.#withLock(() => this.#restic(["cat", "config"], { limitMs: ANSWER_LIMIT_MS }));
+  async probe(limitMs = ANSWER_LIMIT_MS): Promise<void> {
+    await this.#withLock(() => this.#restic(["cat", "config"], { limitMs })).catch((error: unknown) => {
+      if (!NO_REPOSITORY.test((error as ProgramFailure).errors ?? "")) throw error;
+      throw new Error(
+        `there is no repository in ${this.#options.target.repository}. Check that its storage is mounted`,
+      );
+    });
   }
 
   async catalogue(): Promise<CatalogueEntry[]> {
@@ -161,7 +169,11 @@ export class Repository {
   async prune(snapshots: readonly string[]): Promise<void> {
     for (let at = 0; at < snapshots.length; at += FORGOTTEN_AT_ONCE)
       await this.#withLock(() => this.#restic(["forget", "--quiet", ...snapshots.slice(at, at + FORGOTTEN_AT_ONCE)]));
-    await this.#withLock(() => this.#restic(["prune", "--quiet"]));
+    await this.#withLock(() => this.#restic(["prune", "--quiet"])).catch((error: unknown) => {
+      if (!/no space left|quota/i.test((error as ProgramFailure).errors ?? "")) throw error;
+      // This only deletes the files that are not used at all.
+      return this.#restic(["prune", "--quiet", "--max-repack-size=0"]);
+    });
   }
 
   /** Reads everything back. With its usual lock, no backup could be made meanwhile. */
@@ -188,7 +200,7 @@ export class Repository {
 
   /** A lock keeps a cleanup from moving the data. A restore must also work without: the target may be read-only. */
   async #reading(call: (lock: readonly string[]) => Promise<unknown>): Promise<void> {
-    this.#lockOptions ??= await this.probe().then(
+    this.#lockOptions ??= await this.probe(LOCK_LIMIT_MS).then(
       () => [],
       () => ["--no-lock"],
     );

@@ -92,7 +92,7 @@ export async function replaceFiles(
 /** Descends as far as the path exists, and follows no link. It prints where it has put the file. */
 const PLACE = `from=$1 suffix=$3; cd -P "$2"; top=$PWD; shift 3; done=
 file=$from/$(IFS=/; echo "$*")
-[ -e "$file" ] || [ -L "$file" ] || { echo "the backup has no such file" >&2; exit 1; }
+[ -e "$file" ] || [ -L "$file" ] || exit 0
 while [ $# -gt 1 ] && [ -d "./$1" ] && [ ! -L "./$1" ]; do
   cd -P "./$1"; done=$done$1/; shift
   [ "$PWD/" = "$top/$done" ]
@@ -107,7 +107,7 @@ sync --file-system .
 shift; (IFS=/; echo "$done$name\${*:+/$*}")`;
 
 /** As the order "extract". A file that exists keeps its name, and the restored one gets the backup's id in its own. */
-export function extractPath({ part, directory, path }: BackupOrder<"extract">, restoring: Restoring): Promise<string> {
+export function extractPath({ part, directory, path }: BackupOrder<"extract">, restoring: Restoring) {
   const { parts, token, signal } = restoring;
   const [top, own] = [parts[part]!.name, `extract-${randomBytes(4).toString("hex")}`];
   mountAt(directory);
@@ -117,7 +117,7 @@ export function extractPath({ part, directory, path }: BackupOrder<"extract">, r
     try {
       await restoring.restore(part, `${stage}/${own}`, `/${top}/${path}`);
       const command = script(PLACE, `${stage}/${own}/${top}`, directory, `.restored-${token}`, ...path.split("/"));
-      return (await run({ command }, signal)).slice(0, -1);
+      return (await run({ command }, signal)).slice(0, -1) || null;
     } finally {
       const remove = `rm -rf --one-file-system "$1"; rmdir --ignore-fail-on-non-empty "$2/${RESTORE_MARK}"`;
       await run({ command: script(remove, `${stage}/${own}`, directory) }, hangSignal(CLEANUP_LIMIT_MS));

@@ -90,9 +90,11 @@ export function replaceDisk(
     requirePrograms("qemu-nbd");
     const size = String(restoring.parts[part]!.sizeBytes);
     await run({ command: ["qemu-img", "create", "-q", "-f", "qcow2", path, size] }, restoring.signal);
-    const server = ["qemu-nbd", "--image-opts", `driver=qcow2,backing=,file.filename=${path}`];
+    // From a pipe, nbdcopy writes the zeros too (findings/nbdcopy-pipe-not-sparse.sh).
+    const options = `driver=qcow2,backing=,file.filename=${path}`;
+    const server = ["qemu-nbd", "--discard=unmap", "--detect-zeroes=unmap", "--image-opts", options];
     await restoring.dump(part, {
-      command: ["nbdcopy", "--destination-is-zero", "--flush", "--", "-", "[", ...server, "]"],
+      command: ["nbdcopy", "--flush", "--", "-", "[", ...server, "]"],
     });
   });
 }

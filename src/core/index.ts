@@ -205,7 +205,7 @@ export { pooledDisk, poolOfDisk, volumeOfCopy } from "./state/pools.ts";
 export type { PoolContents, PooledDisk } from "./state/pools.ts";
 export { finishedErasures, nextMemberSteps, planOfMember, reportOf } from "./pools/member-steps.ts";
 export type { MemberPlan } from "./pools/member-steps.ts";
-export { poolDuties, sizeLimitOf, userOfDisk } from "./pools/duties.ts";
+export { poolDuties, userOfDisk } from "./pools/duties.ts";
 export { currentReport, disksWithoutSpace, placeCopies } from "./pools/placement.ts";
 export { diskSpecNamed } from "./state/disks.ts";
 export { backupRisks, describeBackupStatus, describeBackupTask } from "./answers/backup-status.ts";

@@ -54,7 +54,7 @@ test("files return with their owners, ACLs and attributes: in place, as a copy, 
     const [id] = await backups.idsOf("files");
     await backups.muster(`backup restore files --path '${PLACE}/hr/[2026] */plan.ods'`);
     await backups.muster(`backup restore files --path ${PLACE}/hr/plain/file`);
-    await backups.refused(`backup restore files --path ${PLACE}/hr/none`, /the backup has no such file/);
+    await backups.refused(`backup restore files --path ${PLACE}/hr/none`, /has no .*hr\/none.*--backup ID/);
     const singles = `cd ${PLACE}/hr; cat */plan.ods */plan.restored-${id}.ods plain/file`;
     assert.equal(await sh(owner, singles), "wrong\nplan\nplain");
 
@@ -149,7 +149,7 @@ test(
       await backups.untilCleanedUp();
 
       await sh(cluster.lab.client, `mv ${repository} ${repository}.away`);
-      await backups.refused("backup run", /has failed: on n\d, restic failed: .*config/);
+      await backups.refused("backup run", /has failed: on n\d, there is no repository in/);
       assert.match(await backups.problems(), /backup of role 'files' \(job nightly\) does not work/);
       await sh(cluster.lab.client, `mv ${repository}.away ${repository}`);
       await backups.muster("backup job set nightly --before 'echo no space >&2; exit 3'");

@@ -65,9 +65,15 @@ async function backUpAndRestore(site: VmSite, backups: Backups, vm: TestVm): Pro
   await backups.muster(`vm stop ${name}-old --turn-off`);
   await backups.muster(`vm delete ${name}-old --delete-files`);
 
+  // It no longer reacts to its power button.
+  await guest.run("kill -STOP $(pidof dd)");
   await backups.muster(`vm set ${name} --memory 128M`);
   assert.match(await backups.muster(`backup restore ${name} --in-place`), /Set Memory of/);
   await checkLines(vm, acknowledged);
+  if (vm.source.startsWith("/")) {
+    const mebibytes = Number(await sh(site.lab.host("n1"), `stat --format=%s ${vm.source}`)) / 1024 ** 2;
+    assert.ok(mebibytes < 100, `the thin disk of 256 MiB now takes ${mebibytes} MiB`);
+  }
   return acknowledged;
 }
 

@@ -193,9 +193,9 @@ export class Work {
   }
 
   /** Sends a start, stop or move, and waits for its effect. @throws MusterError as `settle` of client/settle.ts */
-  async complete(command: Command): Promise<void> {
+  async complete(command: Command, limitMs = this.limitMs): Promise<void> {
     const pending = await this.begin(command);
-    if (!this.dryRun) await settle(this.reader, pending, { limitMs: this.limitMs });
+    if (!this.dryRun) await settle(this.reader, pending, { limitMs });
   }
 
   /**

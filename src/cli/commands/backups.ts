@@ -54,20 +54,20 @@ function printPassword(outcome: BackupPasswordOutcome, options: ChangeOptions, l
   if (options.json !== true && outcome.password !== "") data(`${label}${outcome.password}`);
 }
 
-async function runBackups(input: object, options: Options): Promise<void> {
+async function runBackups(input: { readonly job: string | undefined }, options: Options): Promise<void> {
   const client = await connect(options);
   const answered = new AbortController();
-  if (options.dryRun !== true && options.json !== true) void printProgress(client, answered.signal);
+  if (options.dryRun !== true && options.json !== true) void printProgress(client, input.job, answered.signal);
   await runProcedure(client, "backup run", input, options).finally(() => answered.abort());
 }
 
-async function printProgress(client: ClusterClient, answered: AbortSignal): Promise<void> {
+async function printProgress(client: ClusterClient, job: string | undefined, answered: AbortSignal): Promise<void> {
   const printed = new Set<string>();
   for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
     for (const one of (await client.ask("backup status").catch(() => null))?.backups ?? []) {
       const isShown = one.state === "Running" || (one.state === "Waiting" && !one.reason.includes("its turn"));
       const line = `${one.role ?? CONFIGURATION}: ${one.state === "Running" ? stateOf(one) : one.reason}`;
-      if (isShown && !answered.aborted && !printed.has(line)) printNote(line);
+      if (isShown && one.job === (job ?? one.job) && !answered.aborted && !printed.has(line)) printNote(line);
       printed.add(line);
     }
 }
@@ -86,7 +86,9 @@ function statusText({ targets, jobs, backups, unprotected }: BackupStatus): stri
   const section = (heading: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [table(heading, rows)]);
   const about = (what: string, { reason }: BackupTaskView): string[] => (reason === "" ? [] : [`${what}: ${reason}`]);
   const notes = [
-    ...backups.flatMap((one) => about(one.role ?? CONFIGURATION, one)),
+    ...backups.flatMap((one) =>
+      about(`${one.role ?? CONFIGURATION}${jobs.length > 1 ? ` (job ${one.job})` : ""}`, one),
+    ),
     ...targets.flatMap(({ name, verification }) => about(`Verification of ${name}`, verification)),
     ...targets.flatMap(({ name, cleanup }) => about(`Cleanup of ${name}`, cleanup)),
     ...(unprotected.length === 0 ? [] : [`No job backs up: ${list(unprotected)}`]),

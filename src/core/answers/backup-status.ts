@@ -18,12 +18,12 @@ import type { ClusterState } from "../state/state.ts";
 const NAMED_MAX = 5;
 
 export function describeBackupStatus(state: ClusterState): BackupStatus {
-  const jobs = backupJobs(state);
+  const [jobs, running] = [backupJobs(state), runningTasks(state)];
   const backups = jobs.flatMap((job) =>
     rolesOfJob(state, job).map((role): RoleBackupView => {
       const task = taskOf(state, { kind: "backup", job: job.name, role });
       const name = role === null ? null : state.tables.groups.get(role)!.name;
-      return { role: name, job: job.name, ...describeBackupTask(state, task), last: task.last ?? null };
+      return { role: name, job: job.name, ...describeBackupTask(state, task, running), last: task.last ?? null };
     }),
   );
   return {
@@ -55,7 +55,15 @@ export function savedBackupSettings(state: ClusterState): { targets: BackupTarge
   };
 }
 
-export function describeBackupTask(state: ClusterState, task: BackupTask): BackupTaskView {
+function runningTasks(state: ClusterState): BackupTask[] {
+  return backupTasks(state).filter(({ claim }) => claim !== undefined);
+}
+
+export function describeBackupTask(
+  state: ClusterState,
+  task: BackupTask,
+  running = runningTasks(state),
+): BackupTaskView {
   const { claim, failure, dueSinceWallMs, succeededAtWallMs = null, isOverdue = false, last } = task;
   const isDue = dueSinceWallMs !== undefined;
   const idle = isDue ? "Waiting" : succeededAtWallMs === null ? "None" : "Succeeded";
@@ -63,8 +71,9 @@ export function describeBackupTask(state: ClusterState, task: BackupTask): Backu
     failure && `It failed at ${utcText(failure.atWallMs)}: ${failure.problem}.`,
     isOverdue && (isDue ? `It has been due since ${utcText(dueSinceWallMs)}.` : "It was cancelled."),
     claim && `It has been running on ${claim.node} since ${utcText(claim.sinceWallMs)}.`,
-    isDue && !claim && whyWaiting(state, task),
+    isDue && !claim && whyWaiting(state, task, running),
     !isDue && !failure && last?.note,
+    task.isLastDeleted && "Its newest backup was deleted. For older ones, see: muster backup list",
   ];
   return {
     state: claim ? "Running" : failure ? "Failed" : isOverdue ? "Overdue" : idle,
@@ -82,10 +91,10 @@ export function obstacleOfWork(state: ClusterState, work: BackupWork): string | 
   return site !== null && "waitsFor" in site ? site.waitsFor : null;
 }
 
-function whyWaiting(state: ClusterState, { work, retry, failure }: BackupTask): string {
+function whyWaiting(state: ClusterState, { work, retry, failure }: BackupTask, running: readonly BackupTask[]): string {
   const obstacle = obstacleOfWork(state, work);
   if (obstacle !== null) return `It waits because ${obstacle}.`;
-  const rival = backupTasks(state).find((one) => one.claim !== undefined && areExclusive(state, one.work, work));
+  const rival = running.find((one) => areExclusive(state, one.work, work));
   if (rival !== undefined) return `It waits for the ${titleOfWork(state, rival.work)}.`;
   if (retry === undefined) return "It waits for its turn.";
   const cause = failure?.problem.endsWith(retry.problem) === true ? "" : `, because ${retry.problem}`;
@@ -94,7 +103,7 @@ function whyWaiting(state: ClusterState, { work, retry, failure }: BackupTask): 
 
 function retryCommand(state: ClusterState, work: BackupWork): string {
   if (work.kind === "verification") return `muster backup verify ${work.target}`;
-  if (work.kind !== "backup") return "muster backup status";
+  if (work.kind !== "backup") return work.kind === "cleanup" ? "muster backup run" : "muster backup status";
   const role = work.role === null ? "" : ` --roles ${quote(state.tables.groups.get(work.role)!.name)}`;
   return `muster backup run ${work.job}${role}`;
 }

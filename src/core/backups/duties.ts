@@ -2,11 +2,11 @@ import { DAY_MS, OVERDUE_AFTER_MS, SNAPSHOT_PREFIX, snapshotNameOf, taskKey } fr
 import type { BackupJob, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
+import type { OperationRecord } from "../../model/operations.ts";
 import { isErasedBy, snapshotOfVolume } from "../../model/pools.ts";
 import { isVm } from "../../model/vms.ts";
 import { volumeNameOf } from "../../model/volumes.ts";
 import { incarnationOf } from "../operations/procedures.ts";
-import { allOperations } from "../operations/steps.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf } from "../state/backups.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { idOfInstance } from "../state/instances.ts";
@@ -16,7 +16,7 @@ import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
 import { mountOn } from "../state/volumes.ts";
 import { wantsAnything } from "../state/wanted.ts";
-import { holdsData, isVolumeMount, resourcesOf, sourcesOf } from "./sources.ts";
+import { hasFiles, holdsData, isVolumeMount, resourcesOf, snapshotMethodOf } from "./sources.ts";
 
 /** When and where the tasks of backups run. No decision about a role depends on any of this. */
 
@@ -52,10 +52,10 @@ export function siteOfRole(state: ClusterState, id: GroupId): Site {
 }
 
 /** A restore, or a snapshot or resize of a guest, may have left the data half changed. */
-export function operationOn(state: ClusterState, roleName: string) {
-  return allOperations(state).find(
-    ({ status, procedure }) => procedure?.subject === roleName && (status === "running" || procedure.isInterrupted),
-  );
+export function operationOn({ tables: { operations } }: ClusterState, roleName: string): OperationRecord | undefined {
+  const isUnfinished = ({ status, procedure }: OperationRecord): boolean =>
+    procedure?.subject === roleName && (status === "running" || procedure.isInterrupted === true);
+  return operations.get(operations.keys().find((key) => isUnfinished(operations.get(key)!)) ?? "");
 }
 
 /** After a cold start, a role that is off has no owner. */
@@ -74,7 +74,7 @@ export function viewOfAttempt(state: ClusterState, work: BackupWork, node: strin
   if (role === null) return "";
   const site = siteOfRole(state, role);
   if (!("node" in site) || site.node !== node) return null;
-  const methods = sourcesOf(state, role, node).map((one) => (one.kind === "files" ? one.snapshot.kind : one.kind));
+  const methods = resourcesOf(state, role).map((one) => hasFiles(one) && snapshotMethodOf(state, one, node).kind);
   return `${site.view} ${methods.join()}`;
 }
 
@@ -91,6 +91,7 @@ export function nextBackupTask(
 ): BackupTask | null {
   const all = backupTasks(state);
   const claimed = all.filter(({ claim }) => claim !== undefined);
+  if (!self.isOrderer && claimed.some(({ work, claim }) => claim!.node === self.name && "role" in work)) return null;
   const ready = all
     .filter((one) => one.dueSinceWallMs !== undefined && !one.claim && (one.retry?.atWallMs ?? 0) <= nowWallMs)
     .flatMap((task) => {

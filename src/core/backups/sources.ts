@@ -138,7 +138,7 @@ function pathsWithOwnBackup(state: ClusterState, resource: ResourceRecord): stri
   return spec.stateDirectory === null ? written : [spec.stateDirectory, ...written];
 }
 
-function snapshotMethodOf(state: ClusterState, resource: ResourceRecord, node: string): SnapshotMethod {
+export function snapshotMethodOf(state: ClusterState, resource: ResourceRecord, node: string): SnapshotMethod {
   const disk = diskOf(resource);
   if (disk === null) return { kind: "cephfs" };
   const fileSystem = (resource.privateProperties["FileSystem"] ?? "ext4") as FileSystem;

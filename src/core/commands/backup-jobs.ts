@@ -48,7 +48,7 @@ function anyText(value: unknown, field: string): string {
 
 function createTarget({ state }: Configuring, command: CommandOf<"backuptarget.create">): Reaction {
   const name = freeName(state.tables.backupTargets, command.name, "targets", BACKUP_TARGETS_MAX);
-  const repository = requireText(command.repository, "repository");
+  const repository = requireText(command.repository, "repository").replace(/(?<=[^/:])\/+$/, "");
   const other = backupTargets(state).find((one) => one.repository === repository);
   const problem = other === undefined ? whyNoRepository(repository) : `it is already the target '${other.name}'`;
   if (problem !== null) throw invalid("repository", problem);

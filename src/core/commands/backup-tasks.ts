@@ -59,9 +59,10 @@ export function dropTasks(configuring: Configuring, isDropped: (work: BackupWork
 export function followBackups(configuring: Configuring): void {
   const { state } = configuring;
   const { groups, resources, backupJobs: jobs, backupTasks: tasks } = state.tables;
+  if (jobs.size + tasks.size === 0) return;
   const isRoleGone = [...groups.former.keys()].some((id) => !groups.has(id));
   const isResourceGone = [...resources.former].some(([id, was]) => was && resources.get(id)?.group !== was.group);
-  if (jobs.size + tasks.size === 0 || !(isRoleGone || isResourceGone || jobs.former.size > 0)) return;
+  if (!isRoleGone && !isResourceGone && jobs.former.size === 0) return;
   for (const job of backupJobs(state))
     if (job.roles?.every((id) => groups.has(id)) === false)
       jobs.put(job.name, { ...job, roles: job.roles.filter((id) => groups.has(id)) });
@@ -80,6 +81,9 @@ function runJob(configuring: Configuring, command: CommandOf<"backupjob.run">): 
   const roles = rolesOfJob(state, job).filter((role) => named === undefined || named.includes(role ?? ""));
   if (roles.length === 0) throw invalid("roles", `job '${job.name}' has no such role. See: muster backup status`);
   for (const role of roles) requestTask(configuring, { kind: "backup", job: job.name, role });
+  // The target may be full, and then only this makes space.
+  const cleanup = { kind: "cleanup", target: job.target } as const;
+  if (taskOf(state, cleanup).failure !== undefined) requestTask(configuring, cleanup);
   return NO_REACTION;
 }
 
@@ -104,7 +108,7 @@ function deleteBackup(configuring: Configuring, command: CommandOf<"backup.delet
     throw new MusterError("MUSTER_LIMIT", { what: "The number of deletions that wait", limit: DELETIONS_MAX });
   state.tables.backupTargets.put(target.name, { ...target, deletions });
   for (const { last, succeededAtWallMs: _gone, ...task } of backupTasks(state))
-    if (last?.id === id) putTask(state, task);
+    if (last?.id === id) putTask(state, { ...task, isLastDeleted: true });
   requestTask(configuring, { kind: "cleanup", target: target.name });
   return NO_REACTION;
 }

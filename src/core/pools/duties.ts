@@ -162,7 +162,7 @@ function verification(state: ClusterState, { pool, disks }: PoolContents, nowWal
 }
 
 /** The size up to which a disk can grow on its present nodes. */
-export function sizeLimitOf(contents: PoolContents, { pool, copies, entry }: PooledDisk): number {
+function sizeLimitOf(contents: PoolContents, { pool, copies, entry }: PooledDisk): number {
   const spaces = copies.map((copy) => memberOfCopy(pool, copy)).map((one) => (one ? spaceLeftOn(contents, one) : 0));
   return Math.min(POOL_DISK_BYTES.max, largestDiskIn(Math.min(...spaces) + footprintOf(entry.sizeBytes)));
 }

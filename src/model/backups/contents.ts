@@ -125,13 +125,13 @@ export interface BackupOrders {
     readonly replacements: readonly Replacement[];
     readonly token: string;
   }): null;
-  /** Restores one file or directory, and replaces nothing. @returns where it is, relative to `directory` */
+  /** Restores a file or directory, and replaces nothing. @returns its path in `directory`; null = the backup lacks it */
   extract(order: {
     readonly backup: BackupReference;
     readonly part: number;
     readonly directory: string;
     readonly path: string;
-  }): string;
+  }): string | null;
 }
 
 export type BackupOrderName = keyof BackupOrders;

@@ -130,6 +130,8 @@ export interface BackupTask {
   /** When the last successful attempt began. */
   readonly succeededAtWallMs?: number;
   readonly last?: LastBackup;
+  /** Older backups may remain, but only the repository knows them. */
+  readonly isLastDeleted?: true;
 }
 
 /** The key of a task in its table. */

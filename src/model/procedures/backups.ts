@@ -43,6 +43,7 @@ export const backupProcedures = {
     api: "PATCH /backup-targets/:target",
     description: "Change the limits of a target, or the credentials that Muster uses for it",
     fields: { target, ...credentials, ...targetSettingFields },
+    help: "To change the password of the repository, first run: restic key passwd",
   }),
   "backup target password": procedure({
     api: "POST /backup-targets/:target/password",

@@ -76,6 +76,12 @@ async function untilNoSnapshot(site: Site): Promise<void> {
   await until("no snapshot is left", isClean, { everyMs: ASK_MS });
 }
 
+async function untilHealthy(backups: Backups): Promise<void> {
+  let problems = "";
+  const isHealthy = async (): Promise<boolean> => (problems = await backups.problems()) === "";
+  await until(() => `the cluster is healthy: ${problems}`, isHealthy, { everyMs: ASK_MS });
+}
+
 /** The owner of the files dies with a mounted snapshot, and the other node repeats the backup. */
 async function loseOwner(site: Site, backups: Backups): Promise<void> {
   const lost = await backups.startSlowly("files");
@@ -101,7 +107,7 @@ try {
     await backups.setUp();
     report("the roles are online");
     await loseOwner(site, backups);
-    await until("the cluster is healthy", async () => (await backups.problems()) === "", { everyMs: ASK_MS });
+    await untilHealthy(backups);
     const client = new Client(site.lab.client, { protocol: "postgresql", address: ADDRESS });
     await on(site, "files", `cd ${FILES}; (${COUNT}) > /dev/null 2>&1 &`);
     await until("rows are acknowledged", () => client.writes.length > 10);
@@ -122,7 +128,7 @@ try {
     await createPool(site);
     report("the new cluster is empty");
     await backups.muster("backup restore --all");
-    await until("the cluster is healthy", async () => (await backups.problems()) === "", { everyMs: ASK_MS });
+    await untilHealthy(backups);
     report("everything is restored");
     assert.deepEqual(await describeData(site), saved.data);
     const rows = await on(
@@ -132,7 +138,7 @@ try {
     );
     checkSafety("lost write", () => assert.ok(Number(rows) >= 10 && Number(rows) >= saved.rows - 1, rows));
     const [first, last] = (await on(site, "files", `cat ${FILES}/first ${FILES}/last`)).split("\n").map(Number);
-    assert.ok(first! - last! === 0 || first! - last! === 1, `the files are not from one instant: ${first}, ${last}`);
+    assert.ok([0, 1].includes(first! - last!), `the files are not from one instant: ${first}, ${last}`);
     assert.equal((await site.ask<{ state: string }>("/groups/plain"))!.state, "Online");
     await backups.muster(`backup restore 'shared volume' --in-place`);
     await backups.muster("backup restore files --as old");

@@ -21,6 +21,8 @@ import { documentOf, Replacer } from "./replacing.ts";
  */
 
 const POLL_MS = 100;
+/** A database recovers at its first start, and giving up would undo the restore. Resources have their own limits. */
+const SETTLE_LIMIT_MS = 3_600_000;
 
 export async function restoreInPlace(work: Work, backup: OpenBackup, name: string): Promise<ProcedureOutcome> {
   const present = documentOf(work, name)!;
@@ -44,6 +46,7 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
   replacer.describe("Replace");
   work.warn(`What was written to '${name}' after the backup is lost.`);
   if (isReplicated) work.warn("Its replicas keep their former data as data.abandoned-TIME, until you delete those.");
+  if (vmOf(work.state, id) !== undefined) work.warn("The guest's snapshots are deleted with its former disks.");
   const changes = hardwareChanges(work, present, destination.document);
   if (work.dryRun) return work.outcome(name);
   // A repetition finds them stopped, and leaves them so.
@@ -55,10 +58,11 @@ export async function restoreInPlace(work: Work, backup: OpenBackup, name: strin
   const unmount = await mountStorage(work, present);
   await replacer.stage();
   const start = async (): Promise<void> => {
-    for (const user of users.toReversed()) await work.complete(user.start);
+    for (const user of users.toReversed()) await work.complete(user.start, SETTLE_LIMIT_MS);
   };
   const stop = async (): Promise<void> => {
-    for (const user of users) await work.complete(user.stop);
+    for (const user of users) await work.complete(user.stop, SETTLE_LIMIT_MS);
+    await startStorage(work, present);
   };
   const startAgain = `To start it: muster role start ${quoteWord(name)}`;
   work.undo(
@@ -115,16 +119,18 @@ function usersOf(work: Work, name: string, { resources = {} }: RoleDocument, isR
   const volumeUsers = describeVolumes(state)
     .flatMap(({ role, usedBy }) => (role === name ? usedBy : []))
     .filter((role) => vmOf(state, state.groupIdNamed(role)!) === undefined);
-  const roles = (isReplicated ? [name] : volumeUsers).filter(
-    (one) => describeRole(state, one).wantedState === "Online",
-  );
-  const own = Object.keys(isReplicated ? {} : resources)
+  const guest = vmOf(state, state.groupIdNamed(name)!);
+  // A guest that needs a restore may not shut down, and its disks are replaced anyway.
+  const isWhole = isReplicated || (guest !== undefined && describeResource(state, guest.name).wantedState === "Online");
+  const mode = guest && ({ mode: "turnOff" } as const);
+  const roles = (isWhole ? [name] : volumeUsers).filter((one) => describeRole(state, one).wantedState === "Online");
+  const own = Object.keys(isWhole ? {} : resources)
     .filter((one) => !isStorage(resources[one]!) && resources[one]!.type !== VOLUME_SERVER)
     .filter((one) => describeResource(state, one).wantedState === "Online");
   const user = (role: string, title: string, stop: Command, start: Command) => ({ role, title, stop, start });
   return [
     ...roles.map((group) =>
-      user(group, `role '${group}'`, { verb: "group.offline", group }, { verb: "group.online", group }),
+      user(group, `role '${group}'`, { verb: "group.offline", group, ...mode }, { verb: "group.online", group }),
     ),
     ...own.map((resource) =>
       user(name, `'${resource}'`, { verb: "resource.offline", resource }, { verb: "resource.online", resource }),
@@ -132,20 +138,29 @@ function usersOf(work: Work, name: string, { resources = {} }: RoleDocument, isR
   ];
 }
 
-/** Starts the disks and volumes that are not online. @returns a function that stops again those that were to be off */
-export async function mountStorage(work: Work, { resources = {} }: RoleDocument): Promise<() => Promise<void>> {
-  const storage = Object.keys(resources).filter((name) => isStorage(resources[name]!));
-  const off = storage.filter((name) => describeResource(work.state, name).wantedState !== "Online");
+function storageOf({ resources = {} }: RoleDocument): string[] {
+  return Object.keys(resources).filter((name) => isStorage(resources[name]!));
+}
+
+async function startStorage(work: Work, role: RoleDocument): Promise<void> {
+  const storage = storageOf(role);
+  for (const resource of storage)
+    if (describeResource(work.state, resource).state !== "Online")
+      await work.complete({ verb: "resource.online", resource }, SETTLE_LIMIT_MS);
+  // The nodes mount a volume on CephFS only after its server is online.
+  const isMounted = ({ server, disk, nodes }: VolumeView): boolean =>
+    disk !== null || !storage.includes(server) || nodes.every(({ isPending }) => !isPending);
+  await pollUntil(() => describeVolumes(work.state).every(isMounted), { everyMs: POLL_MS, limitMs: work.limitMs });
+}
+
+/** Starts the disks and volumes of a role. @returns a function that stops again those that were to be off */
+export async function mountStorage(work: Work, role: RoleDocument): Promise<() => Promise<void>> {
+  const off = storageOf(role).filter((name) => describeResource(work.state, name).wantedState !== "Online");
   const unmount = async (): Promise<void> => {
     for (const resource of off) await work.complete({ verb: "resource.offline", resource });
   };
   work.undo(unmount, "Its disks may still be mounted.");
-  for (const resource of storage)
-    if (describeResource(work.state, resource).state !== "Online")
-      await work.complete({ verb: "resource.online", resource });
-  const isMounted = ({ server, disk, nodes }: VolumeView): boolean =>
-    disk !== null || !storage.includes(server) || nodes.every(({ isPending }) => !isPending);
-  await pollUntil(() => describeVolumes(work.state).every(isMounted), { everyMs: POLL_MS, limitMs: work.limitMs });
+  await startStorage(work, role);
   return unmount;
 }
 

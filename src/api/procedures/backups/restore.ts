@@ -5,6 +5,7 @@ import { same } from "../../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
+import { utcText } from "../../../model/utc-text.ts";
 import type { Work } from "../work.ts";
 import { openBackup, storedBackups } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
@@ -64,7 +65,7 @@ function roleWithPath(work: Work, name: string, path: string): string {
   throw invalid("--path", places === "" ? `'${name}' has no disk or volume` : `give a plain path below ${places}`);
 }
 
-async function restorePath(work: Work, { manifest, reference }: OpenBackup, role: string, path: string) {
+async function restorePath(work: Work, { stored, manifest, reference }: OpenBackup, role: string, path: string) {
   const id = describeRole(work.state, role).id;
   const { resource, directory, shownAt } = filesOfRole(work.state, id).find((one) =>
     path.startsWith(`${one.shownAt}/`),
@@ -79,5 +80,10 @@ async function restorePath(work: Work, { manifest, reference }: OpenBackup, role
   if (work.dryRun) return work.outcome(role);
   const relative = path.slice(shownAt.length + 1);
   const placed = await orderOn(work, node, "extract", { backup: reference, part, directory, path: relative });
+  if (placed === null)
+    throw failed(
+      `Backup ${reference.id} from ${utcText(stored.atWallMs)} has no ${path}.`,
+      `Choose an older one with --backup ID. See: muster backup list ${quoteWord(role)}`,
+    );
   return work.outcome(role, { message: `It is now at ${shownAt}/${placed}` });
 }

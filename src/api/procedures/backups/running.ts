@@ -88,8 +88,7 @@ function conclude(work: Work, task: BackupTask, before: BackupTask | undefined, 
   const { succeededAtWallMs, last } = task;
   if (before?.dueSinceWallMs !== undefined && succeededAtWallMs === before.succeededAtWallMs)
     return `The ${title} was cancelled.`;
-  const figures =
-    last && `: ${last.id}, ${roundedSize(last.sizeBytes)}, of which ${roundedSize(last.addedBytes)} are new`;
+  const figures = last && `: ${last.id}, ${roundedSize(last.sizeBytes)} read, ${roundedSize(last.addedBytes)} added`;
   work.step(
     task.work.kind === "verification"
       ? `Read all data of '${task.work.target}' back: no damage`
