@@ -2,8 +2,9 @@ import { randomBytes } from "node:crypto";
 import type { LabHost } from "../../src/lab/lab.ts";
 import { vmSockets, vmSpecOf } from "../../src/model/vms.ts";
 import { monotonicMs } from "../../src/platform/clock.ts";
-import { qemuArguments, tapName } from "../../src/qemu/arguments.ts";
+import { qemuArguments } from "../../src/qemu/arguments.ts";
 import { qemuCapabilities } from "../../src/qemu/capabilities.ts";
+import { tapName } from "../../src/qemu/devices.ts";
 import type { Qmp } from "../../src/qemu/qmp.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";
 import { BRIDGE } from "../../test/vms/support/site.ts";
@@ -94,6 +95,7 @@ export class PlainVm {
       user: { userId: 65_534, groupId: 65_534 },
       fileOf: (path: string) => ({ path, isDevice: false, isDirect: false }),
       incoming,
+      bootOrder: spec.disks.map(({ name }) => name),
     };
     await sh(host, `rm -rf ${directory}; mkdir -p ${directory} ${KEYS}; echo qemu:${this.#key} > ${KEYS}/keys.psk`);
     const args = qemuArguments(spec, launch).filter((word) => word !== "-S");

@@ -118,6 +118,7 @@ export const QEMU_PROGRAMS = [
   "qemu-system-x86_64",
   "qemu-img",
   "../lib/x86_64-linux-gnu/qemu/block-rbd.so",
+  "swtpm",
   "../share/OVMF",
 ];
 /** What the errands in the browser set up. */

@@ -651,9 +651,9 @@ export interface VirtualMachine {
    */
   Move(node?: string | Node, migration?: FieldsOf<"role move">["migration"], timeout?: number): Promise<boolean>;
   /**
-   * Change the hardware of a virtual machine: a medium at once, all else at the next start. `memoryMib`: such as 512M
-   * or 4G; a new machine has 1G. `processors`: a new machine has 1. `cpuModel`: a named model of QEMU; a new machine
-   * has the best that all nodes support.
+   * Change the hardware of a virtual machine: devices and media at once, if it runs. `memoryMib`: such as 512M or 4G; a
+   * new machine has 1G. `processors`: a new machine has 1. `cpuModel`: a named model of QEMU; a new machine has the
+   * best that all nodes support.
    */
   SetHardware(
     memoryMib?: FieldsOf<"vm set">["memoryMib"],

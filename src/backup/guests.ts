@@ -1,7 +1,7 @@
 import { imageNameOf, savedDisksOf } from "../model/backups/contents.ts";
 import type { GuestSource } from "../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX, snapshotNameOf } from "../model/backups/records.ts";
-import { rbdDiskOf, uefiVariablesPath } from "../model/vms.ts";
+import { rbdDiskOf, stateFilesOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { changeSnapshot, listSnapshots, sizeInUse } from "../qemu/disk-changes.ts";
 import { whileGuestFrozen } from "../qemu/freeze.ts";
@@ -49,7 +49,7 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
   if (typeof whyNotFrozen === "string") reading.note(`The guest's file systems were not frozen: ${whyNotFrozen}.`);
   if (isSaved) reading.note("The guest's saved memory is not included.");
   const store = async (): Promise<void> => {
-    if (spec.firmware === "uefi") await storeVariables(source, reading);
+    for (const file of stateFilesOf(spec)) await storeStateFile(source, file, reading);
     for (const disk of saved) await storeDisk(source, disk, disks.includes(disk) ? name : null, reading);
     // qemu-nbd reads on without an error if its snapshot is deleted.
     const left = (await listSnapshots(vm)).find((one) => one.name === name)?.disks ?? [];
@@ -58,11 +58,10 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
   return { consistency: typeof whyNotFrozen === "string" || isSaved ? "crash" : "application", isFixed: true, store };
 }
 
-function storeVariables({ resource, spec }: GuestSource, reading: Reading): Promise<void> {
+function storeStateFile({ resource, spec }: GuestSource, name: string, reading: Reading): Promise<void> {
   return Pins.with(reading.signal, async (pins) => {
-    // The first start creates them.
-    const file = await pins.find({ path: uefiVariablesPath(spec.stateDirectory!) });
-    const name = "uefi-variables.fd";
+    // The first start creates it.
+    const file = await pins.find({ path: `${spec.stateDirectory}/${name}` });
     if (file === null) return;
     await reading.store({ kind: "variables", resource, name }, (options) =>
       reading.repository.storeStream({ command: ["cat", file.path] }, name, options),

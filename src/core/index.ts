@@ -152,7 +152,7 @@ export { changeOfFileServer } from "./commands/shares.ts";
 export { scaleOutDuty } from "./storage/scale-out.ts";
 export { findFileServer } from "./state/file-servers.ts";
 export { describeIscsiTargets } from "./answers/iscsi.ts";
-export { describeVm, describeVms, describeUnfilteredVms } from "./answers/vms.ts";
+export { describeRunningVm, describeVm, describeVms, describeUnfilteredVms } from "./answers/vms.ts";
 export { unprobedLosses } from "./roles/frozen-programs.ts";
 export { describeVolumeNetworks } from "./answers/volume-networks.ts";
 export { describeVolumes } from "./answers/volumes.ts";

@@ -42,6 +42,7 @@ function ofInput(input: Exclude<CoreInput, { kind: "view" }>, nameOf: (id: numbe
         return "The cluster recorded which node may write to a disk.";
       if (input.command.verb === "pool.report" || input.command.verb === "pool.note")
         return "The cluster recorded the state of a pool.";
+      if (input.command.verb === "diskmove.record") return "The cluster recorded a step of the move of a guest's disk.";
       if (input.command.verb === "disk.promise") return "A node promised to keep its watchdog running for a disk.";
       if (input.command.verb === "node.resiliency")
         return "The cluster recorded which virtual machines keep running if their node is isolated.";

@@ -188,6 +188,8 @@ export const EventCatalogue = {
   ReplicaDropped: { code: 20250, level: "warning", title: "a replica is no longer complete" },
   ReplicaComplete: { code: 20251, level: "information", title: "a replica is complete" },
   NoCompleteCopy: { code: 20252, ...NEEDS_PERSON, title: "no copy of a replicated role is known to be complete" },
+  GuestDiskMoved: { code: 20280, level: "information", title: "a disk of a virtual machine has another file" },
+  GuestDiskNotMoved: { code: 20281, level: "warning", title: "the move of a virtual machine's disk was given up" },
   MigrationNotLive: { code: 20170, level: "warning", title: "a virtual machine is stopped to be moved" },
   OperationSucceeded: { code: 20142, level: "information", title: "an operation has succeeded" },
   OperationFailed: { code: 20143, ...NEEDS_PERSON, title: "an operation has failed" },

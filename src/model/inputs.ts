@@ -4,7 +4,7 @@ import type { Condition } from "./conditions.ts";
 import type { NodeFinding } from "./findings.ts";
 import type { EffectId, Generation, GroupId, Member, NodeId, ResourceId } from "./identifiers.ts";
 import type { LoadReport } from "./load.ts";
-import type { SendingStatus } from "./migrations.ts";
+import type { DiskMoveStatus, SendingStatus } from "./migrations.ts";
 import type { ProviderRecord, ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import type { ReadinessReport } from "./readiness.ts";
@@ -265,6 +265,9 @@ export interface ReportedStatus {
   readonly offlineReason?: string;
   /** Why its state could not be saved now, as a clause; "" = nothing is known against it. */
   readonly saveProblem?: string;
+  /** The IP addresses that the agent of a virtual machine reports. */
+  readonly guestAddresses?: readonly string[];
+  readonly diskMove?: DiskMoveStatus;
   /** It keeps running, because this order allowed its stop only if its state was saved. */
   readonly refusedStop?: { readonly effect: EffectId; readonly reason: string };
   /** "" = its node promises to freeze it when the lease stays away. Otherwise why that is not enough, as a clause. */
@@ -350,6 +353,7 @@ export type CoreRequest =
   | CommandOf<"node.resiliency">
   | CommandOf<"group.offline">
   | CommandOf<"migration.record">
+  | CommandOf<"diskmove.record">
   | CommandOf<"disk.record">
   | CommandOf<"disk.await">;
 

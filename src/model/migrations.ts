@@ -27,3 +27,17 @@ export interface SendingStatus {
 
 /** The text of a failed {@link SendingStatus} if the source had no problem of its own. */
 export const MIGRATION_CANCELLED = "it was cancelled";
+
+/** The owner's status of the newest move of a disk (docs/safety.md, "Moving a disk"). */
+export interface DiskMoveStatus {
+  readonly id: string;
+  /**
+   * "switched" = both files are complete, and the guest stays paused until the log names one. "failed" = the guest has
+   * only ever used the old file.
+   */
+  readonly phase: "copying" | "switched" | "failed";
+  /** From 0 to 100. */
+  readonly percent: number;
+  /** Why it failed, as a clause. */
+  readonly text: string;
+}

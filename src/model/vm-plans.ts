@@ -1,11 +1,21 @@
-import { writeEntry } from "./entry-lists.ts";
 import { invalid } from "./errors.ts";
 import type { InputOf } from "./procedures/index.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { RBD_PREFIX } from "./rbd.ts";
+import { readVlans } from "./vlans.ts";
+import type { Vlans } from "./vlans.ts";
 import type { VmSupport, NewImage } from "./vm-requests.ts";
-import { DEVICE_SLOTS, DISK_FORMATS, kindOfSource, vmSpecOf, vmValue, rbdDiskOf } from "./vms.ts";
-import type { VmDisk, VmSpec } from "./vms.ts";
+import {
+  DEVICE_SLOTS,
+  DISK_FORMATS,
+  diskLine,
+  kindOfSource,
+  networkLine,
+  VM_FEATURES,
+  vmSpecOf,
+  vmValue,
+} from "./vms.ts";
+import type { VmDisk, VmFeature, VmNetwork, VmSpec } from "./vms.ts";
 
 /** Turns requests into the hardware of a VM and the images to create for it. */
 
@@ -15,7 +25,10 @@ export interface VmPlan {
 }
 
 /** Values that the caller has chosen, from the nodes' reports or at random. */
-export interface Choices extends Pick<VmSpec, "uuid" | "machineType" | "cpuModel" | "stateDirectory" | "isSleepless"> {
+export interface Choices extends Pick<
+  VmSpec,
+  "uuid" | "machineType" | "cpuModel" | "stateDirectory" | "isSleepless" | "hasHotPlug"
+> {
   /** Returns an address that no VM has. */
   readonly newMac: () => string;
 }
@@ -33,7 +46,20 @@ const CPU_MODELS = [
   "Nehalem",
   "qemu64",
 ];
-const ISO = "iso";
+/** The CD drives for installation media. */
+export const DRIVES = ["iso", "iso2"] as const;
+/** What Windows 11 and Server 2025 require, and have drivers for. */
+const WINDOWS = {
+  memoryMib: 4_096,
+  processors: 2,
+  uefi: true,
+  hasSecureBoot: true,
+  hasTpm: true,
+  hasLocalClock: true,
+  hasHyperV: true,
+  diskBus: "sata",
+  adapterModel: "e1000e",
+} as const;
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT unless it can be a host name and part of a file name */
 export function checkVmName(name: string): string {
@@ -80,14 +106,38 @@ export function hardwareValues(spec: VmSpec): PropertyBag {
     Kernel: spec.kernel?.path ?? "",
     Initrd: spec.kernel?.initrd ?? "",
     KernelArguments: spec.kernel?.arguments ?? "",
-    Disks: spec.disks.map(({ name, source, format, media, slot, settings }) =>
-      writeEntry(name, { source, format, media: media === "disk" ? "" : media, slot, ...settings }),
-    ),
-    Networks: spec.networks.map(({ name, ...network }) => writeEntry(name, network)),
+    Disks: spec.disks.map(diskLine),
+    Networks: spec.networks.map(networkLine),
     ...(spec.isSleepless === true && { SleepStates: 0 }),
+    ...Object.fromEntries(featuresOf(spec).map((feature) => [VM_FEATURES[feature], 1])),
   };
   vmSpecOf(values);
   return values;
+}
+
+/** Those that are on. */
+export function featuresOf(spec: { readonly [Feature in VmFeature]?: boolean }): VmFeature[] {
+  return (Object.keys(VM_FEATURES) as VmFeature[]).filter((feature) => spec[feature] === true);
+}
+
+/** Those that are on, for people. */
+export function featureWords(spec: VmSpec): string[] {
+  const words = {
+    hasSecureBoot: "Secure Boot",
+    hasTpm: "TPM 2.0",
+    hasLocalClock: "local clock",
+    hasHyperV: "Hyper-V enlightenments",
+    hasHotPlug: "hot plug",
+  };
+  return featuresOf(spec).map((feature) => words[feature]);
+}
+
+/** The same hardware with the features that `change` names turned on or off. */
+export function withFeatures(spec: VmSpec, change: { readonly [Feature in VmFeature]?: boolean }): VmSpec {
+  const rest = Object.entries(spec).filter(([key]) => !(key in VM_FEATURES));
+  const isOn = (feature: VmFeature): boolean => change[feature] ?? spec[feature] === true;
+  const on = (Object.keys(VM_FEATURES) as VmFeature[]).filter(isOn).map((feature) => [feature, true]);
+  return Object.fromEntries([...rest, ...on]) as VmSpec;
 }
 
 /** The lowest slot that no device has. @throws MusterError if there is none */
@@ -102,32 +152,47 @@ function freeName(prefix: string, devices: readonly { readonly name: string }[])
     if (!devices.some(({ name }) => name === `${prefix}${number}`)) return prefix + number;
 }
 
-type DiskRequest = Pick<VmDisk, "source"> & Partial<Pick<VmDisk, "name" | "format" | "media" | "settings">>;
+type DiskRequest = Pick<VmDisk, "source"> & Partial<Pick<VmDisk, "name" | "format" | "media" | "settings" | "bus">>;
 
 /** The same hardware with one more disk, last in the boot order and in the lowest free slot. */
 export function withDisk(spec: VmSpec, input: DiskRequest): VmSpec {
   const { source, format = "raw", media = "disk", settings = {} } = input;
-  const kind = kindOfSource(source);
+  const kind = source === "" && media === "cdrom" ? "empty" : kindOfSource(source);
   const prefix = kind === "iscsi" ? "shared" : media;
   const name = input.name ?? freeName(prefix, spec.disks);
-  if (spec.disks.some((one) => one.source === source)) throw invalid("disk", `the machine has ${source} already`);
+  if (kind !== "empty" && spec.disks.some((one) => one.source === source))
+    throw invalid("disk", `the machine has ${source} already`);
   if (kind === "file" && source.split("/").some((part, at) => at > 0 && /^\.{0,2}$/.test(part)))
     throw invalid("disk", `write ${source} without '.', '..' and double slashes`);
   const own = kind === "rbd" ? settings : {};
-  return {
-    ...spec,
-    disks: [...spec.disks, { name, source, kind, format, media, slot: freeSlot(spec), settings: own }],
-  };
+  const disk: VmDisk = { name, source, kind, format, media, slot: freeSlot(spec), settings: own };
+  return { ...spec, disks: [...spec.disks, onBus(disk, input.bus)] };
+}
+
+/** A shared disk stays a SCSI disk. */
+export function onBus({ bus: _old, ...disk }: VmDisk, bus: "virtio" | "sata" | undefined): VmDisk {
+  return bus === "sata" && disk.kind !== "iscsi" ? { ...disk, bus } : disk;
 }
 
 /** The same hardware with one more network adapter, in the lowest free slot. */
-export function withNetwork(spec: VmSpec, bridge: string, mac: string): VmSpec {
+export function withNetwork(spec: VmSpec, bridge: string, mac: string, change: AdapterChange = {}): VmSpec {
   const network = { name: freeName("net", spec.networks), bridge, mac, slot: freeSlot(spec) };
-  return { ...spec, networks: [...spec.networks, network] };
+  return { ...spec, networks: [...spec.networks, changedAdapter(network, change)] };
+}
+
+export type AdapterChange = Pick<InputOf<"vm set">, "bridge" | "vlan" | "trunk" | "adapterModel">;
+
+/** What `change` leaves out stays. @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function changedAdapter(network: VmNetwork, change: AdapterChange): VmNetwork {
+  const { name, mac, slot } = network;
+  const [vlan, trunk] = [change.vlan ?? network.vlan ?? 0, change.trunk ?? network.trunk ?? "none"];
+  const vlans: Vlans = readVlans("trunk", vlan === 0 ? "" : String(vlan), trunk === "none" ? "" : trunk);
+  const model = change.adapterModel ?? network.model;
+  return { name, bridge: change.bridge ?? network.bridge, mac, slot, ...(model === "e1000e" && { model }), ...vlans };
 }
 
 /** The format follows from the name, never from the content: a guest decides what its raw disk contains. */
-function existingDisk(text: string, settings: VmDisk["settings"]): DiskRequest {
+export function existingDisk(text: string, settings: VmDisk["settings"]): DiskRequest {
   const [, source = "", given] = /^(.*?)(?:,format=(.*))?$/.exec(text) ?? [];
   const format = DISK_FORMATS.find((one) => one === (given ?? (source.endsWith(".qcow2") ? "qcow2" : "raw")));
   if (format === undefined) throw invalid("disk", `the format of ${source} must be qcow2 or raw`);
@@ -135,13 +200,13 @@ function existingDisk(text: string, settings: VmDisk["settings"]): DiskRequest {
 }
 
 /** Where a VM's new disks are created. */
-interface Home {
+export interface Home {
   readonly vm: string;
   readonly pool: string | undefined;
   readonly settings: VmDisk["settings"];
 }
 
-function withImage(plan: VmPlan, { vm, pool, settings }: Home, content: NewImage["content"]): VmPlan {
+export function withImage(plan: VmPlan, { vm, pool, settings }: Home, content: NewImage["content"]): VmPlan {
   const { stateDirectory, disks } = plan.spec;
   if (pool === undefined && stateDirectory === null)
     throw invalid("volume", "specify where new disks are kept: --volume, --rbd, --cluster-disk or --path");
@@ -172,11 +237,26 @@ function seedFiles(
 }
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function planVm(input: InputOf<"vm create">, { newMac, ...chosen }: Choices): VmPlan {
+export function planVm(given: InputOf<"vm create">, chosen: Choices): VmPlan {
+  const named = Object.entries(given).filter(([, value]) => value !== undefined);
+  const input = { ...(given.os === "windows" && WINDOWS), ...Object.fromEntries(named) } as typeof given;
+  const isUefi = input.uefi === true || input.hasSecureBoot === true;
+  if ((isUefi || input.hasTpm === true) && chosen.stateDirectory === null)
+    throw invalid(
+      given.os === "windows" ? "os" : isUefi ? "uefi" : "tpm",
+      `${isUefi ? "the UEFI variables need" : "its state needs"} a directory: add --volume, --cluster-disk or --path`,
+    );
+  if ((input.vlan ?? input.trunk) !== undefined && (input.bridges ?? []).length === 0)
+    throw invalid("bridge", "a VLAN needs an adapter: add --bridge");
+  const { spec, images } = planDevices({ ...input, uefi: isUefi }, chosen);
+  const disks = spec.disks.map((disk) => onBus(disk, input.diskBus));
+  const placed = images.map((image) => ({ ...image, disk: disks[spec.disks.indexOf(image.disk)]! }));
+  return { spec: withFeatures({ ...spec, disks }, input), images: placed };
+}
+
+function planDevices(input: InputOf<"vm create">, { newMac, ...chosen }: Choices): VmPlan {
   const { sizeBytes, image, kernel, initrd = "", kernelArguments = "", cephUser: user, cephConf: conf } = input;
   if (kernel === undefined && initrd + kernelArguments !== "") throw invalid("kernel", "give the kernel as well");
-  if (input.uefi === true && chosen.stateDirectory === null)
-    throw invalid("uefi", "its variables need a directory: add --volume, --cluster-disk or --path");
   const settings = { ...(user !== undefined && { user }), ...(conf !== undefined && { conf }) };
   const home = { vm: input.name, pool: input.rbdPool, settings };
   let plan: VmPlan = {
@@ -195,62 +275,15 @@ export function planVm(input: InputOf<"vm create">, { newMac, ...chosen }: Choic
   else if (sizeBytes !== undefined) plan = withImage(plan, home, { kind: "empty", sizeBytes });
   let { spec } = plan;
   for (const text of input.disks ?? []) spec = withDisk(spec, existingDisk(text, settings));
-  if (input.iso !== undefined) spec = withDisk(spec, { name: ISO, source: input.iso, media: "cdrom", settings });
-  if (spec.disks.length === 0 && kernel === undefined)
+  for (const name of DRIVES) {
+    // A SATA drive cannot be added while the guest runs.
+    const source = input[name] ?? (input.diskBus === "sata" ? "" : undefined);
+    if (source !== undefined) spec = withDisk(spec, { name, source, media: "cdrom", settings });
+  }
+  if (spec.disks.every(({ kind }) => kind === "empty") && kernel === undefined)
     throw invalid("size", "the machine has nothing to boot: give --image, --iso with --size, --disk or --kernel");
-  for (const bridge of input.bridges ?? []) spec = withNetwork(spec, bridge, newMac());
+  for (const bridge of input.bridges ?? []) spec = withNetwork(spec, bridge, newMac(), input);
   plan = { ...plan, spec };
   const hasSeed = (image ?? input.userData ?? input.networkConfig ?? input.sshKeys?.[0]) !== undefined;
   return hasSeed ? withImage(plan, home, { kind: "seed", files: seedFiles(input, spec.uuid) }) : plan;
-}
-
-function without<Device extends { readonly name: string }>(all: readonly Device[], field: string, name?: string) {
-  if (name !== undefined && !all.some((one) => one.name === name))
-    throw invalid(field, `the machine has no '${name}'. It has: ${all.map((one) => one.name).join(", ") || "none"}`);
-  return all.filter((one) => one.name !== name);
-}
-
-/**
- * Devices that stay keep their names and slots.
- *
- * @param change its `addSharedDisk` is an iscsi:// URL. An `iso` of "" empties the drive
- * @throws MusterError MUSTER_INVALID_ARGUMENT
- */
-export function planChange(
-  vm: string,
-  now: VmSpec,
-  change: Omit<InputOf<"vm set">, "group" | "eject">,
-  newMac: () => string,
-): VmPlan {
-  const { addDiskBytes, attachDisk, addSharedDisk, addNetwork, iso } = change;
-  const ceph = now.disks.find(({ kind }) => kind === "rbd");
-  const settings = ceph?.settings ?? {};
-  let spec: VmSpec = {
-    ...now,
-    memoryMib: change.memoryMib ?? now.memoryMib,
-    processors: change.processors ?? now.processors,
-    cpuModel: change.cpuModel ?? now.cpuModel,
-    disks: without(now.disks, "removeDisk", change.removeDisk),
-    networks: without(now.networks, "removeNetwork", change.removeNetwork),
-  };
-  const drive = spec.disks.find(({ name }) => name === ISO);
-  if (iso === "") {
-    if (drive === undefined) throw invalid("iso", "the machine has no drive for an installation medium");
-    const empty: VmDisk = { ...drive, source: "", kind: "empty", format: "raw", settings: {} };
-    spec = { ...spec, disks: spec.disks.map((one) => (one === drive ? empty : one)) };
-  } else if (iso !== undefined) {
-    const others = spec.disks.filter((one) => one !== drive);
-    const added = withDisk({ ...spec, disks: others }, { name: ISO, source: iso, media: "cdrom", settings }).disks.at(
-      -1,
-    )!;
-    const disks = spec.disks.map((one) => (one === drive ? { ...added, slot: drive.slot } : one));
-    spec = { ...spec, disks: drive === undefined ? [...disks, added] : disks };
-  }
-  if (attachDisk !== undefined) spec = withDisk(spec, existingDisk(attachDisk, settings));
-  if (addSharedDisk !== undefined) spec = withDisk(spec, { source: addSharedDisk });
-  if (addNetwork !== undefined) spec = withNetwork(spec, addNetwork, newMac());
-  const plan = { spec, images: [] };
-  if (addDiskBytes === undefined) return plan;
-  const pool = ceph && rbdDiskOf(ceph).pool;
-  return withImage(plan, { vm, pool, settings }, { kind: "empty", sizeBytes: addDiskBytes });
 }

@@ -19,6 +19,10 @@ export interface VmView extends WithConditions {
   readonly restartPending: readonly PendingChange[];
   /** As configured; null = its properties are invalid. */
   readonly hardware: VmSpec | null;
+  /** Its disks and drives in the order in which it boots from them. */
+  readonly bootOrder: readonly string[];
+  /** The IP addresses of its adapters, as its agent reports them; empty = not known. */
+  readonly addresses: readonly string[];
   /** Why its properties are invalid. */
   readonly problem: string | null;
 }

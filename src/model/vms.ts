@@ -1,4 +1,5 @@
-import { readEntries } from "./entry-lists.ts";
+import { readEntries, writeEntry } from "./entry-lists.ts";
+import type { Entry } from "./entry-lists.ts";
 import { invalid } from "./errors.ts";
 import type { ResourceRecord } from "./objects.ts";
 import { virtualMachineProperties } from "./properties/virtual-machine.ts";
@@ -6,6 +7,8 @@ import type { PropertyBag } from "./property-definition.ts";
 import { quoteWord } from "./quote.ts";
 import { RBD_PREFIX, rbdImageOf } from "./rbd.ts";
 import type { RbdImage } from "./rbd.ts";
+import { readVlans } from "./vlans.ts";
+import type { Vlans } from "./vlans.ts";
 
 /** Virtual machines on QEMU (docs/how-to/virtual-machines.md; Windows: Virtual Machine resource). */
 
@@ -19,7 +22,7 @@ export const VM_USER_IDS = { first: 2_100_000_000, count: 1_000_000 } as const;
 export const VMS_DIRECTORY = "/run/muster-machines";
 /** Below this functional level, no adapter is filtered. */
 export const FILTER_LEVEL = 6;
-/** Below this functional level, there are no empty drives, no SleepStates and no CreatedFiles. */
+/** Below this functional level, there are no empty drives, SATA, VLANs or {@link VM_FEATURES}, and no CreatedFiles. */
 export const VM_RECORDS_LEVEL = 6;
 export const ISCSI_PREFIX = "iscsi://";
 
@@ -28,6 +31,18 @@ export const DEVICE_SLOTS = { first: 8, last: 29 } as const;
 
 export const DISK_FORMATS = ["qcow2", "raw"] as const;
 export const DISK_MEDIA = ["disk", "cdrom"] as const;
+export const DISK_BUSES = ["virtio", "sata"] as const;
+export const ADAPTER_MODELS = ["virtio", "e1000e"] as const;
+
+/** The optional parts of the hardware, and their properties. */
+export const VM_FEATURES = {
+  hasSecureBoot: "SecureBoot",
+  hasTpm: "Tpm",
+  hasLocalClock: "LocalClock",
+  hasHyperV: "HyperV",
+  hasHotPlug: "HotPlug",
+} as const;
+export type VmFeature = keyof typeof VM_FEATURES;
 
 /** One entry of the property Disks: `disk0 source=/ClusterStorage/vms/web/disk0.qcow2 format=qcow2 slot=8`. */
 export interface VmDisk {
@@ -42,14 +57,26 @@ export interface VmDisk {
   readonly slot: number;
   /** For RBD: `user` and `conf`, as for a cluster disk. For iSCSI: `initiator`. Only those that are given. */
   readonly settings: Readonly<Record<string, string>>;
+  /** Absent = virtio. */
+  readonly bus?: "sata";
+}
+
+/** The property DiskMove (docs/safety.md, "Moving a disk"). */
+export interface DiskMove {
+  readonly id: string;
+  /** The disk as it will be. */
+  readonly to: VmDisk;
+  readonly isCancelled: boolean;
 }
 
 /** One entry of the property Networks: `net0 bridge=br0 mac=52:54:00:12:34:56 slot=9`. */
-export interface VmNetwork {
+export interface VmNetwork extends Vlans {
   readonly name: string;
   readonly bridge: string;
   readonly mac: string;
   readonly slot: number;
+  /** Absent = virtio. */
+  readonly model?: "e1000e";
 }
 
 /** The hardware of a machine: everything that must be equal on both sides of a migration. */
@@ -62,16 +89,26 @@ export interface VmSpec {
   readonly firmware: "bios" | "uefi";
   /** null = the firmware boots from a disk. */
   readonly kernel: { readonly path: string; readonly initrd: string; readonly arguments: string } | null;
-  /** Holds the saved memory and the UEFI variables; null = the machine has neither. */
+  /** Holds the saved memory and the {@link stateFilesOf}; null = the machine has none of them. */
   readonly stateDirectory: string | null;
   /** The guest cannot suspend or hibernate. Absent otherwise, so that the digests of older machines stay valid. */
   readonly isSleepless?: true;
-  /** In boot order. */
+  /** The firmware boots only signed loaders. This and the next four are absent if they are off. */
+  readonly hasSecureBoot?: true;
+  readonly hasTpm?: true;
+  /** The hardware clock shows the node's local time, and not UTC. */
+  readonly hasLocalClock?: true;
+  /** With KVM, the processor has the enlightenments of Hyper-V. */
+  readonly hasHyperV?: true;
+  /** Virtio disks and all adapters can be added and removed while it runs. */
+  readonly hasHotPlug?: true;
+  /** In boot order, after those that the property BootOrder names. */
   readonly disks: readonly VmDisk[];
   readonly networks: readonly VmNetwork[];
 }
 
 const DISK_SETTINGS = ["user", "conf", "initiator"];
+const DISK_KEYS = ["source", "format", "media", "slot", ...DISK_SETTINGS, "bus"];
 const DEVICE_NAME = /^[a-z][a-z0-9-]{0,19}$/;
 
 /**
@@ -100,7 +137,14 @@ export function vmSpecOf(values: PropertyBag): VmSpec {
     disks: readDisks(values),
     networks: readNetworks(values),
     ...(vmValue(values, "SleepStates") === 0 && { isSleepless: true }),
+    ...Object.fromEntries(
+      Object.entries(VM_FEATURES).flatMap(([key, name]) => (vmValue(values, name) === 1 ? [[key, true]] : [])),
+    ),
   };
+  if (spec.hasSecureBoot === true && (spec.firmware !== "uefi" || !spec.machineType.startsWith("pc-q35")))
+    throw invalid("SecureBoot", "it needs Firmware=uefi and a q35 machine type");
+  if (spec.hasTpm === true && spec.stateDirectory === null)
+    throw invalid("StateDirectory", "a TPM needs one for its state");
   if (spec.firmware === "uefi" && spec.stateDirectory === null)
     throw invalid("StateDirectory", "UEFI needs one for its variables");
   for (const disk of spec.disks) {
@@ -154,49 +198,52 @@ export function kindOfSource(source: string): VmDisk["kind"] {
   return source.startsWith(RBD_PREFIX) ? "rbd" : source.startsWith(ISCSI_PREFIX) ? "iscsi" : "file";
 }
 
-/**
- * The disks of a running machine, with the configured media in its CD drives. Only a raw file can be inserted while it
- * runs, because QEMU can then no longer read the keys of Ceph.
- */
-export function withMedia(running: readonly VmDisk[], configured: readonly VmDisk[]): VmDisk[] {
-  const isDrive = ({ media, kind }: VmDisk): boolean => media === "cdrom" && kind !== "iscsi";
-  return running.map((disk) => {
-    const now = configured.find(({ name, slot }) => name === disk.name && slot === disk.slot);
-    return now !== undefined && isDrive(disk) && isDrive(now) && now.kind !== "rbd" && now.format === "raw"
-      ? now
-      : disk;
-  });
+function readDisks(values: PropertyBag): VmDisk[] {
+  return readEntries(values, "Disks", DISK_KEYS).map((entry) => readDisk("Disks", entry));
 }
 
-/** {@link withMedia} for the properties of a machine. Invalid ones are returned as they are. */
-export function withMediaValues(running: PropertyBag, configured: PropertyBag): PropertyBag {
+function readDisk(property: string, { name, values: entry }: Entry): VmDisk {
+  const source = entry["source"]!;
+  const kind = source === "" && entry["media"] === "cdrom" ? "empty" : kindOfSource(source);
+  if (kind === "file" && !source.startsWith("/"))
+    throw invalid(property, `the source of '${name}' must be an absolute path, rbd:POOL/IMAGE or an iscsi:// URL`);
+  const oneOf = <Word extends string>(key: string, words: readonly Word[], absent: Word): Word => {
+    const word = words.find((one) => one === (entry[key] || absent));
+    if (word === undefined) throw invalid(property, `the ${key} of '${name}' must be ${words.join(" or ")}`);
+    return word;
+  };
+  // The format is never guessed: a guest could write a qcow2 header that names a file of the host.
+  const [format, media] = [oneOf("format", DISK_FORMATS, "raw"), oneOf("media", DISK_MEDIA, "disk")];
+  const bus = oneOf("bus", kind === "iscsi" ? ["virtio"] : DISK_BUSES, "virtio");
+  const settings = Object.fromEntries(DISK_SETTINGS.flatMap((key) => (entry[key] ? [[key, entry[key]]] : [])));
+  const slot = slotOf(property, name, entry["slot"]!);
+  return { name, source, kind, format, media, slot, settings, ...(bus === "sata" && { bus }) };
+}
+
+/** Its entry of the property Disks. */
+export function diskLine({ name, source, format, media, slot, settings, bus }: VmDisk): string {
+  return writeEntry(name, { source, format, media: media === "disk" ? "" : media, slot, ...settings, bus: bus ?? "" });
+}
+
+/** Its entry of the property Networks. */
+export function networkLine({ name, bridge, mac, slot, model, vlan, trunk }: VmNetwork): string {
+  return writeEntry(name, { bridge, mac, slot, model: model ?? "", vlan: vlan ?? "", trunk: trunk ?? "" });
+}
+
+/** The move of a disk that is under way; null = none, or the property is invalid. */
+export function diskMoveOf(values: PropertyBag): DiskMove | null {
   try {
-    const now = readDisks(configured);
-    const lines = (values: PropertyBag) => vmValue(values, "Disks") as readonly string[];
-    const Disks = withMedia(readDisks(running), now).map(
-      (disk, at) => lines(configured)[now.indexOf(disk)] ?? lines(running)[at]!,
-    );
-    return { ...running, Disks };
+    const [entry] = readEntries(values, "DiskMove", [...DISK_KEYS, "id", "cancel"]);
+    const { id = "", cancel } = entry?.values ?? {};
+    return /^[\da-f]{8}$/.test(id) ? { id, to: readDisk("DiskMove", entry!), isCancelled: cancel !== "" } : null;
   } catch {
-    return running;
+    return null;
   }
 }
 
-function readDisks(values: PropertyBag): VmDisk[] {
-  const keys = ["source", "format", "media", "slot", ...DISK_SETTINGS];
-  return readEntries(values, "Disks", keys).map(({ name, values: entry }) => {
-    const source = entry["source"]!;
-    const kind = source === "" && entry["media"] === "cdrom" ? "empty" : kindOfSource(source);
-    if (kind === "file" && !source.startsWith("/"))
-      throw invalid("Disks", `the source of '${name}' must be an absolute path, rbd:POOL/IMAGE or an iscsi:// URL`);
-    // The format is never guessed: a guest could write a qcow2 header that names a file of the host.
-    const format = DISK_FORMATS.find((one) => one === (entry["format"] || "raw"));
-    if (format === undefined) throw invalid("Disks", `the format of '${name}' must be qcow2 or raw`);
-    const media = DISK_MEDIA.find((one) => one === (entry["media"] || "disk"));
-    if (media === undefined) throw invalid("Disks", `the media of '${name}' must be disk or cdrom`);
-    const settings = Object.fromEntries(DISK_SETTINGS.flatMap((key) => (entry[key] ? [[key, entry[key]]] : [])));
-    return { name, source, kind, format, media, slot: slotOf("Disks", name, entry["slot"]!), settings };
-  });
+/** The value of the property DiskMove. */
+export function diskMoveLines({ id, to, isCancelled }: DiskMove): string[] {
+  return [`${diskLine(to)} id=${id}${isCancelled ? " cancel=true" : ""}`];
 }
 
 /** The image of a disk of the kind "rbd". @throws MusterError MUSTER_INVALID_ARGUMENT */
@@ -227,12 +274,19 @@ export function iscsiDiskOf({ uuid }: Pick<VmSpec, "uuid">, { name, source, sett
 }
 
 function readNetworks(values: PropertyBag): VmNetwork[] {
-  return readEntries(values, "Networks", ["bridge", "mac", "slot"]).map(({ name, values: entry }) => {
+  const keys = ["bridge", "mac", "slot", "model", "vlan", "trunk"];
+  return readEntries(values, "Networks", keys).map(({ name, values: entry }) => {
     const [bridge, mac] = [entry["bridge"]!, entry["mac"]!.toLowerCase()];
     if (!/^\w[\w.-]{0,14}$/.test(bridge)) throw invalid("Networks", `'${name}' needs bridge=NAME`);
     if (!/^[\da-f][02468ace](:[\da-f]{2}){5}$/.test(mac))
       throw invalid("Networks", `'${name}' needs a unicast address, such as mac=52:54:00:12:34:56`);
-    return { name, bridge, mac, slot: slotOf("Networks", name, entry["slot"]!) };
+    const model = ADAPTER_MODELS.find((one) => one === (entry["model"] || "virtio"));
+    if (model === undefined) throw invalid("Networks", `the model of '${name}' must be virtio or e1000e`);
+    const [slot, vlans] = [
+      slotOf("Networks", name, entry["slot"]!),
+      readVlans("Networks", entry["vlan"]!, entry["trunk"]!),
+    ];
+    return { name, bridge, mac, slot, ...(model === "e1000e" && { model }), ...vlans };
   });
 }
 
@@ -259,6 +313,7 @@ export function vmSockets(uuid: string) {
     freeze: `${directory}/freeze`,
     serial: `${directory}/serial`,
     vnc: `${directory}/vnc`,
+    tpm: `${directory}/tpm.socket`,
   } as const;
 }
 
@@ -272,7 +327,21 @@ export function savedStatePath(stateDirectory: string): string {
   return `${stateDirectory}/saved-state`;
 }
 
-/** A file that the first start of a UEFI machine creates. */
-export function uefiVariablesPath(stateDirectory: string): string {
-  return `${stateDirectory}/uefi-variables.fd`;
+/**
+ * The files in a StateDirectory that belong to the guest as its disks do. A start creates those that are missing.
+ * Secure Boot has variables of its own, because without the keys in them the firmware would enforce nothing.
+ */
+export const STATE_FILES = {
+  variables: "uefi-variables.fd",
+  secureBootVariables: "uefi-variables-secure-boot.fd",
+  tpm: "tpm-state",
+} as const;
+
+/** The names of the {@link STATE_FILES} that this hardware uses. */
+export function stateFilesOf(spec: VmSpec): string[] {
+  return [...(spec.firmware === "uefi" ? [variablesNameOf(spec)] : []), ...(spec.hasTpm ? [STATE_FILES.tpm] : [])];
+}
+
+export function variablesNameOf({ hasSecureBoot }: Pick<VmSpec, "hasSecureBoot">): string {
+  return hasSecureBoot === true ? STATE_FILES.secureBootVariables : STATE_FILES.variables;
 }

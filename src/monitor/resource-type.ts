@@ -257,6 +257,8 @@ export interface ResourceContext {
   requestOffline(reason?: string): void;
   /** For a type that can be saved: why that would fail now, as a clause; null = nothing is known against it. */
   setSaveProblem(problem: string | null): void;
+  /** For virtual machines. What is left out stays as it is. */
+  setGuestStatus(status: Pick<ReportedStatus, "guestAddresses" | "diskMove">): void;
 }
 
 /** The parameters for the target of a migration. */

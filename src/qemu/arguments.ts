@@ -1,7 +1,9 @@
-import { createHash } from "node:crypto";
-import { iscsiDiskOf, vmSockets, rbdDiskOf, uefiVariablesPath } from "../model/vms.ts";
+import { closeSync, openSync } from "node:fs";
+import { variablesNameOf, vmSockets } from "../model/vms.ts";
 import type { VmDisk, VmNetwork, VmSpec } from "../model/vms.ts";
-import type { Pinned } from "./pins.ts";
+import { diskDevices, fileNode, formatNode, HOT_PLUG_BRIDGE, iscsiNode, netdevId, networkDevice } from "./devices.ts";
+import { rbdNode, tapName } from "./devices.ts";
+import type { OpenedFile } from "./devices.ts";
 
 /**
  * QEMU's command line. The guest's hardware must follow from the spec and the accelerator, and must never change
@@ -10,6 +12,16 @@ import type { Pinned } from "./pins.ts";
 
 export const UEFI_CODE = "/usr/share/OVMF/OVMF_CODE_4M.fd";
 export const UEFI_VARIABLES_TEMPLATE = "/usr/share/OVMF/OVMF_VARS_4M.fd";
+/** These variables have Microsoft's keys, and enforce them. */
+const SECURE_BOOT = {
+  code: "/usr/share/OVMF/OVMF_CODE_4M.secboot.fd",
+  template: "/usr/share/OVMF/OVMF_VARS_4M.ms.fd",
+} as const;
+export const VHOST_DEVICE = "/dev/vhost-net";
+/** Those that every processor with KVM has, and that allow a migration (QEMU's docs/system/i386/hyperv.rst). */
+const ENLIGHTENMENTS =
+  "hv-relaxed=on,hv-vapic=on,hv-spinlocks=0x1fff,hv-vpindex=on,hv-runtime=on,hv-time=on,hv-synic=on,hv-stimer=on," +
+  "hv-tlbflush=on,hv-ipi=on";
 /** The id of the guest agent's character device. */
 export const AGENT_DEVICE = "agent";
 /**
@@ -29,9 +41,10 @@ export interface Launch {
   readonly fileOf: (path: string) => OpenedFile;
   /** Where the guest's state comes from: "defer" or a URI; null = the guest boots. */
   readonly incoming: string | null;
+  /** The names of all disks and drives. */
+  readonly bootOrder: readonly string[];
 }
 
-type OpenedFile = Pick<Pinned, "path" | "isDevice" | "isDirect">;
 type Option = readonly [name: string, value?: string | object];
 
 /**
@@ -39,17 +52,18 @@ type Option = readonly [name: string, value?: string | object];
  * `launch.user` before it serves QMP. So the shared files need no owner that all nodes agree on.
  */
 export function qemuArguments(spec: VmSpec, launch: Launch): string[] {
-  const bootOrder = spec.disks.toSorted((a, b) => Number(a.media === "cdrom") - Number(b.media === "cdrom"));
+  const isEnlightened = spec.hasHyperV === true && launch.hasKvm;
   const options: Option[] = [
     ["-name", `guest=${escaped(launch.name)}`],
     ["-uuid", spec.uuid],
-    ["-machine", spec.machineType + (spec.firmware === "uefi" ? ",pflash0=uefi.code,pflash1=uefi.variables" : "")],
+    ["-machine", machineOf(spec)],
     ["-accel", launch.hasKvm ? "kvm" : "tcg"],
     // Otherwise QEMU drops the features that this node lacks, and a migration does not compare processors.
-    ["-cpu", `${spec.cpuModel},enforce`],
+    ["-cpu", `${spec.cpuModel},enforce${isEnlightened ? `,${ENLIGHTENMENTS}` : ""}`],
     ["-smp", `${spec.processors},sockets=1,cores=${spec.processors},threads=1`],
     ["-m", `${spec.memoryMib * 1024 + (launch.hasKvm ? 0 : EMULATION_EXTRA_KIB)}k`],
-    ["-rtc", "base=utc"],
+    // Windows counts the ticks of this clock, so those that it has missed are repeated.
+    ["-rtc", spec.hasLocalClock === true ? "base=localtime,driftfix=slew" : "base=utc"],
     ["-nodefaults"],
     ["-no-user-config"],
     ["-S"],
@@ -59,17 +73,30 @@ export function qemuArguments(spec: VmSpec, launch: Launch): string[] {
     ...confinement(launch),
     ...fixedDevices(spec),
     ...boot(spec, launch),
-    // Index 0 belongs to a kernel that is booted directly.
-    ...spec.disks.flatMap((disk) => diskOptions(spec, disk, bootOrder.indexOf(disk) + 1, launch)),
-    ...spec.networks.flatMap((network) => networkOptions(spec, network)),
+    ...(spec.hasTpm === true ? tpm(spec) : []),
+    ...(spec.hasHotPlug === true ? [["-device", HOT_PLUG_BRIDGE] as const] : []),
+    ...spec.disks.flatMap((disk) => diskOptions(spec, disk, launch)),
+    ...spec.networks.flatMap((network) => networkOptions(spec, network, launch)),
     ...(launch.incoming === null ? [] : [["-incoming", launch.incoming] as const]),
   ];
   return argsOf(options);
 }
 
-/** The host's side of a network adapter. It exists as long as QEMU does. */
-export function tapName({ uuid }: VmSpec, { slot }: VmNetwork): string {
-  return `vm${createHash("sha256").update(uuid).digest("hex").slice(0, 10)}-${slot}`;
+/** The files of the firmware that a UEFI machine needs on its node. */
+export function firmwareOf({ hasSecureBoot }: Pick<VmSpec, "hasSecureBoot">) {
+  return hasSecureBoot === true ? SECURE_BOOT : { code: UEFI_CODE, template: UEFI_VARIABLES_TEMPLATE };
+}
+
+/** Whether the kernel moves the adapter's frames. QEMU does that only for virtio, and only with KVM. */
+export function usesVhost({ model }: VmNetwork, hasKvm: boolean): boolean {
+  try {
+    if (model !== undefined || !hasKvm) return false;
+    // The device node exists before its module is loaded, and also where that is not allowed.
+    closeSync(openSync(VHOST_DEVICE, "r+"));
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** The options of a QEMU without a guest, which has opened one disk of the kind "file" and serves QMP on its input. */
@@ -98,6 +125,19 @@ function confinement({ version, user }: Pick<Launch, "version" | "user">): Optio
     // elevateprivileges=deny would also forbid giving up root. The filter sets no_new_privs, so there is no way back.
     ["-sandbox", "on,obsolete=deny,spawn=deny,resourcecontrol=deny"],
     hasRunWith ? ["-run-with", `user=${ids}`] : ["-runas", ids],
+  ];
+}
+
+function machineOf({ machineType, firmware, hasSecureBoot }: VmSpec): string {
+  const flash = firmware === "uefi" ? ",pflash0=uefi.code,pflash1=uefi.variables" : "";
+  return `${machineType}${flash}${hasSecureBoot === true ? ",smm=on" : ""}`;
+}
+
+function tpm({ uuid }: VmSpec): Option[] {
+  return [
+    ["-chardev", `socket,id=tpm.socket,path=${vmSockets(uuid).tpm}`],
+    ["-tpmdev", "emulator,id=tpm,chardev=tpm.socket"],
+    ["-device", "tpm-tis,tpmdev=tpm"],
   ];
 }
 
@@ -131,12 +171,14 @@ function fixedDevices({ uuid }: VmSpec): Option[] {
   ];
 }
 
-function boot({ firmware, stateDirectory, kernel }: VmSpec, launch: Launch): Option[] {
-  const options: Option[] = [];
+function boot(spec: VmSpec, launch: Launch): Option[] {
+  const { firmware, stateDirectory, kernel } = spec;
+  // Only the firmware, in System Management Mode, can then write the keys.
+  const options: Option[] = spec.hasSecureBoot ? [["-global", "driver=cfi.pflash01,property=secure,value=on"]] : [];
   if (firmware === "uefi") {
-    const variables = fileNode(launch.fileOf(uefiVariablesPath(stateDirectory!)));
+    const variables = fileNode(launch.fileOf(`${stateDirectory}/${variablesNameOf(spec)}`));
     options.push(
-      ["-blockdev", { "node-name": "uefi.code", driver: "file", filename: UEFI_CODE, "read-only": true }],
+      ["-blockdev", { "node-name": "uefi.code", driver: "file", filename: firmwareOf(spec).code, "read-only": true }],
       ["-blockdev", { "node-name": "uefi.variables", ...variables }],
     );
   }
@@ -145,56 +187,25 @@ function boot({ firmware, stateDirectory, kernel }: VmSpec, launch: Launch): Opt
   return options;
 }
 
-function diskOptions(spec: VmSpec, disk: VmDisk, bootindex: number, launch: Launch): Option[] {
-  const { name, kind, media, slot } = disk;
-  const addr = slot.toString(16);
-  const device = { id: `disk.${name}`, drive: name, bootindex };
-  const controller: Option = ["-device", { driver: "virtio-scsi-pci", id: `scsi.${name}`, addr }];
-  const bus = `scsi.${name}.0`;
-  if (kind === "iscsi") {
-    const { portal, target, lun, initiator } = iscsiDiskOf(spec, disk);
-    const node = { driver: "iscsi", transport: "tcp", portal, target, lun, "initiator-name": initiator };
-    // The guest must see every error, above all a reservation conflict.
-    const passed = { driver: "scsi-block", ...device, bus, werror: "report", rerror: "report" };
-    return [["-blockdev", { "node-name": name, ...node, cache: { direct: true } }], controller, ["-device", passed]];
-  }
-  if (kind === "empty") return [controller, ["-device", { driver: "scsi-cd", id: device.id, bootindex, bus }]];
-  const node = formatNode(disk, kind === "rbd" ? rbdNode(disk) : fileNode(launch.fileOf(disk.source)));
-  if (media === "cdrom")
-    return [
-      ["-blockdev", { ...node, "read-only": true }],
-      controller,
-      ["-device", { driver: "scsi-cd", ...device, bus }],
-    ];
+function diskOptions(spec: VmSpec, disk: VmDisk, launch: Launch): Option[] {
+  const { name, kind, source } = disk;
+  const nodes = {
+    empty: () => [],
+    iscsi: () => [iscsiNode(spec, disk)],
+    rbd: () => [formatNode(disk, rbdNode(disk))],
+    file: () => [formatNode(disk, fileNode(launch.fileOf(source)))],
+  }[kind]();
+  const devices = diskDevices(spec, disk);
+  // Index 0 belongs to a kernel that is booted directly.
+  const bootable = devices.with(-1, { ...devices.at(-1)!, bootindex: launch.bootOrder.indexOf(name) + 1 });
+  return [...nodes.map((node): Option => ["-blockdev", node]), ...bootable.map((one): Option => ["-device", one])];
+}
+
+function networkOptions(spec: VmSpec, network: VmNetwork, { hasKvm }: Launch): Option[] {
+  const vhost = usesVhost(network, hasKvm) ? ",vhost=on" : "";
   return [
-    ["-blockdev", { ...node, discard: "unmap" }],
-    // A guest that sees an I/O error may damage its file system. Paused, it can continue or be restarted.
-    ["-device", { driver: "virtio-blk-pci", ...device, addr, serial: name, werror: "stop", rerror: "stop" }],
-  ];
-}
-
-/** Without `backing: null`, QEMU would open the file that a qcow2 header names. */
-function formatNode({ name, format }: VmDisk, file: object): object {
-  return { "node-name": name, driver: format, file, ...(format === "qcow2" && { backing: null }) };
-}
-
-function fileNode({ path, isDevice, isDirect }: OpenedFile): object {
-  return { driver: isDevice ? "host_device" : "file", filename: path, cache: { direct: isDirect } };
-}
-
-/** `direct` turns librbd's cache off: the target of a migration must not keep what it read before the switch. */
-function rbdNode(disk: VmDisk): object {
-  const { pool, name, user, configuration } = rbdDiskOf(disk);
-  return { driver: "rbd", pool, image: name, user, conf: configuration ?? undefined, cache: { direct: true } };
-}
-
-function networkOptions(spec: VmSpec, network: VmNetwork): Option[] {
-  const { name, mac, slot } = network;
-  const netdev = `tap.${name}`;
-  return [
-    ["-netdev", `tap,id=${netdev},ifname=${tapName(spec, network)},script=no,downscript=no`],
-    // A boot ROM whose size differs between two nodes would make a migration fail.
-    ["-device", { driver: "virtio-net-pci", id: `net.${name}`, netdev, mac, addr: slot.toString(16), romfile: "" }],
+    ["-netdev", `tap,id=${netdevId(network)},ifname=${tapName(spec, network)},script=no,downscript=no${vhost}`],
+    ["-device", networkDevice(spec, network)],
   ];
 }
 

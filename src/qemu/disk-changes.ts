@@ -9,6 +9,8 @@ import { vmSockets, rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { withinMs } from "../platform/clock.ts";
 import { diskToolArguments } from "./arguments.ts";
+import { nodeOf } from "./block-nodes.ts";
+import type { BlockNode } from "./block-nodes.ts";
 import { qemuCapabilities, qemuPath } from "./capabilities.ts";
 import {
   discardSavedMemory,
@@ -33,11 +35,6 @@ import { pinDisk, requireSingleFiles } from "./vm-files.ts";
 const CONNECT_MS = 10_000;
 const ERRORS_MAX = 1_000;
 
-interface Qcow2Info {
-  readonly snapshots?: readonly { readonly name: string; readonly "date-sec": number }[];
-  readonly "virtual-size": number;
-}
-
 async function withQemu<Result>(uuid: string, work: (qmp: Qmp) => Promise<Result>): Promise<Result> {
   const qmp = await Qmp.connect(vmSockets(uuid).control, CONNECT_MS);
   try {
@@ -47,26 +44,26 @@ async function withQemu<Result>(uuid: string, work: (qmp: Qmp) => Promise<Result
   }
 }
 
-/** The cluster's state may be a moment behind; QEMU knows whether a migration has begun. */
-function changeRunning(uuid: string, command: string, args: object): Promise<unknown> {
+/**
+ * The cluster's state may be a moment behind; QEMU knows whether a migration has begun.
+ *
+ * @param argsFor gets the names of the disks' block nodes
+ */
+function changeRunning({ uuid, disks }: VmDisks, command: string, argsFor: (nodes: string[]) => object) {
   return withQemu(uuid, async (qmp) => {
     const migration = await qmp.execute<{ status?: string }>("query-migrate");
     const { status } = await qmp.execute<{ status: string }>("query-status");
     if (/migrate/.test(status) || !/^(none|completed|failed|cancelled)$/.test(migration.status ?? "none"))
       throw new Error("the machine is being moved or saved. Try again when that is done");
-    return qmp.execute(command, args, { limitMs: LONG_MS });
+    const nodes = await Promise.all(disks.map(async (disk) => (await nodeOf(qmp, disk))["node-name"]));
+    return qmp.execute(command, argsFor(nodes), { limitMs: LONG_MS });
   });
 }
 
-async function infoOf({ uuid, isRunning }: VmDisks, disk: VmDisk): Promise<Qcow2Info> {
+async function infoOf({ uuid, isRunning }: VmDisks, disk: VmDisk): Promise<BlockNode["image"]> {
   // With -U it takes no lock, so a start at the same moment does not fail.
   if (!isRunning) return JSON.parse(await runOnImage(disk, ["info", "-U", "--output=json"]));
-  const nodes = await withQemu(uuid, (qmp) =>
-    qmp.execute<{ "node-name": string; image: Qcow2Info }[]>("query-named-block-nodes"),
-  );
-  const node = nodes.find((one) => one["node-name"] === disk.name);
-  if (node === undefined) throw new Error(`the running machine has no disk '${disk.name}'. Restart it first`);
-  return node.image;
+  return (await withQemu(uuid, (qmp) => nodeOf(qmp, disk))).image;
 }
 
 async function snapshotsOf(vm: VmDisks, disk: VmDisk): Promise<Omit<VmSnapshot, "disks">[]> {
@@ -142,17 +139,19 @@ export async function changeSnapshot(order: VmOrder<"snapshot">, { signal }: Job
 
 /** All disks of a running VM get their snapshot at the same instant. */
 async function changeAllDisks(order: VmOrder<"snapshot">): Promise<void> {
-  const { uuid, isRunning, disks, action, name } = order;
+  const { isRunning, disks, action, name } = order;
   if (isRunning && action === "revert") throw new Error("a running machine cannot be reverted");
   if (isRunning && action === "create") {
     const type = "blockdev-snapshot-internal-sync";
-    const actions = disks.map((disk) => ({ type, data: { device: disk.name, name } }));
-    return void (await changeRunning(uuid, "transaction", { actions }));
+    const argsFor = (nodes: string[]) => ({ actions: nodes.map((device) => ({ type, data: { device, name } })) });
+    return void (await changeRunning(order, "transaction", argsFor));
   }
   if (action === "revert") await discardSavedMemory(order);
   for (const [at, disk] of disks.entries())
     try {
-      if (isRunning) await changeRunning(uuid, "blockdev-snapshot-delete-internal-sync", { device: disk.name, name });
+      const one = { ...order, disks: [disk] };
+      if (isRunning)
+        await changeRunning(one, "blockdev-snapshot-delete-internal-sync", ([device]) => ({ device, name }));
       else await changeStopped(disk, action, name);
     } catch (error) {
       if (action === "create") for (const done of disks.slice(0, at)) await changeStopped(done, "delete", name);
@@ -213,14 +212,14 @@ export async function sizeInUse(vm: VmDisks, disk: VmDisk): Promise<number> {
 
 /** Grows the one disk of the order. The guest of a running VM is notified. */
 export async function resizeDisk(order: VmOrder<"resize">): Promise<void> {
-  const { uuid, isRunning, sizeBytes, dryRun } = order;
+  const { isRunning, sizeBytes, dryRun } = order;
   const disk = order.disks[0]!;
   const now = await sizeInUse(order, disk);
   if (sizeBytes < now) throw new Error(`'${disk.name}' has ${writeSize(now)}, and a disk cannot shrink`);
   if (!isRunning && (await hasSavedMemory(order)))
     throw new Error("the machine is saved, and its guest would not notice the new size. Start it first");
   if (dryRun) return;
-  if (isRunning) await changeRunning(uuid, "block_resize", { "node-name": disk.name, size: sizeBytes });
+  if (isRunning) await changeRunning(order, "block_resize", ([node]) => ({ "node-name": node, size: sizeBytes }));
   else if (disk.kind === "file") await resizeStopped(disk, sizeBytes);
   else if (sizeBytes > now)
     await runRbd(disk, ["resize", "--no-progress", `--size=${sizeBytes}B`, rbdDiskOf(disk).path]);

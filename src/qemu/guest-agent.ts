@@ -1,4 +1,5 @@
 import type { Duplex } from "node:stream";
+import { addressText, isVersion6, parseAddress } from "../model/addresses.ts";
 import { fieldsOf, parseFields, printable } from "../model/untrusted.ts";
 import { HangTimer, PollLimit, sleepMs } from "../platform/clock.ts";
 import { CommandRefused, connectWithin, requestIds } from "./json-lines.ts";
@@ -9,6 +10,7 @@ const POLL_MS = 100;
 /** For each request. An agent that was stopped first answers the few hundred requests that the port has buffered. */
 const LINES_MAX = 1_024;
 const KIB_MAX = 128;
+const ADDRESSES_MAX = 8;
 
 /** The guest has sent what no qemu-ga would. The message contains nothing that the guest has chosen. */
 export class AgentViolation extends Error {
@@ -48,6 +50,11 @@ export class GuestAgent {
   /** Sets the guest's clock to this node's. @throws Error */
   async setTime(): Promise<void> {
     await this.#execute("guest-set-time", { time: Date.now() * 1e6 }, () => true);
+  }
+
+  /** The guest's addresses on the adapters with these MAC addresses, but for link-local ones. @throws Error */
+  addresses(macs: readonly string[]): Promise<string[]> {
+    return this.#execute("guest-network-get-interfaces", undefined, (_fields, result) => addressesIn(result, macs));
   }
 
   /** Runs a program in the guest. @returns its output, whatever its exit code @throws Error after 10 s */
@@ -162,6 +169,19 @@ class AnswerSearch {
 
 function processIdIn({ pid }: Readonly<Record<string, unknown>>): number | null {
   return Number.isSafeInteger(pid) ? (pid as number) : null;
+}
+
+function addressesIn(result: unknown, macs: readonly string[]): string[] | null {
+  if (!Array.isArray(result)) return null;
+  const own = result.map(fieldsOf).filter(({ "hardware-address": mac }) => macs.some((one) => one === mac));
+  const texts = own
+    .flatMap(({ "ip-addresses": list }) => (Array.isArray(list) ? list : []))
+    .map((one) => fieldsOf(one)["ip-address"]);
+  const found = texts.flatMap((text) => (typeof text === "string" && !text.includes("%") && parseAddress(text)) || []);
+  const shown = found
+    .filter((one) => one.range() !== "linkLocal")
+    .map((one) => addressText(Uint8Array.from(one.toByteArray())));
+  return [...new Set(shown)].sort((a, b) => Number(isVersion6(a)) - Number(isVersion6(b))).slice(0, ADDRESSES_MAX);
 }
 
 function countIn(_fields: object, result: unknown): number | null {

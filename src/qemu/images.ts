@@ -7,7 +7,7 @@ import type { JobControl } from "../model/operations.ts";
 import { writeSize } from "../model/sizes.ts";
 import { CANCELLED } from "../model/vm-requests.ts";
 import type { VmFiles, VmOrder, NewImage } from "../model/vm-requests.ts";
-import { rbdDiskOf, savedStatePath, uefiVariablesPath } from "../model/vms.ts";
+import { rbdDiskOf, savedStatePath, STATE_FILES } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { isInstalled, runTool } from "../platform/run.ts";
@@ -259,9 +259,10 @@ export async function removeFiles({ directory, disks }: VmOrder<"remove">): Prom
       await runRbd(disk, ["remove", "--no-progress", path], LONG_MS);
     }
   if (directory === null || !(await exists(directory))) return;
-  await inDirectory(directory, (at) =>
-    run(["rm", "-rf", savedStatePath(at), `${savedStatePath(at)}.next`, uefiVariablesPath(at)], LONG_MS),
-  );
+  await inDirectory(directory, (at) => {
+    const own = [savedStatePath(at), ...Object.values(STATE_FILES).map((name) => `${at}/${name}`)];
+    return run(["rm", "-rf", ...own.flatMap((path) => [path, `${path}.next`])], LONG_MS);
+  });
   await run(["rmdir", "--ignore-fail-on-non-empty", directory]);
 }
 

@@ -1,4 +1,4 @@
-import { iscsiDiskOf, rbdDiskOf, uefiVariablesPath } from "../model/vms.ts";
+import { iscsiDiskOf, rbdDiskOf, STATE_FILES } from "../model/vms.ts";
 import type { VmDisk, VmSpec } from "../model/vms.ts";
 import { escapeXml } from "../providers/xml/writer.ts";
 import { UEFI_CODE } from "./arguments.ts";
@@ -50,7 +50,7 @@ function bootOf({ machineType, firmware, stateDirectory, kernel }: VmSpec): Line
     kernel: kernel?.path,
     initrd: kernel?.initrd,
     cmdline: kernel?.arguments,
-    nvram: firmware === "uefi" ? uefiVariablesPath(stateDirectory!) : "",
+    nvram: firmware === "uefi" ? `${stateDirectory!}/${STATE_FILES.variables}` : "",
   };
   return [
     ...element("type", { arch: "x86_64", machine: machineType }, "hvm"),

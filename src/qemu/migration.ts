@@ -225,3 +225,8 @@ export async function wake(qmp: Qmp, limitMs?: number): Promise<string> {
   await pollUntil(isAwake, { everyMs: 10, limitMs: STALL_MS });
   return state;
 }
+
+/** Lets switches learn where the guest is now. The figures are QEMU's own defaults. Returns at once. */
+export function announce(qmp: Qmp): void {
+  qmp.execute("announce-self", { initial: 50, max: 550, rounds: 5, step: 100 }).catch(() => undefined);
+}

@@ -1,5 +1,5 @@
 import { existsSync, statSync } from "node:fs";
-import { uefiVariablesPath } from "../model/vms.ts";
+import { STATE_FILES } from "../model/vms.ts";
 import { UEFI_VARIABLES_TEMPLATE } from "./arguments.ts";
 import { run, withPins } from "./images.ts";
 
@@ -21,6 +21,6 @@ export async function copyVariables(path: string, directory: string): Promise<vo
   await withPins(async (pins) => {
     const [source, target] = [await pins.file(path, { mayBeLink: true }), await pins.directory(directory)];
     const script = 'umask 077; dd conv=excl,fsync status=none if="$1" of="$2"; sync "$3"';
-    await run(["sh", "-ec", script, "sh", source.path, uefiVariablesPath(target), target]);
+    await run(["sh", "-ec", script, "sh", source.path, `${target}/${STATE_FILES.variables}`, target]);
   });
 }

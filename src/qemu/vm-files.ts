@@ -1,4 +1,4 @@
-import { uefiVariablesPath } from "../model/vms.ts";
+import { variablesNameOf } from "../model/vms.ts";
 import type { VmDisk, VmSpec } from "../model/vms.ts";
 import { HEADER_BYTES, otherFileError, readImageHeader } from "./image-header.ts";
 import type { Pinned, Pins } from "./pins.ts";
@@ -30,7 +30,7 @@ export async function pinFiles(pins: Pins, spec: VmSpec): Promise<Map<string, Pi
   for (const disk of disks) if (disk.kind === "file") await add("Disks", disk.source, pinDisk(pins, disk));
   if (kernel !== null) await add("Kernel", kernel.path);
   if (kernel !== null && kernel.initrd !== "") await add("Initrd", kernel.initrd);
-  if (firmware === "uefi") await add("StateDirectory", uefiVariablesPath(stateDirectory!));
+  if (firmware === "uefi") await add("StateDirectory", `${stateDirectory}/${variablesNameOf(spec)}`);
   return files;
 }
 
@@ -46,14 +46,15 @@ export async function pinDisk(pins: Pins, { source, format }: VmDisk): Promise<P
  * Refuses the images that QEMU has opened if one of them refers to another file. It must come before any use of them:
  * a header can change after {@link pinDisk} has read it, and that of an RBD image is read only here.
  *
+ * @param nodeName of the only disk, if that is not the disk's name
  * @throws Error, as a clause
  */
-export async function requireSingleFiles(qmp: Qmp, disks: readonly VmDisk[]): Promise<void> {
+export async function requireSingleFiles(qmp: Qmp, disks: readonly VmDisk[], nodeName?: string): Promise<void> {
   const images = disks.filter(({ format, kind }) => format === "qcow2" && kind !== "iscsi");
   if (images.length === 0) return;
   const nodes = await qmp.execute<BlockNode[]>("query-named-block-nodes", { flat: true });
   for (const { name, source } of images) {
-    const { image } = nodes.find((node) => node["node-name"] === name)!;
+    const { image } = nodes.find((node) => node["node-name"] === (nodeName ?? name))!;
     const hasDataFile = image["format-specific"]?.data["data-file"] !== undefined;
     if (hasDataFile || image["backing-filename"] !== undefined) throw otherFileError(source, hasDataFile);
   }

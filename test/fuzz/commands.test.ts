@@ -520,6 +520,7 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
     { verb: "update.due", atWallMs: 9_000_000 },
   ]),
   "node.resiliency": fc.constant([{ verb: "node.resiliency", node: 1, incarnation: 1, periods: {} }]),
+  "diskmove.record": fc.constant([{ verb: "diskmove.record", resource: "r1.1", id: "", action: "abort" }]),
   "migration.record": fc.constant([{ verb: "migration.record", resource: "r1.1", attempt: 1, from: "a", to: "b" }]),
   "disk.promise": fc.constant([
     { verb: "disk.promise", id: "data", node: 1, start: "1.1.1", device: "/dev/watchdog", timeoutMs: 5_000 },

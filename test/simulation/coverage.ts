@@ -174,6 +174,8 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "ClusterStopping",
   "ConditionBegan",
   "ConditionStopsWork",
+  "GuestDiskMoved",
+  "GuestDiskNotMoved",
   "ConditionEnded",
   "DuplicateAddress",
   "FileSystemClean",

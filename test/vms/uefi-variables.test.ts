@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
-import { uefiVariablesPath } from "../../src/model/vms.ts";
+import { STATE_FILES } from "../../src/model/vms.ts";
 import { UEFI_CODE } from "../../src/qemu/arguments.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
 import { Sandbox } from "../endtoend/support/sandbox.ts";
@@ -24,7 +24,7 @@ test("an import copies UEFI variables that fit, and is refused without them unti
   const copied = await importing("fits", WITH_KEYS);
   assert.equal(copied.exitCode, 0, copied.stderr);
   assert.match(copied.stderr, /with little effect: <title>\./);
-  const variables = uefiVariablesPath(`${parent}/fits.state`);
+  const variables = `${parent}/fits.state/${STATE_FILES.variables}`;
   assert.ok(readFileSync(variables).equals(readFileSync(WITH_KEYS)));
   assert.equal(statSync(variables).mode & 0o777, 0o600);
 

@@ -974,10 +974,9 @@ class VirtualMachine(Thing):
         return self._call("role move", {"node": node, "migration": migration}, timeout)
 
     def SetHardware(self, memoryMib=None, processors=None, cpuModel=None):
-        """Change the hardware of a virtual machine: a medium at once, all else at the next
-        start. `memoryMib`: such as 512M or 4G; a new machine has 1G. `processors`: a new machine
-        has 1. `cpuModel`: a named model of QEMU; a new machine has the best that all nodes
-        support."""
+        """Change the hardware of a virtual machine: devices and media at once, if it runs.
+        `memoryMib`: such as 512M or 4G; a new machine has 1G. `processors`: a new machine has 1.
+        `cpuModel`: a named model of QEMU; a new machine has the best that all nodes support."""
         return self._run(
             "vm set",
             {"memoryMib": memoryMib, "processors": processors, "cpuModel": cpuModel},

@@ -128,11 +128,16 @@ export class Work {
 
   /** @throws MusterError MUSTER_CANCELLED, unless it is too late for that or the steps are being undone already */
   throwIfCancelled(): void {
-    if (this.#isCancelled) throw new MusterError("MUSTER_CANCELLED", {});
+    if (this.isCancelled) throw new MusterError("MUSTER_CANCELLED", {});
   }
 
-  get #isCancelled(): boolean {
+  get isCancelled(): boolean {
     return this.#mayCancel && this.#operation!.isCancelled;
+  }
+
+  /** For long work that is no {@link job}. @param fraction from 0 to 1 */
+  progress(fraction: number): void {
+    this.#operation?.progress(fraction);
   }
 
   /**
@@ -149,7 +154,7 @@ export class Work {
     const id = randomBytes(9).toString("base64url");
     let start: Order | undefined = order;
     for (let heardMs = monotonicMs(); monotonicMs() - heardMs < JOB_SILENCE_MS;) {
-      const answer: JobAnswer<Result> | null = await ask({ id, start, cancel: this.#isCancelled });
+      const answer: JobAnswer<Result> | null = await ask({ id, start, cancel: this.isCancelled });
       if (answer?.kind === "done") return answer.result;
       if (answer?.kind === "unknown") break;
       if (answer === null) await sleepMs(JOB_RETRY_MS);

@@ -449,7 +449,8 @@ export class Rehearsal {
     this.#noteMoves(result.ownerChanges);
     if (result.fault !== null) throw MusterError.fromBody(result.fault);
     // Starts wait for these. What else the core asks for only keeps the configuration up to date.
-    for (const request of result.requests) if (request.verb === "disk.record") this.#command(request);
+    for (const request of result.requests)
+      if (request.verb === "disk.record" || request.verb === "diskmove.record") this.#command(request);
     return result;
   }
 

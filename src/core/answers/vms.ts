@@ -1,9 +1,11 @@
 import { MusterError } from "../../model/errors.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
+import { bootOrderOf } from "../../model/vm-live-changes.ts";
 import type { VmView, UnfilteredVm } from "../../model/vm-requests.ts";
-import { filteredNetworks, isVm, vmSpecOf } from "../../model/vms.ts";
+import { diskMoveOf, filteredNetworks, isVm, vmSpecOf, vmValue } from "../../model/vms.ts";
 import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { runningSpecOf } from "../state/vms.ts";
 import { describeRole, describeRoleResource } from "./roles.ts";
 
 /** All virtual machines, by name. Reads only. */
@@ -31,6 +33,20 @@ export function describeVm(state: ClusterState, name: string): VmView {
   return viewOf(state, record);
 }
 
+/** What a procedure needs to follow a change of a running VM. Reads only. @throws MusterError */
+export function describeRunningVm(state: ClusterState, resource: string) {
+  const record = findResource(state, resource);
+  const [move, status] = [diskMoveOf(record.privateProperties), state.tables.resourceRuntime.get(record.id)?.diskMove];
+  return {
+    /** The hardware that it has once it has followed its configuration. */
+    spec: runningSpecOf(state, record),
+    memo: state.tables.memos.get(record.id)?.text ?? null,
+    move,
+    /** Of the last move since its start. */
+    moveStatus: status ?? null,
+  };
+}
+
 /** The VMs that have adapters without a filter. Reads only. */
 export function describeUnfilteredVms(state: ClusterState): UnfilteredVm[] {
   return describeVms(state).flatMap(({ name, resource, hardware }) => {
@@ -53,10 +69,13 @@ function viewOf(state: ClusterState, record: ResourceRecord): VmView {
     movingTo: role.movingTo,
     reason: role.reason,
     restartPending: resource.restartPending ?? [],
+    addresses: (resource.state === "Online" && state.tables.resourceRuntime.get(record.id)?.guestAddresses) || [],
   };
   try {
-    return { ...view, hardware: vmSpecOf(record.privateProperties), problem: null };
+    const hardware = vmSpecOf(record.privateProperties);
+    const bootOrder = bootOrderOf(hardware, vmValue(record.privateProperties, "BootOrder") as readonly string[]);
+    return { ...view, hardware, bootOrder, problem: null };
   } catch (error) {
-    return { ...view, hardware: null, problem: MusterError.from(error).message };
+    return { ...view, hardware: null, bootOrder: [], problem: MusterError.from(error).message };
   }
 }

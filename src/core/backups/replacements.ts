@@ -5,7 +5,7 @@ import { mountPointOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import { POSTGRESQL_SERVER } from "../../model/postgresql.ts";
-import { isVm, savedStatePath, uefiVariablesPath, vmSpecOf } from "../../model/vms.ts";
+import { isVm, savedStatePath, stateFilesOf, vmSpecOf } from "../../model/vms.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/volumes.ts";
 import type { ClusterState } from "../state/state.ts";
 import { databaseOf, databaseServerOf, filesOf, hasFiles, holdsData, resourcesOf } from "./sources.ts";
@@ -113,7 +113,9 @@ function ofGuest(values: Parameters<typeof vmSpecOf>[0], find: (kind: string, fi
   // Memory that was saved would damage the restored disks.
   const files: Replacement[] = [
     { kind: "file", part: null, path: savedStatePath(directory) },
-    { kind: "file", part: find("variables"), path: uefiVariablesPath(directory) },
+    ...stateFilesOf(spec).map(
+      (name) => ({ kind: "file", part: find("variables", name), path: `${directory}/${name}` }) as const,
+    ),
   ];
   return [...files, ...disks];
 }

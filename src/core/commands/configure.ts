@@ -11,6 +11,7 @@ import { coreRecordHandlers, forgetMemos } from "./core-record.ts";
 import { databaseHandlers } from "./database.ts";
 import { diskClaimsHandlers, followRoleClaims, followWatchdogs } from "./disk-claims.ts";
 import { diskCopiesHandlers, followCopies } from "./disk-copies.ts";
+import { diskMoveHandlers } from "./disk-moves.ts";
 import { disksHandlers, forgetDisks } from "./disks.ts";
 import { domainHandlers } from "./domain.ts";
 import { faultDomainsHandlers } from "./fault-domains.ts";
@@ -54,6 +55,7 @@ const handlers: Handlers = {
   ...groupsHandlers,
   ...movesHandlers,
   ...migrationsHandlers,
+  ...diskMoveHandlers,
   ...onHoldHandlers,
   ...groupSetsHandlers,
   ...resourcesHandlers,

@@ -149,7 +149,7 @@ export class StepContext {
     if (isBusy(before.status) && change.state !== undefined && !isBusy(change.status ?? before.status))
       this.#logInterrupted(id);
     // A promise is about one start.
-    const { freezeProblem: _, saveProblem: _save, ...unpromised } = before;
+    const { freezeProblem: _, saveProblem: _save, guestAddresses: _addresses, diskMove: _move, ...unpromised } = before;
     this.state.tables.resourceRuntime.put(id, {
       ...(ends ? { ...unpromised, servedUntilMs: this.now } : before),
       ...change,

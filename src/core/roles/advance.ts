@@ -22,6 +22,7 @@ import { blockingCopy, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { hasClaim, settleClaims } from "../storage/claims.ts";
 import { hasCompleteCopy, leaveStaleCopy } from "./disk-copies.ts";
+import { hasDiskMove, settleDiskMove } from "./disk-move.ts";
 import { followScores, noteElection } from "./election.ts";
 import { failBackToInstance, failBackWhenOnline } from "./failback.ts";
 import { leaveFailedAdapter } from "./failed-adapter.ts";
@@ -65,6 +66,7 @@ export function advanceGroup(context: StepContext, id: string): void {
   }
   endCopyCheck(context, id);
   settleClaims(context, group);
+  settleDiskMove(context, group);
   settleInProgress(context, group);
   logGroupState(context, group);
   const primary = primaryOf(context.state, roleOf(group));
@@ -347,6 +349,8 @@ function startWhatCan(
         ? (whyStartWaits(context, resource.id) ?? whyCapacityIsTaken(context, group) ?? whyNotServed(context, group))
         : null;
     if (provider !== null) logResourceWaits(context, resourceRow, provider, null);
+    else if (hasDiskMove(resource))
+      logResourceWaits(context, resourceRow, "the move of its disk is being undone", "copy");
     else if (copy !== null) logResourceWaits(context, resourceRow, copy, "copy");
     else if (!hasCompleteCopy(context, group, resource) || !hasVolumes(context, group, resource)) continue;
     // The claim comes before the check for copies, which is valid only in the step that completes it.

@@ -61,6 +61,7 @@ export function noteStatus(
   const { score, freezeProblem, saveProblem } = status;
   if (saveProblem !== undefined && saveProblem !== (row.saveProblem ?? "") && row.state === "Online")
     context.setResource(row.id, { saveProblem });
+  if (row.state === "Online") noteGuest(context, resource, status);
   if (freezeProblem !== undefined && freezeProblem !== row.freezeProblem && row.state === "Online")
     context.setResource(row.id, { freezeProblem });
   if (score !== undefined && (score.value !== row.score?.value || score.reason !== row.score.reason))
@@ -88,6 +89,15 @@ export function noteStatus(
   if (group !== undefined) for (const { id } of companionsOf(context, group)) context.touched.add(id);
   const isHeld = group !== undefined && isOnHold(context.state, group);
   if (failed) embeddedFailure(context, resource, source, action === EmbeddedFailureAction.Recover && !isHeld);
+}
+
+function noteGuest(context: StepContext, { id, group }: ResourceRecord, status: ReportedStatus): void {
+  const [row, { guestAddresses, diskMove }] = [context.resource(id), status];
+  if (guestAddresses !== undefined && String(guestAddresses) !== String(row.guestAddresses ?? []))
+    context.setResource(id, { guestAddresses });
+  if (diskMove === undefined || JSON.stringify(diskMove) === JSON.stringify(row.diskMove)) return;
+  context.setResource(id, { diskMove });
+  context.touched.add(group);
 }
 
 function noteConditions(context: StepContext, resource: ResourceRecord, all: readonly Condition[], node: NodeId): void {

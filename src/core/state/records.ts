@@ -5,7 +5,7 @@ import type { Refusal } from "../../model/errors.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ConnectivityInput, Effect, MoveFlags, Score } from "../../model/inputs.ts";
-import type { MigrationKind, SendingStatus, StopMode } from "../../model/migrations.ts";
+import type { DiskMoveStatus, MigrationKind, SendingStatus, StopMode } from "../../model/migrations.ts";
 import type { GroupRuntime, NodeRuntime, Reason, ResourceRecord, ResourceRuntime } from "../../model/objects.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
@@ -324,9 +324,11 @@ export interface ResourceRow extends ResourceRuntime {
   readonly score?: Score | null;
   /** The same for a member of a replicated role. */
   readonly replica?: ReplicaReport | null;
-  /** These two as they were last reported while it is online: `ReportedStatus`. */
+  /** These four as they were last reported while it is online: `ReportedStatus`. */
   readonly freezeProblem?: string;
   readonly saveProblem?: string;
+  readonly guestAddresses?: readonly string[];
+  readonly diskMove?: DiskMoveStatus;
   /** Its lasting conditions, with the cluster time at which each was first reported; absent = none. */
   readonly conditions?: readonly (Required<Condition> & { readonly sinceMs: number })[];
   /** Cluster time at which its storage last stopped answering. */

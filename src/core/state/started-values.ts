@@ -2,7 +2,8 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { needsRestart } from "../../model/restart-pending.ts";
-import { isVm, withMediaValues } from "../../model/vms.ts";
+import { withLiveValues } from "../../model/vm-live-changes.ts";
+import { isVm } from "../../model/vms.ts";
 import { allProviders } from "./dependency.ts";
 import { typeNamed } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
@@ -22,7 +23,7 @@ export function staleValuesOf(state: ClusterState, resource: ResourceRecord): Pr
 /** The start values to record when a command has turned `before` into `after`. */
 export function startedWithAfter(state: ClusterState, before: ResourceRecord, after: ResourceRecord): PropertyBag {
   const running = asRunning(state, before).privateProperties;
-  return differing(state, isVm(after) ? withMediaValues(running, after.privateProperties) : running, after, () => true);
+  return differing(state, isVm(after) ? withLiveValues(running, after.privateProperties) : running, after, () => true);
 }
 
 function differing(

@@ -42,6 +42,17 @@ export const operationCommands = {
       node: name("where the work is done"),
     },
   }),
+  "diskmove.record": command({
+    names: [],
+    api: null,
+    description: "Decide which file a guest's disk has after a move, or ask its node to give the move up",
+    fields: {
+      resource: name("the virtual machine"),
+      id: text("of the move; for any other, nothing changes", 8),
+      action: choice("commit = the new file, abort = the old one", ["commit", "abort", "cancel"]),
+      reason: optional(text("why it is aborted", OPERATION_RESULT_MAX)),
+    },
+  }),
   "migration.record": command({
     names: [],
     api: null,

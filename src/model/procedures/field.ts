@@ -22,6 +22,10 @@ export const line = (description: string) => field<string>(LINE, description, "t
 export const integer = (description: string, range: Range = {}) =>
   field<number>({ type: "integer", ...range }, description, "number");
 
+/** A setting that is left as it is unless the field is given. */
+export const yesOrNo = (description: string) =>
+  field<boolean>({ type: "boolean" }, description, { choices: { yes: true, no: false } });
+
 /** In bytes. People write it with a unit. */
 export const size = (description: string, range: Range) =>
   field<number>({ type: "integer", ...range }, description, "size");

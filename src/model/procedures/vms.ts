@@ -1,9 +1,11 @@
 import { as, choice, flag, name, names, optional } from "../commands/field.ts";
 import { IMAGE_BYTES } from "../rbd.ts";
+import { VLAN_ID_MAX } from "../vlans.ts";
 import { IMPORT_LOSS_KINDS } from "../vm-requests.ts";
+import { ADAPTER_MODELS, DISK_BUSES } from "../vms.ts";
 import { procedure } from "./declaration.ts";
 import { cephFields, poolField } from "./disks.ts";
-import { content, integer, line, mebibytes, negated, path, repeated, shownAs, size, source } from "./field.ts";
+import { content, integer, line, mebibytes, negated, path, repeated, shownAs, size, source, yesOrNo } from "./field.ts";
 
 const group = name("the virtual machine");
 const ofSnapshot = { group, snapshot: line("the name of the snapshot") };
@@ -20,6 +22,19 @@ const capacity = {
   processors: optional(integer("a new machine has 1")),
 };
 
+const features = {
+  hasSecureBoot: optional(as("secure-boot", yesOrNo("boot only signed loaders, with UEFI"))),
+  hasTpm: optional(as("tpm", yesOrNo("a TPM 2.0"))),
+  hasLocalClock: optional(as("local-clock", yesOrNo("its hardware clock has local time instead of UTC"))),
+  hasHyperV: optional(as("hyper-v", yesOrNo("with KVM, offer the enlightenments of Hyper-V"))),
+};
+const vlans = {
+  vlan: optional(
+    shownAs("id", integer("put the adapter into this VLAN; 0 = none", { minimum: 0, maximum: VLAN_ID_MAX })),
+  ),
+  trunk: optional(shownAs("ids", line("the VLANs that the guest may tag itself, such as 10,20-29, or none"))),
+};
+
 /** Virtual machines are started, stopped and migrated by the commands of their roles. */
 export const vmProcedures = {
   "vm create": procedure({
@@ -28,6 +43,7 @@ export const vmProcedures = {
     waits: true,
     fields: {
       name: line("its name"),
+      os: optional(choice("windows gives the hardware that Windows 11 and Server 2025 need", ["linux", "windows"])),
       ...capacity,
       pool: poolField,
       volume: optional(line("keep its files on this shared volume")),
@@ -36,8 +52,13 @@ export const vmProcedures = {
       sizeBytes: optional(as("size", diskSize("the size of its new disk, such as 20G"))),
       image: optional(path("its new disk is a copy of this cloud image, qcow2 or raw, on the responding node")),
       iso: optional(iso),
+      iso2: optional(source("a second medium, such as one with drivers")),
       bridges: optional(as("bridge", repeated(line("a network adapter on this bridge")))),
+      ...vlans,
       uefi: optional(flag("boot with UEFI instead of BIOS")),
+      ...features,
+      diskBus: optional(choice("of its disks and CD drives", DISK_BUSES)),
+      adapterModel: optional(choice("of its network adapters", ADAPTER_MODELS)),
       sshKeys: optional(as("ssh-key", repeated(content("public keys that cloud-init installs", 16_384)))),
       userData: optional(content("for cloud-init")),
       networkConfig: optional(content("for cloud-init; default: DHCP")),
@@ -55,7 +76,7 @@ export const vmProcedures = {
     },
     help: `Examples:
   muster vm create web --image debian.qcow2 --size 20G --ssh-key key.pub --bridge br0
-  muster vm create new --volume vms --iso /ClusterStorage/vms/install.iso --size 60G --uefi --bridge br0
+  muster vm create office --os windows --iso /ClusterStorage/vms/install.iso --size 80G --bridge br0 --vlan 22
   muster vm create db --rbd pool --volume vms --image debian.qcow2 --user-data db.yaml --memory 8G`,
   }),
   "vm import": procedure({
@@ -75,7 +96,7 @@ export const vmProcedures = {
   }),
   "vm set": procedure({
     api: "PATCH /machines/:group",
-    description: "Change the hardware of a virtual machine: a medium at once, all else at the next start",
+    description: "Change the hardware of a virtual machine: devices and media at once, if it runs",
     fields: {
       group,
       ...capacity,
@@ -86,14 +107,45 @@ export const vmProcedures = {
         line("a virtual disk of Muster's iSCSI target, as DISK or ROLE/DISK, or an iscsi:// URL"),
       ),
       removeDisk: optional(line("the name of a disk; its data is kept")),
+      disk: optional(shownAs("name", line("the disk or CD drive to change; the drives are iso and iso2"))),
+      diskBus: optional(choice("of the new disk, of --disk, or else of all disks and drives", DISK_BUSES)),
       addNetwork: optional(shownAs("bridge", line("the bridge of a new adapter"))),
       removeNetwork: optional(line("the name of an adapter, such as net1")),
+      network: optional(shownAs("name", line("the adapter to change, if there are several"))),
+      bridge: optional(line("connect the adapter to this bridge")),
+      ...vlans,
+      adapterModel: optional(choice("of the new adapter, of --network, or else of all adapters", ADAPTER_MODELS)),
       // An empty text ejects the medium, too.
       iso: optional({ ...iso, schema: { ...iso.schema, minLength: 0 } }),
       eject: optional(flag("remove the medium; its drive stays")),
+      bootOrder: optional(names("the disks and drives to boot from first, such as iso,disk0, or none", 22)),
+      ...features,
+      machineType: optional(
+        shownAs("type", line("newest = the newest version that all nodes have, or a versioned name")),
+      ),
       force,
     },
-    help: 'Other settings are properties of its resource: muster resource-type show "Virtual Machine"',
+    help: `Examples:
+  muster vm set web --add-disk 50G --add-network br0 --vlan 30
+  muster vm set web --iso /ClusterStorage/vms/rescue.iso --boot-order iso
+  muster vm set office --disk iso2 --iso /ClusterStorage/vms/virtio-win.iso
+  muster vm set office --disk-bus virtio --adapter-model virtio
+
+Other settings are properties of its resource: muster resource-type show "Virtual Machine"`,
+  }),
+  "vm move-disk": procedure({
+    api: "POST /machines/:group/disk-moves",
+    description: "Move a disk of a virtual machine to other storage, running or stopped",
+    fields: {
+      group,
+      disk: optional(line("its name, if there are several")),
+      pool: optional(line("into this pool")),
+      volume: optional(line("onto this shared volume")),
+      path: optional(path("below this directory, which all nodes have mounted")),
+      rbdPool: optional(as("rbd", shownAs("pool", line("into this Ceph pool")))),
+      ...cephFields,
+      keepSource: optional(flag("do not delete the old file or image afterwards")),
+    },
   }),
   "vm wake": procedure({
     api: "POST /machines/:group/wake",

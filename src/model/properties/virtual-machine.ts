@@ -1,5 +1,7 @@
 import { propertyTable } from "../property-definition.ts";
 
+const OFF = { type: "number", default: 0, minimum: 0, maximum: 1 } as const;
+
 /** Private properties of a Virtual Machine. Those with names from Windows have its values. */
 export const virtualMachineProperties = propertyTable([
   { name: "Uuid", type: "string", default: "", required: true, description: "The identity that the guest sees." },
@@ -27,15 +29,43 @@ export const virtualMachineProperties = propertyTable([
     description: "A named processor model of QEMU, with optional features: Nehalem,+aes. Every node must support it.",
   },
   { name: "Firmware", type: "string", default: "bios", oneOf: ["bios", "uefi"], description: "What boots the guest." },
+  { name: "SecureBoot", ...OFF, description: "Whether UEFI boots only loaders that Microsoft's keys have signed." },
+  { name: "Tpm", ...OFF, description: "Whether it has a TPM 2.0. Needs swtpm, and a StateDirectory." },
+  {
+    name: "LocalClock",
+    ...OFF,
+    description: "Whether its hardware clock has the node's local time, as Windows expects.",
+  },
+  { name: "HyperV", ...OFF, description: "Whether KVM offers the enlightenments of Hyper-V, which speed Windows up." },
+  {
+    name: "HotPlug",
+    ...OFF,
+    keptIfOmitted: true,
+    description:
+      "Whether virtio disks and adapters can be added and removed while it runs. `vm create` turns it on. A change " +
+      "gives them other PCI addresses.",
+  },
   {
     name: "Disks",
     type: "stringList",
     default: [],
     description:
-      "In boot order, each as: NAME source=PATH|rbd:POOL/IMAGE|iscsi://… format=raw|qcow2 media=disk|cdrom slot=N. " +
+      "Each as: NAME source=PATH|rbd:POOL/IMAGE|iscsi://… format=raw|qcow2 media=disk|cdrom slot=N bus=virtio|sata. " +
       "A cdrom without a source is an empty drive.",
   },
-  { name: "Networks", type: "stringList", default: [], description: "Each as: NAME bridge=BRIDGE mac=ADDRESS slot=N." },
+  {
+    name: "BootOrder",
+    type: "stringList",
+    default: [],
+    live: true,
+    description: "The disks and drives that it boots from first. The other disks follow in their order, then drives.",
+  },
+  {
+    name: "Networks",
+    type: "stringList",
+    default: [],
+    description: "Each as: NAME bridge=BRIDGE mac=ADDRESS slot=N model=virtio|e1000e vlan=ID trunk=ID,FIRST-LAST.",
+  },
   {
     name: "UnfilteredNetworks",
     type: "stringList",
@@ -50,7 +80,7 @@ export const virtualMachineProperties = propertyTable([
     name: "StateDirectory",
     type: "string",
     default: "",
-    description: "A directory on shared storage for saved memory and UEFI variables. Empty = it cannot be saved.",
+    description: "A directory on shared storage for saved memory, UEFI variables and the TPM. Empty = none.",
   },
   {
     name: "SleepStates",
@@ -79,6 +109,13 @@ export const virtualMachineProperties = propertyTable([
     default: [],
     live: true,
     description: "Set by Muster while it changes the disks of the stopped machine. It does not start meanwhile.",
+  },
+  {
+    name: "DiskMove",
+    type: "stringList",
+    default: [],
+    live: true,
+    description: "Set by Muster while it moves a disk of the running machine. Disks names the current file throughout.",
   },
   {
     name: "OfflineAction",

@@ -136,7 +136,8 @@ type Reporting =
   | "setMemo"
   | "signalEmbeddedFailure"
   | "requestOffline"
-  | "setSaveProblem";
+  | "setSaveProblem"
+  | "setGuestStatus";
 
 /** The calls with which a type changes the status that is reported with its state. */
 function reporting({ onStatus, onCondition }: ContextOptions): Pick<ResourceContext, Reporting> {
@@ -152,6 +153,7 @@ function reporting({ onStatus, onCondition }: ContextOptions): Pick<ResourceCont
     requestOffline: (reason) =>
       onStatus({ wantsOffline: true, ...(typeof reason === "string" && { offlineReason: printable(reason) }) }, null),
     setSaveProblem: (problem) => onStatus({ saveProblem: printable(problem ?? "", CONDITION_TEXT_MAX) }, null),
+    setGuestStatus: (status) => onStatus(status, null),
   };
 }
 

@@ -11,21 +11,20 @@ const probes = new Map<string, Promise<boolean>>();
 /** Whether Ceph answers for the images of a guest. QEMU waits for it without a limit, and does not report that. */
 export class CephWatch {
   readonly #context: ResourceContext;
-  readonly #images: readonly RbdImage[];
   /** A clause; null = it answers. */
   #problem: string | null = null;
 
-  constructor(context: ResourceContext, { disks }: VmSpec) {
+  constructor(context: ResourceContext) {
     this.#context = context;
-    this.#images = disks.filter(({ kind }) => kind === "rbd").map((disk) => rbdDiskOf(disk));
   }
 
   /** Returns at once. What it finds is signalled. */
-  check(): void {
+  check({ disks }: VmSpec): void {
     const context = this.#context;
+    const images = disks.filter(({ kind }) => kind === "rbd").map((disk) => rbdDiskOf(disk));
     if (this.#problem !== null && context.storageVerdict === "leave" && !context.isOnHold)
       return context.signalFailure({ reason: this.#problem, isFinal: true });
-    void Promise.all(this.#images.map(isSilent)).then((found) => this.#note(this.#images[found.indexOf(true)]));
+    void Promise.all(images.map(isSilent)).then((found) => this.#note(images[found.indexOf(true)]));
   }
 
   #note(silent: RbdImage | undefined): void {

@@ -7,6 +7,7 @@ import { vmSockets, vmValue } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil } from "../../platform/clock.ts";
 import { AGENT_DEVICE } from "../../qemu/arguments.ts";
+import { diskNameOfNode } from "../../qemu/block-nodes.ts";
 import { FreezeServer } from "../../qemu/freeze.ts";
 import { AgentViolation, GuestAgent } from "../../qemu/guest-agent.ts";
 import { runState } from "../../qemu/migration.ts";
@@ -49,6 +50,7 @@ export class GuestWatch {
   /** Since when an agent that has opened its port does not answer; null = it does, or has not. */
   #silentSinceMs: number | null = null;
   #hasHeartbeat = false;
+  #addresses: readonly string[] = [];
   #isClockBehind = false;
   #diskError = { disk: "", reason: "", isFull: false };
   /** When the guest was last found paused by a full disk; null = never, or the disk has space again. */
@@ -133,7 +135,7 @@ export class GuestWatch {
     if (name === "BLOCK_IO_ERROR") {
       const reason = textOf(data["reason"]);
       const isFull = data["nospace"] === true || /quota/i.test(reason);
-      this.#diskError = { disk: textOf(data["node-name"]), reason, isFull };
+      this.#diskError = { disk: diskNameOfNode(textOf(data["node-name"])), reason, isFull };
     }
     if (name === "RESET") this.#silentSinceMs = null;
     if (name === "VSERPORT_CHANGE" && !this.#hasPortChangedSincePoll) this.#hasPortChangedSincePoll = true;
@@ -222,12 +224,21 @@ export class GuestWatch {
         this.#isClockBehind = false;
         await this.#agent.setTime();
       }
+      if (!answers || this.#wantsServices || this.#addresses.length === 0) await this.#noteAddresses(answers);
       if (answers && this.#wantsServices && !isExcused) await this.#checkServices();
     } catch (error) {
       if (this.#isActive) this.#context.log((error as Error).message.slice(0, 200));
     } finally {
       this.#isAskingAgent = false;
     }
+  }
+
+  /** Each change is replicated to all nodes, so known addresses are compared only at a thorough check. */
+  async #noteAddresses(answers: boolean): Promise<void> {
+    const macs = this.#qemu.spec.networks.map(({ mac }) => mac);
+    const found = answers && macs.length > 0 ? await this.#agent.addresses(macs).catch(() => []) : [];
+    if (String(found) !== String(this.#addresses)) this.#context.setGuestStatus({ guestAddresses: found });
+    this.#addresses = found;
   }
 
   /** @param unansweredMs when the ping was sent that an agent with an open port has not answered */

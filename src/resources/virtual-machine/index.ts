@@ -19,7 +19,7 @@ export const virtualMachine = defineResourceType<Vm>({
     save: (_context, vm) => vm.saveOrContinue(),
     isSaved: (_context, vm) => vm.isSaved,
   },
-  changed: (_context, vm) => void vm.followMedia(),
+  changed: (_context, vm) => void vm.follow(),
   looksAlive: (_context, vm) => vm.check(false),
   isAlive: (_context, vm) => vm.check(true),
   offline: (_context, vm) => vm.stop(),

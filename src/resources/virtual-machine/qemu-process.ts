@@ -1,25 +1,25 @@
-import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { vmSockets } from "../../model/vms.ts";
+import { bootOrderOf } from "../../model/vm-live-changes.ts";
+import { vmSockets, vmValue } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { withinMs } from "../../platform/clock.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
-import { runScript } from "../../platform/run.ts";
-import { qemuArguments, tapName } from "../../qemu/arguments.ts";
+import { qemuArguments } from "../../qemu/arguments.ts";
 import { QEMU_PROGRAM, qemuCapabilities, qemuPath } from "../../qemu/capabilities.ts";
 import { keyFiles } from "../../qemu/migration.ts";
 import type { Pinned, Pins } from "../../qemu/pins.ts";
 import { Qmp } from "../../qemu/qmp.ts";
 import { pinFiles, requireSingleFiles } from "../../qemu/vm-files.ts";
+import type { Degradations } from "./degradations.ts";
+import { Tpm } from "./tpm.ts";
 import { vmUser } from "./vm-user.ts";
 import type { VmUser } from "./vm-user.ts";
 
 /** PendingTimeout normally aborts a start sooner. */
 const START_LIMIT_MS = 600_000;
-const IFF_UP = 1;
-const TOOL_LIMIT_MS = 10_000;
 /** After QEMU has closed its sockets, its exit follows at once. */
 const EXIT_NEWS_MS = 1_000;
 /** QEMU repeats the option that an error is about, which can be long. */
@@ -27,8 +27,10 @@ export const ERROR_LINE = new RegExp(String.raw`^${QEMU_PROGRAM}: (?:-\w+ \{.*\}
 
 /** One QEMU, in the role's process tree. */
 export class QemuProcess {
-  /** Its media change while it runs. */
+  /** Its devices change while it runs. */
   spec: VmSpec;
+  /** The one that it was started with. */
+  readonly bootOrder: readonly string[];
   readonly qmp: Qmp;
   readonly hasKvm: boolean;
   readonly user: VmUser;
@@ -36,8 +38,12 @@ export class QemuProcess {
   readonly exited: Promise<string>;
   readonly #process: RoleProcess;
 
-  private constructor(parts: Pick<QemuProcess, "spec" | "qmp" | "hasKvm" | "user" | "exited">, child: RoleProcess) {
+  private constructor(
+    parts: Pick<QemuProcess, "spec" | "bootOrder" | "qmp" | "hasKvm" | "user" | "exited">,
+    child: RoleProcess,
+  ) {
     this.spec = parts.spec;
+    this.bootOrder = parts.bootOrder;
     this.qmp = parts.qmp;
     this.hasKvm = parts.hasKvm;
     this.user = parts.user;
@@ -49,13 +55,14 @@ export class QemuProcess {
    * Starts QEMU with a paused guest, whose network adapters are not connected yet.
    *
    * @param incoming as for `-incoming`; null = the guest will boot
+   * @param onTpm gets the machine's TPM, which must be closed even if the start fails
    * @throws Error with QEMU's reason
    */
   static async start(
     context: ResourceContext,
     spec: VmSpec,
     incoming: string | null,
-    pins: Pins,
+    { pins, problems, onTpm }: { pins: Pins; problems: Degradations; onTpm: (tpm: Tpm) => void },
   ): Promise<QemuProcess> {
     const [{ version, hasKvm }, user, files] = await Promise.all([
       qemuCapabilities(),
@@ -65,7 +72,9 @@ export class QemuProcess {
     const fileOf = (path: string): Pinned => files.get(path)!;
     const sockets = vmSockets(spec.uuid);
     createRunDirectory(sockets.directory, user);
-    const args = qemuArguments(spec, { name: context.groupName, version, hasKvm, user, fileOf, incoming });
+    if (spec.hasTpm === true) onTpm(await Tpm.start(context, { spec, user, pins, problems }, incoming === null));
+    const bootOrder = bootOrderOf(spec, vmValue(context.values, "BootOrder") as readonly string[]);
+    const args = qemuArguments(spec, { name: context.groupName, version, hasKvm, user, fileOf, incoming, bootOrder });
     // With this mask only root can connect to the sockets, and so one guest's QEMU cannot control another's.
     const child = context.spawn("/bin/sh", ["-c", 'umask 077; exec "$0" "$@"', qemuPath(), ...args], {
       main: true,
@@ -84,7 +93,7 @@ export class QemuProcess {
     });
     void exited.then(() => qmp.close());
     await requireSingleFiles(qmp, spec.disks);
-    return new QemuProcess({ spec, qmp, hasKvm, user, exited }, child);
+    return new QemuProcess({ spec, bootOrder, qmp, hasKvm, user, exited }, child);
   }
 
   /** The reason for an error of QMP, which is QEMU's exit if it has exited. */
@@ -124,30 +133,4 @@ function createRunDirectory(directory: string, { groupId }: VmUser): void {
   chmodSync(dirname(directory), 0o711);
   chownSync(directory, 0, groupId);
   chmodSync(directory, 0o710);
-}
-
-/** The adapters whose tap is down, or not in its bridge although that exists. @throws Error if a tap is gone */
-export function detachedNetworks(spec: VmSpec): VmSpec["networks"] {
-  return spec.networks.filter((network) => {
-    const [tap, ports] = [tapName(spec, network), `/sys/class/net/${network.bridge}/brif`];
-    const flags = `/sys/class/net/${tap}/flags`;
-    if (!existsSync(flags)) throw new Error(`the tap ${tap} of '${network.name}' was deleted`);
-    const isUp = (Number(readFileSync(flags, "utf8")) & IFF_UP) !== 0;
-    return existsSync(ports) && !(isUp && existsSync(`${ports}/${tap}`));
-  });
-}
-
-/** Adds the taps of a running QEMU to their bridges. @throws Error, as a clause */
-export async function connectTaps(spec: VmSpec, networks = spec.networks): Promise<void> {
-  for (const network of networks) {
-    const { bridge, mac } = network;
-    // A bridge takes the lowest address and MTU of its ports. Neither may change when a guest arrives.
-    const mtu = readFileSync(`/sys/class/net/${bridge}/mtu`, "utf8").trim();
-    await runScript(
-      `'${network.name}' cannot be connected to the bridge ${bridge}`,
-      'exec ip link set dev "$1" address "$2" mtu "$3" master "$4" up',
-      [tapName(spec, network), `${mac.startsWith("fe") ? "fa" : "fe"}${mac.slice(2)}`, mtu, bridge],
-      TOOL_LIMIT_MS,
-    );
-  }
 }

@@ -1,7 +1,7 @@
-import { createHash } from "node:crypto";
 import { hardwareValues } from "../../model/vm-plans.ts";
 import { vmSpecOf } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
+import { hardwareDigest } from "../../qemu/hardware-digest.ts";
 
 /**
  * A saved VM is restored with the hardware that its state directory describes. Others may be able to write there,
@@ -13,17 +13,12 @@ const ZEROS = "0".repeat(20);
 
 /** The memo of the copy that runs: its start generation, and a digest of its hardware as a decimal fraction. */
 export function memoOf(generation: number, spec: VmSpec): string {
-  return `${generation}.${ZEROS}${digestOf(spec)}`;
+  return `${generation}.${ZEROS}${hardwareDigest(spec)}`;
 }
 
 /** The start generation of the last copy that ran; 0 = none has. */
 export function generationOf(memo: string | null): number {
   return Number.parseInt(memo ?? "0", 10) || 0;
-}
-
-function digestOf(spec: VmSpec): bigint {
-  const values = hardwareValues({ ...spec, stateDirectory: "/" });
-  return BigInt(`0x${createHash("sha256").update(JSON.stringify(values)).digest("hex")}`);
 }
 
 /**
@@ -59,6 +54,7 @@ function excessOf(saved: VmSpec, configured: VmSpec): string[] {
     Kernel: saved.kernel?.path === configured.kernel?.path,
     Initrd: saved.kernel?.initrd === configured.kernel?.initrd,
     Disks: isWithin(saved.disks, configured.disks),
+    SecureBoot: saved.hasSecureBoot === configured.hasSecureBoot,
     Networks: isWithin(saved.networks, configured.networks),
   };
   return Object.entries(isAllowed).flatMap(([name, allowed]) => (allowed ? [] : [name]));

@@ -6,13 +6,13 @@ import { createServer } from "node:net";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { quoteWord } from "../../model/quote.ts";
-import { vmSockets, savedStatePath, uefiVariablesPath } from "../../model/vms.ts";
+import { vmSockets, savedStatePath, variablesNameOf } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
 import { describeExit } from "../../monitor/resource-type.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 import { probeSpace } from "../../platform/file-probe.ts";
-import { UEFI_VARIABLES_TEMPLATE } from "../../qemu/arguments.ts";
+import { firmwareOf } from "../../qemu/arguments.ts";
 import { connectWithin } from "../../qemu/json-lines.ts";
 import type { Pins } from "../../qemu/pins.ts";
 import type { VmUser } from "./vm-user.ts";
@@ -36,6 +36,7 @@ const CONNECT_LIMIT_MS = 10_000;
 const RECORD_BYTES_MAX = 256 * 1024;
 /** Stores its input durably. It fails if the name exists, also as a link. */
 const CREATE = "dd bs=1M conv=excl,fsync status=none";
+const REPLACE = `rm -f "$2.next"; ${CREATE} of="$2.next" < "$3"; mv -T "$2.next" "$2"; sync "$1"`;
 const ENVIRONMENT = { PATH: SYSTEM_PATH, LC_ALL: "C" };
 
 /** @throws Error that begins with `what` */
@@ -50,11 +51,15 @@ async function shell(context: ResourceContext, what: string, script: string, ...
 /** Gives a UEFI VM its variables, unless it has them. */
 export async function createVariables(context: ResourceContext, pins: Pins, spec: VmSpec): Promise<void> {
   if (spec.firmware !== "uefi") return;
-  const script = `[ ! -e "$2" ] && [ ! -L "$2" ] || exit 0
-    rm -f "$2.next"; ${CREATE} of="$2.next" < "$3"; mv -T "$2.next" "$2"; sync "$1"`;
+  const script = `[ ! -e "$2" ] && [ ! -L "$2" ] || exit 0; ${REPLACE}`;
   const directory = await pins.directory(spec.stateDirectory!);
-  const args = [directory, uefiVariablesPath(directory), UEFI_VARIABLES_TEMPLATE];
+  const args = [directory, `${directory}/${variablesNameOf(spec)}`, firmwareOf(spec).template];
   await shell(context, "the UEFI variables cannot be created", script, ...args);
+}
+
+/** Replaces a file by a copy of `source`, atomically and durably. @throws Error that begins with `what` */
+export function replaceFile(context: ResourceContext, what: string, directory: string, name: string, source: string) {
+  return shell(context, what, REPLACE, directory, `${directory}/${name}`, source);
 }
 
 /** The advice for a saved state that cannot be used. */

@@ -5,7 +5,7 @@ import type { VmSpec } from "../../model/vms.ts";
 import type { ResourceContext } from "../../monitor/resource-type.ts";
 import { monotonicMs, pollUntil } from "../../platform/clock.ts";
 import { isInstalled, runTool, startTool } from "../../platform/run.ts";
-import { tapName } from "../../qemu/arguments.ts";
+import { tapName } from "../../qemu/devices.ts";
 import { droppedFrames, tapRules } from "../../qemu/tap-rules.ts";
 
 const TOOL_LIMIT_MS = 10_000;
@@ -20,7 +20,7 @@ let listing: { readonly atMs: number; readonly text: Promise<string | null> } | 
 /** The filter on the taps of one running QEMU. It outlasts the service, as the guest may. */
 export class TapFilter {
   readonly #context: ResourceContext;
-  readonly #spec: VmSpec;
+  #spec: VmSpec;
   #addresses: readonly string[] | null = null;
   /** What the kernel was last given. */
   #loaded: { readonly rules: string; readonly hasTable: boolean; readonly atMs: number } | null = null;
@@ -34,11 +34,13 @@ export class TapFilter {
     this.#spec = spec;
   }
 
-  /** To be called when the taps exist, and before they join a bridge. @throws Error, as a clause */
-  async open(): Promise<void> {
-    if (this.#spec.networks.length === 0) return;
+  /** To be called when the taps of this hardware exist, and before they join a bridge. @throws Error, as a clause */
+  async open(spec = this.#spec): Promise<void> {
+    this.#spec = spec;
+    if (spec.networks.length === 0 && this.#loaded === null) return;
     const isKnown = (): boolean => this.#taps().length === 0 || this.#readAddresses() !== null;
     await pollUntil(isKnown, { everyMs: RETRY_MS, limitMs: ADDRESSES_LIMIT_MS, signal: this.#context.signal });
+    while (this.#work !== null) await this.#work.catch(() => undefined);
     await this.#track(this.#load());
   }
 

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { quoteWord } from "../../model/quote.ts";
+import { nodesOf } from "../../qemu/block-nodes.ts";
 import type { QemuProcess } from "./qemu-process.ts";
 
 /** The target's report to the source of a migration. QEMU itself compares neither disks nor processors. */
@@ -20,9 +21,7 @@ export interface Hardware {
 
 /** @throws Error if QEMU does not answer */
 export async function hardwareOf({ spec, qmp, hasKvm }: QemuProcess): Promise<Hardware> {
-  type Node = { "node-name": string; image: { "virtual-size": number } };
-  const nodes = await qmp.execute<Node[]>("query-named-block-nodes", { flat: true });
-  const sizes = spec.disks.map(({ name }) => nodes.find((node) => node["node-name"] === name)?.image["virtual-size"]);
+  const sizes = (await nodesOf(qmp, spec.disks)).map((node) => node?.image["virtual-size"]);
   return { spec: digest(spec), sizes: digest(sizes), hasKvm };
 }
 

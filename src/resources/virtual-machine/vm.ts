@@ -1,29 +1,33 @@
 import { once } from "node:events";
-import { isDeepStrictEqual } from "node:util";
 import type { StopMode } from "../../model/migrations.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import { quoteWord } from "../../model/quote.ts";
+import { withLiveChanges } from "../../model/vm-live-changes.ts";
 import { hardwareValues } from "../../model/vm-plans.ts";
-import { rbdDiskOf, vmSpecOf, vmValue, whyLocked, withMedia } from "../../model/vms.ts";
-import type { VmDisk, VmSpec } from "../../model/vms.ts";
+import { diskMoveOf, vmSpecOf, vmValue, whyLocked } from "../../model/vms.ts";
+import type { VmSpec } from "../../model/vms.ts";
 import type { Health, Receiving, ResourceContext, Sending } from "../../monitor/resource-type.ts";
 import { monotonicMs, PollLimit, pollUntil, sleepMs } from "../../platform/clock.ts";
 import { runTool } from "../../platform/run.ts";
-import { ejectMedium, insertMedium } from "../../qemu/media.ts";
 import { configure, describeTransfer, DoesNotConverge, listen, runState } from "../../qemu/migration.ts";
-import { takeBack, tcpUri, transfer, wake } from "../../qemu/migration.ts";
+import { announce, takeBack, tcpUri, transfer, wake } from "../../qemu/migration.ts";
 import type { MigrationInfo } from "../../qemu/migration.ts";
 import { Pins } from "../../qemu/pins.ts";
-import { ProgramClaim } from "../../storage/drivers/rbd/program-claim.ts";
 import { CephWatch } from "./ceph-watch.ts";
+import { Degradations } from "./degradations.ts";
+import { Devices } from "./devices.ts";
+import { DiskMover } from "./disk-mover.ts";
 import { GuestWatch } from "./guest-watch.ts";
-import { connectTaps, detachedNetworks, QemuProcess, removeRunDirectory } from "./qemu-process.ts";
+import { ImageClaims } from "./image-claims.ts";
+import { QemuProcess, removeRunDirectory } from "./qemu-process.ts";
 import { generationOf, memoOf, savedHardware } from "./saved-hardware.ts";
 import { createVariables, discardAdvice, memorySocket, publishSavedState, readMemory } from "./state-directory.ts";
 import { readSavedState, removeSavedState, whyNoSpace, writeMemory } from "./state-directory.ts";
 import { TapFilter } from "./tap-filter.ts";
+import { connectTap } from "./taps.ts";
 import { hardwareOf, whyDifferent } from "./ticket.ts";
 import type { Ticket } from "./ticket.ts";
+import type { Tpm } from "./tpm.ts";
 import { whyNotNow } from "./why-not-here.ts";
 
 /** By the value of OfflineAction. */
@@ -41,34 +45,41 @@ const QUIT_LIMIT_MS = 10_000;
 const PAUSED_QUIT_LIMIT_MS = 2_000;
 const TOOL_LIMIT_MS = 5_000;
 const NOT_RUNNING = "the guest has stopped";
-/** QEMU's own defaults. */
-const ANNOUNCEMENTS = { initial: 50, max: 550, rounds: 5, step: 100 };
+/** The guest is paused while it waits for this. */
+const TPM_STORE_MS = 5_000;
+
+interface Running {
+  readonly qemu: QemuProcess;
+  readonly watch: GuestWatch;
+  readonly devices: Devices;
+  readonly mover: DiskMover;
+}
 
 /** One copy of a virtual machine on this node, from the start of its QEMU to the exit. */
 export class Vm {
   readonly #context: ResourceContext;
+  /** The hardware that it starts with. */
   #spec: VmSpec;
-  #claims: readonly ProgramClaim[] = [];
-  #running: { readonly qemu: QemuProcess; readonly watch: GuestWatch } | null = null;
-  #ceph: CephWatch | null = null;
+  #claims: ImageClaims | null = null;
+  #running: Running | null = null;
+  #tpm: Tpm | null = null;
+  readonly #ceph: CephWatch;
   #filter: TapFilter | null = null;
   /** "waiting" = it has never run here. "sent" = another node has its state, and only the core may continue it. */
   #phase: "waiting" | "running" | "sent" = "waiting";
   #isStopping = false;
-  #isReattaching = false;
-  #tapProblem: string | null = null;
   /** QEMU has exited in order. */
   #hasQuit = false;
   #lacksSpace = false;
   /** Resolves when the guest is paused with its memory written, or with the reason why it runs again. */
   #saving: Promise<string | null> | null = null;
-  #mediaChange: Promise<void> | null = null;
   /** The next start will find the guest's memory. */
   isSaved = false;
 
   constructor(context: ResourceContext) {
     this.#context = context;
     this.#spec = vmSpecOf(context.values);
+    this.#ceph = new CephWatch(context);
   }
 
   /** Boots the guest, or restores it if it was saved. Former copies are fenced from its RBD images first. */
@@ -76,15 +87,15 @@ export class Vm {
     const context = this.#context;
     const locked = whyLocked(context.resource.name, context.values);
     if (locked !== null) throw new Error(locked);
+    if (diskMoveOf(context.values) !== null) throw new Error("the move of a disk has no outcome yet");
     const isSaved = await Pins.with(context.signal, async (pins) => {
       const saved = await this.#findSavedHardware(pins);
       if (saved === null && context.savedOn !== null) throw this.#withoutSavedState(context.savedOn);
       this.#spec = saved ?? this.#spec;
-      await this.#prepare();
-      const fences = this.#claims.map((claim) => claim.fenceOthers());
-      await Promise.all([createVariables(context, pins, this.#spec), ...fences]);
+      const claims = await this.#prepare();
+      await Promise.all([createVariables(context, pins, this.#spec), claims.all("fenceOthers")]);
       const qemu = await (saved === null ? this.#launch(pins, null) : this.#launchSaved(pins));
-      await Promise.all(this.#claims.map((claim) => claim.record()));
+      await claims.all("record");
       if (saved !== null) await this.#restore(pins, qemu);
       return saved !== null;
     });
@@ -94,10 +105,10 @@ export class Vm {
 
   /** Starts a copy that waits for the guest. @returns the ticket */
   async receive({ address, key }: Receiving): Promise<string> {
-    await this.#prepare();
+    const claims = await this.#prepare();
     const launching = Pins.with(this.#context.signal, (pins) => this.#launch(pins, "defer"));
-    const [qemu] = await Promise.all([launching, ...this.#claims.map((claim) => claim.join())]);
-    await Promise.all(this.#claims.map((claim) => claim.record()));
+    const [qemu] = await Promise.all([launching, claims.all("join")]);
+    await claims.all("record");
     await configure(qemu.qmp, { directory: qemu.setKey(key), endpoint: "server" });
     const hardware = await hardwareOf(qemu);
     return JSON.stringify({ address, port: await listen(qemu.qmp, address), hardware } satisfies Ticket);
@@ -108,7 +119,7 @@ export class Vm {
     const { qemu, watch } = this.#running!;
     const { values, groupName } = this.#context;
     const target = JSON.parse(ticket) as Ticket;
-    await this.followMedia();
+    await this.#settleDevices("the guest is being migrated");
     const difference = whyDifferent(await hardwareOf(qemu), target.hardware, groupName);
     if (difference !== null) throw new Error(difference);
     const state = await wake(qemu.qmp);
@@ -124,6 +135,8 @@ export class Vm {
         signal,
         progress,
       });
+      // A store that arrived later would replace a newer one of the target.
+      if ((await this.#tpm?.deactivate(TPM_STORE_MS)) === false) throw new Error("its StateDirectory does not answer");
       this.#phase = "sent";
       return describeTransfer(info);
     } catch (error) {
@@ -144,18 +157,16 @@ export class Vm {
 
   /** Failures of QEMU and the guest are signalled, because they may take longer to answer than a check has. */
   check(withServices: boolean): Health {
-    this.#running?.watch.check(withServices);
-    this.#ceph?.check();
+    if (this.#running === null) return true;
+    const { qemu, watch, devices, mover } = this.#running;
+    watch.check(withServices);
+    this.#ceph.check(qemu.spec);
     this.#filter?.refresh();
-    void this.followMedia();
+    this.#tpm?.check();
+    mover.follow();
     if (withServices || this.#lacksSpace) void this.#checkSpace();
-    const detached = detachedNetworks(this.#spec);
-    if (detached.length === 0) this.#tapProblem = null;
-    else if (this.#context.isOnHold) return { reason: `'${detached[0]!.name}' is not connected to its bridge` };
-    else if (!this.#isReattaching) void this.#reattach(detached);
-    if (this.#tapProblem !== null) return { reason: this.#tapProblem };
-    const silence = this.#running?.watch.silence ?? null;
-    return silence === null || { reason: silence, isWarning: true };
+    const [health, { silence }] = [devices.check(withServices), watch];
+    return health !== true ? health : silence === null || { reason: silence, isWarning: true };
   }
 
   async #checkSpace(): Promise<string | null> {
@@ -165,40 +176,27 @@ export class Vm {
     return problem;
   }
 
-  /** Gives the CD drives their configured media. Never throws: a failure is a condition, and is tried again. */
-  followMedia(): Promise<void> {
-    return (this.#mediaChange ??= this.#changeMedia()
-      .catch(({ message }: Error) =>
-        this.#context.setCondition("degraded", { text: `the medium of a CD drive cannot be changed: ${message}` }),
-      )
-      .finally(() => (this.#mediaChange = null)));
+  /** The configuration has changed. Returns at once. */
+  follow(): void {
+    void this.#running?.devices.follow();
+    this.#running?.mover.follow();
   }
 
-  async #changeMedia(): Promise<void> {
-    // A migration or a save has compared or recorded the hardware.
-    if (this.#running?.watch.isActive !== true) return;
-    const { qemu } = this.#running;
-    const note = (at: number, disk: VmDisk): void => {
-      qemu.spec = this.#spec = { ...this.#spec, disks: this.#spec.disks.with(at, disk) };
-      this.#context.setMemo(memoOf(this.#context.startGeneration, this.#spec));
-    };
-    for (const [at, wanted] of withMedia(this.#spec.disks, vmSpecOf(this.#context.values).disks).entries()) {
-      const drive = this.#spec.disks[at]!;
-      if (isDeepStrictEqual(drive, wanted)) continue;
-      if (drive.kind !== "empty") await ejectMedium(qemu.qmp, drive);
-      note(at, { ...wanted, source: "", kind: "empty" });
-      if (wanted.kind !== "empty") await insertMedium(qemu.qmp, wanted);
-      note(at, wanted);
-      this.#context.log(`the drive '${wanted.name}' now has ${wanted.source || "no medium"}`);
-    }
-    this.#context.setCondition("degraded", null);
+  /** Before the hardware is compared or recorded. @param why a move of a disk is given up, as a clause */
+  async #settleDevices(why: string): Promise<void> {
+    const { devices, mover } = this.#running!;
+    await mover.giveUp(why);
+    await devices.follow();
+    // One may have begun meanwhile.
+    await mover.giveUp(why);
   }
 
   /** As `Migration.save`. */
   async saveOrContinue(): Promise<string | null> {
     const { qemu, watch } = this.#running!;
     if (this.#phase !== "running" || watch.hasFailed) return null;
-    await this.followMedia();
+    await this.#settleDevices("the guest is being saved");
+    if (watch.hasFailed) return null;
     const lack = await this.#checkSpace();
     if (lack !== null || this.#isStopping) return lack;
     watch.deactivate();
@@ -210,30 +208,17 @@ export class Vm {
     return problem;
   }
 
-  /** A bridge that is created again has lost its ports. The filter is on the tap itself, and so still applies. */
-  async #reattach(networks: VmSpec["networks"]): Promise<void> {
-    this.#isReattaching = true;
-    try {
-      await connectTaps(this.#spec, networks);
-      const names = networks.map(({ name, bridge }) => `'${name}' from the bridge ${bridge}`).join(", ");
-      this.#context.warn(`another program detached ${names}. It is attached again`);
-      this.#running?.qemu.qmp.execute("announce-self", ANNOUNCEMENTS).catch(() => undefined);
-    } catch (error) {
-      this.#tapProblem = (error as Error).message;
-    }
-    this.#isReattaching = false;
-  }
-
   /**
    * Stops the guest by the stop mode or OfflineAction. A copy that is paused for a migration only exits. That releases
    * the locks of its RBD images, for which the other copy would wait 30 s after a kill.
    */
   async stop(): Promise<void> {
     if (this.#running === null) return;
-    const { qemu, watch } = this.#running;
+    const { qemu, watch, devices, mover } = this.#running;
     this.#isStopping = true;
+    await mover.giveUp("the guest is being stopped");
     watch.deactivate();
-    await this.#mediaChange;
+    await devices.settled();
     if (!watch.hasFailed) await watch.thaw();
     if (this.#phase === "running" && !watch.hasFailed) {
       const configured = STOP_MODES[Number(vmValue(this.#context.values, "OfflineAction"))]!;
@@ -243,36 +228,38 @@ export class Vm {
       if (mode === "save" || (this.#saving !== null && mode !== "turnOff")) await this.#save(qemu);
       if (mode !== "turnOff" && !this.isSaved) await this.#shutDown(qemu);
     }
+    await this.#tpm?.deactivate(QUIT_LIMIT_MS);
     this.#hasQuit = await qemu.quit(this.#phase === "running" ? QUIT_LIMIT_MS : PAUSED_QUIT_LIMIT_MS);
   }
 
   /** When QEMU has exited. */
   async clear(): Promise<null> {
+    this.#tpm?.close();
     removeRunDirectory(this.#spec);
-    // The next start fences a client that stays recorded, so nothing waits for this.
-    if (this.#hasQuit || this.#phase !== "running")
-      for (const claim of this.#claims) claim.forget().catch(() => undefined);
+    if (this.#hasQuit || this.#phase !== "running") this.#claims?.forget();
     await this.#filter?.close();
     return null;
   }
 
-  async #prepare(): Promise<void> {
-    const context = this.#context;
+  async #prepare(): Promise<ImageClaims> {
     const problem = await whyNotNow(this.#spec);
     if (problem !== null) throw new Error(problem);
-    const starter = { clusterId: context.clusterId, nodeName: context.nodeName, generation: context.startGeneration };
-    this.#claims = this.#spec.disks
-      .filter(({ kind, media }) => kind === "rbd" && media === "disk")
-      .map((disk) => new ProgramClaim(rbdDiskOf(disk), starter, context));
+    return (this.#claims = new ImageClaims(this.#context, this.#spec.disks));
   }
 
   async #launch(pins: Pins, incoming: string | null): Promise<QemuProcess> {
-    const qemu = await QemuProcess.start(this.#context, this.#spec, incoming, pins);
-    this.#ceph = new CephWatch(this.#context, this.#spec);
-    this.#filter = new TapFilter(this.#context, this.#spec);
-    await this.#filter.open();
-    await connectTaps(this.#spec);
-    this.#running = { qemu, watch: await GuestWatch.open(this.#context, qemu) };
+    const [context, spec, problems] = [this.#context, this.#spec, new Degradations(this.#context)];
+    const qemu = await QemuProcess.start(context, spec, incoming, {
+      pins,
+      problems,
+      onTpm: (tpm) => (this.#tpm = tpm),
+    });
+    const filter = (this.#filter = new TapFilter(context, spec));
+    await filter.open();
+    for (const network of spec.networks) await connectTap(spec, network);
+    const parts = { qemu, watch: await GuestWatch.open(context, qemu), filter, claims: this.#claims!, problems };
+    const devices = new Devices(context, parts);
+    this.#running = { ...parts, devices, mover: new DiskMover(context, parts, devices) };
     void qemu.exited.then((reason) => {
       if (!this.#isStopping) this.#context.signalFailure({ reason, isFinal: true });
     });
@@ -290,10 +277,10 @@ export class Vm {
   async #continue(wasPaused: boolean): Promise<void> {
     const { qemu, watch } = this.#running!;
     this.#phase = "running";
+    this.#tpm?.activate();
     await qemu.qmp.execute("cont", undefined, { limitMs: CONTINUE_LIMIT_MS });
-    this.#context.setMemo(memoOf(this.#context.startGeneration, this.#spec));
-    // Switches must learn where the guest is now.
-    if (wasPaused) qemu.qmp.execute("announce-self", ANNOUNCEMENTS).catch(() => undefined);
+    this.#context.setMemo(memoOf(this.#context.startGeneration, qemu.spec));
+    if (wasPaused) announce(qemu.qmp);
     watch.activate(wasPaused);
     void this.#checkSpace();
   }
@@ -316,6 +303,7 @@ export class Vm {
 
   async #takeBack({ address, port }: Ticket): Promise<void> {
     const { qemu, watch } = this.#running!;
+    this.#tpm?.activate();
     try {
       // QEMU cannot interrupt its own connect or TLS handshake.
       if (!(await takeBack(qemu.qmp)))
@@ -368,8 +356,9 @@ export class Vm {
     // Once the guest has written to its disks, this memory would damage them.
     await removeSavedState(this.#context, pins, directory);
     this.#context.log("the saved state is restored");
-    const [saved, wanted] = [hardwareValues(this.#spec), hardwareValues(vmSpecOf(this.#context.values))];
-    const pending = Object.keys(wanted).filter((name) => String(wanted[name]) !== String(saved[name]));
+    const configured = vmSpecOf(this.#context.values);
+    const [saved, wanted] = [hardwareValues(withLiveChanges(this.#spec, configured)), hardwareValues(configured)];
+    const pending = Object.keys({ ...saved, ...wanted }).filter((name) => String(wanted[name]) !== String(saved[name]));
     // The core takes every start for one with the configured values, so it cannot list these as pending.
     if (pending.length > 0)
       this.#context.warn(

@@ -5,14 +5,17 @@ import type { VmDisk, VmSpec } from "../../model/vms.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import type { Probe } from "../../platform/probe.ts";
+import { isInstalled } from "../../platform/run.ts";
 import { hostSize } from "../../platform/usage.ts";
-import { UEFI_CODE, UEFI_VARIABLES_TEMPLATE } from "../../qemu/arguments.ts";
+import { firmwareOf } from "../../qemu/arguments.ts";
 import { qemuCapabilities, whyCannotRun } from "../../qemu/capabilities.ts";
 import { Pins } from "../../qemu/pins.ts";
 import { pinFiles } from "../../qemu/vm-files.ts";
 import { requirePrograms } from "../../storage/ceph/programs.ts";
 import { ask } from "../../storage/drivers/rbd/images.ts";
 import { about } from "../application-place.ts";
+import { whyNotIsolated, whyNoUplink } from "./taps.ts";
+import { TPM_PROGRAM } from "./tpm.ts";
 
 const MIB = 1024 ** 2;
 /** A readiness check that takes 10 s has no result. */
@@ -21,6 +24,7 @@ const IMAGE_LIMIT_MS = 9_000;
 /** Why this node cannot run the VM, as a clause; null = it can. @throws Error, as a clause, without QEMU */
 export async function whyNotHere(spec: VmSpec, { probe, isReadinessCheck }: Examining): Promise<string | null> {
   let problem = await whyNoHardware(spec, totalmem(), "has");
+  for (const network of spec.networks) problem ??= about("Networks", await whyNoUplink(network));
   for (const [property, path] of bootFilesOf(spec)) problem ??= about(property, await probe.whyNoFile(path));
   for (const disk of spec.disks) problem ??= about("Disks", await whyNoDisk(disk, probe));
   // Each start repeats this. It takes a process, which is too much for every VM and minute.
@@ -58,13 +62,15 @@ async function whyNoHardware(spec: VmSpec, memoryBytes: number, verb: string): P
   const { processors } = hostSize();
   if (spec.processors > processors)
     return `Processors: the guest needs ${spec.processors}, and this node has ${processors}`;
-  if (spec.firmware === "uefi" && ![UEFI_CODE, UEFI_VARIABLES_TEMPLATE].every((path) => existsSync(path)))
-    return `Firmware: there is no ${UEFI_CODE}. On Debian: apt install ovmf`;
+  const firmware = Object.values(spec.firmware === "uefi" ? firmwareOf(spec) : {}).find((path) => !existsSync(path));
+  if (firmware !== undefined) return `Firmware: there is no ${firmware}. On Debian: apt install ovmf`;
+  if (spec.hasTpm === true && !isInstalled(TPM_PROGRAM))
+    return `Tpm: there is no program '${TPM_PROGRAM}'. On Debian: apt install swtpm`;
   const missing = spec.networks.find(({ bridge }) => !existsSync(`/sys/class/net/${bridge}/bridge`));
   if (missing !== undefined) return `Networks: there is no bridge '${missing.bridge}'. See: ip link show type bridge`;
   if (spec.networks.length > 0 && !existsSync("/dev/net/tun"))
     return "Networks: there is no /dev/net/tun. Run: modprobe tun";
-  return null;
+  return about("Networks", spec.networks.map(whyNotIsolated).find((one) => one !== null) ?? null);
 }
 
 async function whyNoDisk(disk: VmDisk, probe: Probe): Promise<string | null> {

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { InputOf } from "../../../src/model/procedures/index.ts";
+import { planChange } from "../../../src/model/vm-edits.ts";
 import { commonCpuModel, commonMachineType, hardwareValues } from "../../../src/model/vm-plans.ts";
-import { planChange, planVm } from "../../../src/model/vm-plans.ts";
+import { planVm } from "../../../src/model/vm-plans.ts";
 import { vmSpecOf } from "../../../src/model/vms.ts";
 import type { VmSpec } from "../../../src/model/vms.ts";
 

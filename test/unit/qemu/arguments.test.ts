@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
+import { bootOrderOf } from "../../../src/model/vm-live-changes.ts";
 import { vmSpecOf } from "../../../src/model/vms.ts";
-import { qemuArguments, tapName } from "../../../src/qemu/arguments.ts";
+import { qemuArguments } from "../../../src/qemu/arguments.ts";
 import type { Launch } from "../../../src/qemu/arguments.ts";
+import { tapName } from "../../../src/qemu/devices.ts";
 
 const BASE = { Uuid: "11111111-2222-4333-8444-555555555555", MachineType: "pc-q35-7.2" };
-const LAUNCH: Launch = {
+const LAUNCH: Omit<Launch, "bootOrder"> = {
   name: "web",
   version: "7.2.22",
   hasKvm: false,
@@ -21,9 +23,14 @@ const DISKS = [
   "shared source=iscsi://10.0.0.5:3260/iqn.2026-01.example:disks/2 slot=29",
 ];
 
+function argumentsOf(values: PropertyBag, launch: Partial<Launch> = {}): string[] {
+  const spec = vmSpecOf({ ...BASE, ...values });
+  return qemuArguments(spec, { ...LAUNCH, bootOrder: bootOrderOf(spec, []), ...launch });
+}
+
 /** The values of all options of one name. */
 function optionsOf(name: string, values: PropertyBag, launch: Partial<Launch> = {}): string[] {
-  const args = qemuArguments(vmSpecOf({ ...BASE, ...values }), { ...LAUNCH, ...launch });
+  const args = argumentsOf(values, launch);
   return args.filter((_word, at) => args[at - 1] === name);
 }
 
@@ -104,7 +111,7 @@ test("each disk is a node with its name and its declared format", () => {
 test("QEMU opens only pinned files, and never the backing file of an image", () => {
   const boot = { Kernel: "/srv/kernel", Initrd: "/srv/initrd", Firmware: "uefi", StateDirectory: "/srv/web" };
   const values = { ...boot, Disks: [...DISKS, "ceph source=rbd:pool/image format=qcow2 slot=9"] };
-  const text = qemuArguments(vmSpecOf({ ...BASE, ...values }), LAUNCH).join(" ");
+  const text = argumentsOf(values).join(" ");
   assert.deepEqual([text.match(/\/srv\//g)!.length, text.match(/\/pinned\/srv\//g)!.length], [5, 5]);
   const images = objectsOf("-blockdev", values).filter(({ driver }) => driver === "qcow2");
   assert.deepEqual(

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { hardwareValues, planChange, planVm } from "../../../src/model/vm-plans.ts";
+import { planChange } from "../../../src/model/vm-edits.ts";
+import { hardwareValues, planVm } from "../../../src/model/vm-plans.ts";
 import { writeDomain } from "../../../src/qemu/libvirt-export.ts";
 import { readDomain } from "../../../src/qemu/libvirt-import.ts";
 import type { ImportedDomain } from "../../../src/qemu/libvirt-import.ts";

@@ -1,4 +1,4 @@
-import { describeVm, describeResource, describeResources, levelOf } from "../../../core/index.ts";
+import { describeResource, describeRunningVm, describeVm, levelOf } from "../../../core/index.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -6,57 +6,66 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import type { PropertyBag } from "../../../model/property-definition.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { pendingLines } from "../../../model/restart-pending.ts";
-import { hardwareValues, planChange } from "../../../model/vm-plans.ts";
+import { connectionText } from "../../../model/vlans.ts";
+import { planChange } from "../../../model/vm-edits.ts";
+import { withLiveChanges } from "../../../model/vm-live-changes.ts";
+import { commonMachineType, hardwareValues } from "../../../model/vm-plans.ts";
+import type { VmPlan } from "../../../model/vm-plans.ts";
 import type { NewImage } from "../../../model/vm-requests.ts";
-import { FILTER_LEVEL, vmValue } from "../../../model/vms.ts";
-import type { VmDisk, VmSpec } from "../../../model/vms.ts";
-import { VOLUME_ACCESS, volumeNameOf, volumesNamedIn } from "../../../model/volumes.ts";
+import { FILTER_LEVEL, networkLine, vmValue } from "../../../model/vms.ts";
+import type { VmDisk, VmProperty, VmSpec } from "../../../model/vms.ts";
+import { hardwareDigest } from "../../../qemu/hardware-digest.ts";
 import type { Work } from "../work.ts";
-import { checkNodes, checkNotShared, clusterDisksOf, sizesOf, warnOfCapacity } from "./checks.ts";
+import { checkNodes, checkNotShared, clusterDisksOf, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
 import { filesRemain, imageStep, removalCommand } from "./create.ts";
-import { whileStopped } from "./disk-lock.ts";
-import { createdFilesOf, hasRecords, unmountedDisksOf, withFiles } from "./files.ts";
+import { refuseDiskMove, refuseMoving, whileStopped } from "./disk-lock.ts";
+import { createdFilesOf, hasRecords, requireKnownHardware, unmountedDisksOf, withFiles } from "./files.ts";
 import { findVm, newMac, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 import { reserveForChange } from "./pool.ts";
+import { untilFollowed } from "./running.ts";
 import { permit, sharedDiskUrl, withdraw } from "./shared-disks.ts";
+import { addVolumes } from "./volumes.ts";
 
-/** Changes the hardware of a VM. A running one gets a medium at once, and the rest at its next start. */
+/** Changes the hardware of a VM. A running one gets what it can at once, and the rest at its next start. */
 export async function changeVm(work: Work, input: InputOf<"vm set">): Promise<ProcedureOutcome> {
-  const { group: name, eject, ...changes } = input;
-  if (eject === true && changes.iso !== undefined) throw invalid("--eject", "leave out --iso");
-  const iso = eject === true ? "" : changes.iso;
-  const vm = await findVm(work, name);
-  const { hardware: before, resource } = vm;
-  const addSharedDisk = changes.addSharedDisk && sharedDiskUrl(work, changes.addSharedDisk);
-  const plan = planChange(vm.name, before, { ...changes, addSharedDisk, iso }, () => newMac(work));
-  const { images } = plan;
-  const spec = { ...plan.spec, disks: plan.spec.disks.filter(({ kind }) => kind !== "empty" || hasRecords(work)) };
-  const [old, values] = [hardwareValues(before), hardwareValues(spec)];
-  const changed = Object.entries(values).filter(([key, value]) => String(value) !== String(old[key]));
-  if (changed.length === 0) return work.outcome(vm.name, { message: `'${name}' already has these settings.` });
+  const vm = await findVm(work, input.group);
+  const { name, hardware: before, resource } = vm;
+  const { spec, images } = await plan(work, vm, input);
+  const old = describeResource(work.state, resource).privateProperties;
+  const valueIn = (values: PropertyBag, key: string) => vmValue(values, key as VmProperty);
+  const bootOrder = (order?: readonly string[]) => order && { BootOrder: order };
+  const oldValues = {
+    ...hardwareValues(before),
+    ...bootOrder(input.bootOrder && (valueIn(old, "BootOrder") as string[])),
+  };
+  const values = { ...hardwareValues(spec), ...bootOrder(input.bootOrder) };
+  const changed = Object.keys({ ...oldValues, ...values })
+    .map((key) => [key, valueIn(values, key)] as const)
+    .filter(([key, value]) => String(value) !== String(valueIn(oldValues, key)));
+  if (changed.length === 0) return work.outcome(name, { message: `'${name}' already has these settings.` });
   const created = images.map(({ disk }) => disk);
   const privateProperties = {
     ...Object.fromEntries(changed),
     ...filterOfNewAdapters(work, vm, spec),
     ...recordOfFiles(work, vm, spec, created),
   };
-  const set: Command = { verb: "resource.set", resource, privateProperties };
+  const set = { verb: "resource.set", resource, privateProperties } as const;
+  const reset = {
+    ...set,
+    privateProperties: Object.fromEntries(Object.keys(privateProperties).map((key) => [key, valueIn(old, key)])),
+  };
   await work.rehearse([set], { examine: false });
   checkNotShared(work, spec);
-  const mounted = clusterDisksOf(work, vm.name).map((disk) => String(disk.privateProperties["MountPoint"]));
-  await checkNodes(work, { spec, images }, mounted, changes.force);
+  const mounted = clusterDisksOf(work, name).map((disk) => String(disk.privateProperties["MountPoint"]));
+  await checkNodes(work, { spec, images }, mounted, input.force);
   await reserveForChange(work, before, { spec, images });
   const attached = onlyIn(spec, before).filter((disk) => !created.includes(disk));
   const files = attached.filter(({ kind }) => kind === "file");
   const store = async (): Promise<void> => {
-    await addVolumes(work, vm, values);
+    await addVolumes(work, vm, spec);
     await permit(work, spec, attached);
-    // Disks and Networks are replaced whole, so a change that another request made meanwhile would be lost.
-    if (JSON.stringify((await findVm(work, name)).hardware) !== JSON.stringify(before))
-      throw refused(`Another request has changed '${vm.name}' meanwhile`);
-    if (!work.dryRun) await work.command(set);
-    work.keep();
+    await storeChange(work, vm, spec, { set, reset });
   };
   const storeWithFiles = () =>
     withFiles(work, vm, async (node) => {
@@ -65,14 +74,67 @@ export async function changeVm(work: Work, input: InputOf<"vm set">): Promise<Pr
       await store();
     });
   for (const image of images) work.step(imageStep(image));
-  const locking = { title: `Change the disks of '${vm.name}'`, recovery: `muster vm show ${quoteWord(vm.name)}` };
+  const locking = { title: `Change the disks of '${name}'`, recovery: `muster vm show ${quoteWord(name)}` };
   if (images.length + files.length === 0) await store();
   else if (unmountedDisksOf(work, vm).length === 0) await storeWithFiles();
   else await whileStopped(work, vm, locking, storeWithFiles);
   for (const text of changeSteps(before, spec, changed)) work.step(text);
   await withdraw(work, vm, spec.disks);
   for (const line of pendingLines(describeVm(work.state, name).restartPending)) work.warn(line);
-  return work.outcome(vm.name);
+  return work.outcome(name);
+}
+
+async function plan(work: Work, vm: ValidVm, { eject, ...input }: InputOf<"vm set">): Promise<VmPlan> {
+  const { hardware: before } = vm;
+  if (eject === true && input.iso !== undefined) throw invalid("--eject", "leave out --iso");
+  refuseDiskMove(work, vm);
+  const family = before.machineType.startsWith("pc-q35") ? "q35" : "pc";
+  const type = input.machineType === "newest" ? family : input.machineType;
+  const edit = {
+    ...input,
+    iso: eject === true ? "" : input.iso,
+    addSharedDisk: input.addSharedDisk && sharedDiskUrl(work, input.addSharedDisk),
+    machineType: type && commonMachineType(await supportOfNodes(work), type),
+  };
+  const { spec, images } = planChange(vm.name, before, edit, () => newMac(work));
+  requireKnownHardware(work, spec);
+  for (const text of risksOf(before, spec)) work.warn(text);
+  return { images, spec: { ...spec, disks: spec.disks.filter(({ kind }) => kind !== "empty" || hasRecords(work)) } };
+}
+
+/** What may keep the guest from booting after the change. */
+function risksOf(before: VmSpec, after: VmSpec): string[] {
+  const isOnOtherBus = after.disks.some(
+    ({ name, bus, media }) => media === "disk" && before.disks.some((one) => one.name === name && one.bus !== bus),
+  );
+  const isMeasured = ["hasSecureBoot", "hasTpm", "machineType"] as const;
+  return [
+    isOnOtherBus && "The guest must already have a driver for the new bus, or it does not find its disks.",
+    before.hasSecureBoot !== after.hasSecureBoot &&
+      "With and without Secure Boot, the firmware has separate boot entries. The guest may need EFI/BOOT/BOOTX64.EFI.",
+    before.hasTpm === true &&
+      isMeasured.some((key) => before[key] !== after[key]) &&
+      "A guest that unlocks its disks with the TPM, as BitLocker does, will ask for its recovery key.",
+  ].filter((text) => text !== false);
+}
+
+/** A change that the running guest does not take is undone, so that the configuration shows what it has. */
+async function storeChange(work: Work, vm: ValidVm, spec: VmSpec, { set, reset }: Record<"set" | "reset", Command>) {
+  // Disks and Networks are replaced whole, so a change that another request made meanwhile would be lost.
+  const now = await findVm(work, vm.name);
+  if (JSON.stringify(now.hardware) !== JSON.stringify(vm.hardware))
+    throw refused(`Another request has changed '${vm.name}' meanwhile`);
+  const { spec: running, memo } = describeRunningVm(work.state, vm.resource);
+  // A guest that was restored has other hardware than the cluster knows, and its node confirms nothing.
+  const isKnown = now.state === "Online" && running !== null && memo?.endsWith(hardwareDigest(running)) === true;
+  const isAtOnce = isKnown && hardwareDigest(withLiveChanges(running, spec)) !== hardwareDigest(running);
+  if (isAtOnce) refuseMoving(work, vm.name);
+  if (!work.dryRun) await work.command(set);
+  const problem = isAtOnce && !work.dryRun && hasRecords(work) ? await untilFollowed(work, now) : null;
+  if (problem === null) return work.keep();
+  await work.command(reset);
+  await untilFollowed(work, await findVm(work, vm.name));
+  throw refused(`Nothing was changed, because ${problem}. A machine that is off can have any change`);
 }
 
 async function createImages(work: Work, vm: ValidVm, node: string, images: readonly NewImage[]): Promise<void> {
@@ -130,7 +192,16 @@ function changeSteps(before: VmSpec, after: VmSpec, changed: readonly (readonly 
   const gone = before.disks.filter((disk) => disk.kind === "empty" && !isIn(after, disk));
   return [
     ...changed.filter(([, value]) => !Array.isArray(value)).map(([key, value]) => `Set ${key} to ${String(value)}`),
+    ...changed
+      .filter(([key]) => key === "BootOrder")
+      .map(([, names]) => `Boot from ${[names].flat().join(", ") || "its disks"} first`),
     ...gone.map(({ name }) => `Remove ${name}`),
+    ...after.disks
+      .filter(({ name, bus }) => before.disks.some((one) => one.name === name && one.bus !== bus))
+      .map(({ name, bus = "virtio" }) => `Connect ${name} by ${bus}`),
+    ...after.networks
+      .filter((now) => before.networks.some((one) => one.mac === now.mac && networkLine(one) !== networkLine(now)))
+      .map((now) => `Change ${now.name}: ${now.model ?? "virtio"} on ${connectionText(now)}`),
     ...onlyIn(before, after).map((disk) =>
       isIn(after, disk) ? `Eject ${disk.source}` : `Remove ${disk.name}, and keep ${disk.source}`,
     ),
@@ -138,22 +209,8 @@ function changeSteps(before: VmSpec, after: VmSpec, changed: readonly (readonly 
       isIn(before, disk) ? `Insert ${disk.source}` : `Add ${disk.name} in slot ${disk.slot}: ${disk.source}`,
     ),
     ...adapters(before, after).map(({ name }) => `Remove ${name}`),
-    ...adapters(after, before).map(({ name, slot, mac, bridge }) => `Add ${name} in slot ${slot}: ${mac} on ${bridge}`),
+    ...adapters(after, before).map(
+      (one) => `Add ${one.name} in slot ${one.slot}: ${one.mac} on ${connectionText(one)}`,
+    ),
   ];
-}
-
-/** A VM must not start on a node where one of its volumes is not mounted. */
-async function addVolumes(work: Work, { name, resource, state }: ValidVm, values: PropertyBag) {
-  const accesses = describeResources(work.state).filter(({ group, type }) => group === name && type === VOLUME_ACCESS);
-  for (const Volume of volumesNamedIn(values).filter((one) => !accesses.map(volumeNameOf).includes(one))) {
-    const own = `${name} volume ${Volume}`;
-    work.step(`Create the resource '${own}'`);
-    if (work.dryRun) continue;
-    const privateProperties = { Volume };
-    await work.command({ verb: "resource.create", name: own, group: name, type: VOLUME_ACCESS, privateProperties });
-    if (state === "Online") await work.complete({ verb: "resource.online", resource: own });
-    const { dependency } = describeResource(work.state, resource);
-    const needs = `${dependency === "" ? "" : `${dependency} and `}[${own}]`;
-    await work.command({ verb: "resource.depend", resource, dependency: needs });
-  }
 }

@@ -18,7 +18,7 @@ import type { VmDisk } from "../../../model/vms.ts";
 import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
-import { hasRecords } from "./files.ts";
+import { hasRecords, requireKnownHardware } from "./files.ts";
 import { newMac, orderOn, tryOrderOn } from "./nodes.ts";
 import { prepareForGuest, withPool } from "./pool.ts";
 
@@ -41,7 +41,7 @@ export async function createVm(work: Work, given: InputOf<"vm create">): Promise
     machineType: commonMachineType(support, input.machineType),
     cpuModel: input.cpuModel ?? commonCpuModel(support),
     stateDirectory: directoryIn(parent, name),
-    ...(hasRecords(work) && { isSleepless: true }),
+    ...(hasRecords(work) && { isSleepless: true, hasHotPlug: true }),
     newMac: () => newMac(work),
   });
   if (input.image !== undefined && (input.userData ?? input.sshKeys?.[0]) === undefined)
@@ -86,6 +86,7 @@ export function imageStep({ disk, content }: NewImage): string {
 export async function build(work: Work, plan: Blueprint, beforeResource?: () => Promise<void>): Promise<void> {
   const { name, spec, images, disks = [], preferredOwners } = plan;
   const { stateDirectory: directory } = spec;
+  requireKnownHardware(work, spec);
   const created = images.map(({ disk }) => disk);
   const CreatedFiles = [...created.map(({ source }) => source), ...(directory === null ? [] : [directory])];
   const privateProperties = { ...hardwareValues(spec), ...(hasRecords(work) && { CreatedFiles }) };

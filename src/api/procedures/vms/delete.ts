@@ -43,6 +43,7 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
     for (const disk of disks) reportDisk(work, disk, contents ?? null);
     if (contents?.isSaved === true) work.step("Delete its saved memory");
     if (directory !== null && hardware.firmware === "uefi") work.step("Delete its UEFI variables");
+    if (directory !== null && hardware.hasTpm === true) work.step("Delete the state of its TPM");
     await withdraw(work, vm, []);
     await work.command(command);
   });

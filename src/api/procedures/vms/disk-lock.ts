@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { describeResource, describeRole } from "../../../core/index.ts";
+import { describeResource, describeRole, describeRunningVm } from "../../../core/index.ts";
 import type { ProcedurePlan } from "../../../model/operations.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { whyLocked } from "../../../model/vms.ts";
@@ -16,6 +16,15 @@ export function refuseMoving(work: Work, name: string): void {
     throw refused(`'${name}' is moving to ${target}. Try again when it has arrived`, `muster why ${quoteWord(name)}`);
 }
 
+export function refuseDiskMove(work: Work, { name, resource }: ValidVm): void {
+  const { move } = describeRunningVm(work.state, resource);
+  if (move !== null)
+    throw refused(
+      `'${name}' is moving its disk '${move.to.name}'. Try again when that is done`,
+      "muster operation list",
+    );
+}
+
 /**
  * Runs `action` while no QEMU has the VM's disks open. The lock enters the log before the state is read, so a
  * start is either seen here or sees the lock. If this node dies meanwhile the lock stays: the disks may be half
@@ -26,6 +35,7 @@ export async function whileStopped(work: Work, vm: ValidVm, plan: ProcedurePlan,
   const lock = `${work.here}-${randomBytes(4).toString("hex")}`;
   const check = (): void => {
     refuseMoving(work, name);
+    refuseDiskMove(work, vm);
     const { state, wantedState, privateProperties } = describeResource(work.state, resource);
     const isWanted = wantedState === "Online" && describeRole(work.state, name).wantedState === "Online";
     if (isWanted || (state !== "Offline" && state !== "Failed"))

@@ -7,7 +7,7 @@ import type { VmDisk } from "../../../model/vms.ts";
 import { refuseNameOfBackups } from "../snapshot-names.ts";
 import type { Work } from "../work.ts";
 import { warnOfCapacity } from "./checks.ts";
-import { refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
+import { refuseDiskMove, refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
 import { examineDisks, unmountedDisksOf, withFiles } from "./files.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
@@ -16,12 +16,15 @@ import { poolOfPath, reserveForGuests } from "./pool.ts";
 /** Snapshots and resizing. All of them throw MusterError. */
 
 const isOwn = ({ media, kind }: VmDisk): boolean => media === "disk" && kind !== "iscsi";
-const takesSnapshots = (disk: VmDisk): boolean => isOwn(disk) && (disk.kind === "rbd" || disk.format === "qcow2");
+export const takesSnapshots = (disk: VmDisk): boolean =>
+  isOwn(disk) && (disk.kind === "rbd" || disk.format === "qcow2");
 const namesOf = (disks: readonly VmDisk[]): string => disks.map(({ name }) => name).join(", ");
 
-function orderFor(work: Work, vm: ValidVm, disks: readonly VmDisk[]) {
+/** What an order about these disks needs. It refuses while they are changing in another way. */
+export function orderFor(work: Work, vm: ValidVm, disks: readonly VmDisk[]) {
   const { name, resource, state, hardware, restartPending } = vm;
   refuseMoving(work, name);
+  refuseDiskMove(work, vm);
   if (state !== "Online" && state !== "Offline" && state !== "Failed")
     throw refused(`'${name}' is starting or stopping. Try again when that is done`, `muster why ${quoteWord(name)}`);
   if (state === "Online" && restartPending.some((change) => change.name === "Disks"))
@@ -104,6 +107,14 @@ function lossOfRevert(disks: readonly VmDisk[], { atMs }: VmSnapshot, isSaved: b
   return `What was written to ${namesOf(disks)} after ${time} is lost${isSaved ? ", and so is the saved memory" : ""}.`;
 }
 
+/** One of the disks that are neither shared nor CD drives. @param name absent = the only one */
+export function chooseDisk({ hardware }: ValidVm, name?: string): VmDisk {
+  const own = hardware.disks.filter(isOwn);
+  const disks = own.filter((disk) => disk.name === (name ?? disk.name));
+  if (disks.length === 1) return disks[0]!;
+  throw invalid("disk", own.length === 0 ? "it has none of its own" : `give one of ${namesOf(own)}`);
+}
+
 /** Grows a disk. @param diskName absent = its only one */
 export async function resizeDisk(
   work: Work,
@@ -112,10 +123,7 @@ export async function resizeDisk(
   diskName?: string,
 ): Promise<ProcedureOutcome> {
   const vm = await findVm(work, vmName);
-  const own = vm.hardware.disks.filter(isOwn);
-  const disks = own.filter(({ name }) => name === (diskName ?? name));
-  if (disks.length !== 1)
-    throw invalid("disk", own.length === 0 ? "it has none that can grow" : `give one of ${namesOf(own)}`);
+  const disks = [chooseDisk(vm, diskName)];
   const order = { ...orderFor(work, vm, disks), sizeBytes, dryRun: work.dryRun };
   const plan = {
     title: `Grow ${namesOf(disks)} of '${vm.name}'`,

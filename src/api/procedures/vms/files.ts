@@ -1,7 +1,10 @@
 import { describeResource, describeRole, levelOf } from "../../../core/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
+import { hasVlans } from "../../../model/vlans.ts";
+import { featuresOf } from "../../../model/vm-plans.ts";
 import type { VmOrder } from "../../../model/vm-requests.ts";
 import { VM_RECORDS_LEVEL, vmValue } from "../../../model/vms.ts";
+import type { VmNetwork, VmSpec } from "../../../model/vms.ts";
 import { pollUntil } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { clusterDisksOf } from "./checks.ts";
@@ -15,6 +18,18 @@ const POLL_MS = 40;
 /** false during an upgrade from a release that has neither the newer properties nor the newer orders. */
 export function hasRecords(work: Work): boolean {
   return levelOf(work.state) >= VM_RECORDS_LEVEL;
+}
+
+/** @param what the subject of a sentence @throws MusterError during such an upgrade */
+export function requireRecords(work: Work, what: string): void {
+  if (!hasRecords(work)) throw refused(`${what} needs the functional level of this release`, "muster cluster upgrade");
+}
+
+/** Nodes of the previous release could not run a machine with this hardware. */
+export function requireKnownHardware(work: Work, spec: VmSpec): void {
+  const isNew = (network: VmNetwork): boolean => network.model !== undefined || hasVlans(network);
+  if (featuresOf(spec).length > 0 || spec.disks.some(({ bus }) => bus !== undefined) || spec.networks.some(isNew))
+    requireRecords(work, "This hardware");
 }
 
 /** The sources of the disks, and the directory, that Muster has created for the VM. */

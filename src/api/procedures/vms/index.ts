@@ -5,12 +5,14 @@ import { createVm } from "./create.ts";
 import { deleteVm } from "./delete.ts";
 import { changeSnapshot, resizeDisk } from "./disks.ts";
 import { importVm } from "./libvirt.ts";
+import { moveDisk } from "./move-disk.ts";
 import { wakeVm } from "./wake.ts";
 
 export const vmHandlers: Handlers<keyof typeof vmProcedures> = {
   "vm create": createVm,
   "vm import": importVm,
   "vm set": changeVm,
+  "vm move-disk": moveDisk,
   "vm wake": (work, { group }) => wakeVm(work, group),
   "vm resize": (work, { group, sizeBytes, disk }) => resizeDisk(work, group, sizeBytes, disk),
   "vm snapshot create": (work, { group, snapshot }) => changeSnapshot(work, group, "create", snapshot),

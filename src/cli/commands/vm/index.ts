@@ -5,6 +5,8 @@ import type { Command } from "../../../model/commands/index.ts";
 import { namedCommands } from "../../../model/commands/syntax.ts";
 import { pendingLines } from "../../../model/restart-pending.ts";
 import { writeSize } from "../../../model/sizes.ts";
+import { connectionText } from "../../../model/vlans.ts";
+import { featureWords } from "../../../model/vm-plans.ts";
 import type { VmView } from "../../../model/vm-requests.ts";
 import { waiting } from "../../common.ts";
 import type { ChangeOptions } from "../../common.ts";
@@ -29,6 +31,7 @@ export function vmCommands(program: Program): void {
     OWNER: ({ ownerNode, movingTo }) => `${ownerNode ?? "-"}${movingTo === null ? "" : ` → ${movingTo}`}`,
     MEMORY: memoryOf,
     PROCESSORS: ({ hardware }) => String(hardware?.processors ?? "-"),
+    ADDRESSES: ({ addresses = [] }) => addresses.slice(0, 2).join(", ") + (addresses.length > 2 ? ", …" : "") || "-",
     WHY: ({ problem, reason, restartPending }) =>
       problem ?? `${reason.text}${restartPending.length > 0 ? " A restart is pending." : ""}`,
   });
@@ -70,27 +73,34 @@ async function runOnRoles(
 }
 
 function vmText(one: VmView): string {
-  const { hardware } = one;
+  const { hardware, bootOrder = [], addresses = [] } = one;
   const head = headline(one, ` on ${one.ownerNode ?? "no node"}`);
   if (hardware === null) return `${head}\n\nIts properties are invalid. ${one.problem}`;
   const { kernel, disks, networks } = hardware;
   const facts = [
     `Memory: ${memoryOf(one)}`,
     `Processors: ${hardware.processors} × ${hardware.cpuModel}`,
-    `Machine type: ${hardware.machineType}, with ${hardware.firmware.toUpperCase()}`,
+    `Machine type: ${hardware.machineType}, with ${[hardware.firmware.toUpperCase(), ...featureWords(hardware)].join(", ")}`,
+    ...(bootOrder.length > 1 ? [`Boot order: ${bootOrder.join(", ")}`] : []),
+    ...(addresses.length > 0 ? [`Addresses: ${addresses.join(", ")}`] : []),
     `UUID: ${hardware.uuid}`,
     `Directory: ${hardware.stateDirectory ?? "none, so it cannot be saved"}`,
     ...(kernel === null ? [] : [`Kernel: ${kernel.path} ${kernel.arguments}`]),
     ...pendingLines(one.restartPending),
   ];
   const rows = [
-    ...disks.map(({ name, slot, media, format, source }) => [
+    ...disks.map(({ name, slot, media, format, source, bus }) => [
       name,
       `${slot}`,
-      media === "disk" ? format : media,
+      `${media === "disk" ? format : media}${bus === undefined ? "" : ", SATA"}`,
       source || "(empty)",
     ]),
-    ...networks.map(({ name, slot, mac, bridge }) => [name, `${slot}`, "network", `${mac} on ${bridge}`]),
+    ...networks.map((adapter) => [
+      adapter.name,
+      `${adapter.slot}`,
+      `network${adapter.model === undefined ? "" : `, ${adapter.model}`}`,
+      `${adapter.mac} on ${connectionText(adapter)}`,
+    ]),
   ];
   const devices = rows.length === 0 ? [] : [table(["DEVICE", "SLOT", "KIND", "SOURCE"], rows)];
   return [head, facts.join("\n"), ...devices, ...nextLine(one.reason)].join("\n\n");

@@ -1,0 +1,172 @@
+import { randomBytes } from "node:crypto";
+import { dirname } from "node:path";
+import { choosePool, describeResource, describeRunningVm } from "../../../core/index.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
+import { guestVolumeOf } from "../../../model/pools.ts";
+import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import type { InputOf } from "../../../model/procedures/index.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import { RBD_PREFIX } from "../../../model/rbd.ts";
+import { writeSize } from "../../../model/sizes.ts";
+import { CANCELLED } from "../../../model/vm-requests.ts";
+import type { NewImage } from "../../../model/vm-requests.ts";
+import { diskMoveLines, kindOfSource } from "../../../model/vms.ts";
+import type { VmDisk, VmSpec } from "../../../model/vms.ts";
+import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
+import { sleepMs } from "../../../platform/clock.ts";
+import type { Work } from "../work.ts";
+import { checkNodes, checkNotShared, checkSharedPaths, clusterDisksOf, warnOfCapacity } from "./checks.ts";
+import { whileInPlace } from "./disk-lock.ts";
+import { chooseDisk, orderFor, takesSnapshots } from "./disks.ts";
+import { createdFilesOf, requireRecords, withFiles } from "./files.ts";
+import { findVm, orderOn, refused } from "./nodes.ts";
+import type { ValidVm } from "./nodes.ts";
+import { prepareForGuest } from "./pool.ts";
+import { untilFollowed } from "./running.ts";
+import { addVolumes, leaveVolumeOf } from "./volumes.ts";
+
+/**
+ * Moves a disk of a VM to other storage. The machine's node and the core do the move, and finish it without this
+ * procedure (docs/safety.md, "Moving a disk"). It prepares the new file, and deletes the one that is not current.
+ */
+
+type Input = InputOf<"vm move-disk">;
+
+const POLL_MS = 100;
+
+/** @throws MusterError */
+export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutcome> {
+  requireRecords(work, "Moving a disk");
+  const vm = await findVm(work, input.group);
+  const from = chooseDisk(vm, input.disk);
+  const to = targetOf(work, vm, from, input);
+  if (to.source === from.source) return work.outcome(vm.name, { message: `'${from.name}' is ${to.source} already.` });
+  const order = orderFor(work, vm, [from]);
+  if (!order.isRunning) throw refused(`'${vm.name}' does not run`, `muster vm start ${quoteWord(vm.name)}`);
+  const spec = { ...vm.hardware, disks: vm.hardware.disks.map((disk) => (disk === from ? to : disk)) };
+  checkNotShared(work, spec);
+  const plan = { title: `Move ${from.name} of '${vm.name}' to ${to.source}`, isCancellable: true };
+  const recovery = `muster vm show ${quoteWord(vm.name)}`;
+  await whileInPlace(work, vm, { ...plan, recovery }, () =>
+    withFiles(work, vm, async (node) => {
+      const snapshots = takesSnapshots(from) ? await orderOn(work, node, "snapshots", order) : [];
+      if (snapshots.length > 0)
+        throw refused(
+          `'${from.name}' has snapshots, which would stay behind`,
+          `muster vm snapshot delete ${quoteWord(vm.name)} ${snapshots[0]!.name}`,
+        );
+      const sizeBytes = await orderOn(work, node, "sizes", { disks: [from] });
+      if (sizeBytes === 0)
+        throw invalid("disk", `the size of ${from.source} is not known. Only files and images can move`);
+      const image: NewImage = { disk: to, content: { kind: "empty", sizeBytes } };
+      work.step(`Copy ${from.source} to ${to.source} (${writeSize(sizeBytes)})`);
+      if (await prepare(work, vm, { spec, node, image, pool: input.pool })) await mirror(work, vm, to);
+      await discard(work, vm, node, from, input.keepSource === true);
+    }),
+  );
+  return work.outcome(vm.name);
+}
+
+function targetOf(work: Work, { name: vm, hardware }: ValidVm, from: VmDisk, input: Input): VmDisk {
+  const { pool: poolName, volume, path, rbdPool } = input;
+  if ([poolName, volume, path, rbdPool].filter((one) => one !== undefined).length !== 1)
+    throw invalid("volume", "give one of --pool, --volume, --path and --rbd");
+  const pool = poolName === undefined ? undefined : choosePool(work.state, poolName);
+  const cephPool = rbdPool ?? pool?.ceph?.pool;
+  const given = { user: input.cephUser, conf: input.cephConf };
+  const settings = { ...(pool?.ceph ?? hardware.disks.find(({ kind }) => kind === "rbd"))?.settings };
+  for (const [key, value] of Object.entries(given)) if (value !== undefined) settings[key] = value;
+  if (cephPool !== undefined)
+    return { ...from, source: `${RBD_PREFIX}${cephPool}/${vm}-${from.name}`, kind: "rbd", format: "raw", settings };
+  const parent =
+    path?.replace(/\/+$/, "") ?? volumePath(pool ? guestVolumeOf(pool.name) : checkVolumeName(volume!, "volume"));
+  const { stateDirectory: own } = hardware;
+  const source = `${own !== null && dirname(own) === parent ? `${own}/` : `${parent}/${vm}-`}${from.name}.qcow2`;
+  return { ...from, source, kind: kindOfSource(source), format: "qcow2", settings: {} };
+}
+
+/** Creates the new file. @returns false in a dry run */
+async function prepare(work: Work, vm: ValidVm, parts: { spec: VmSpec; node: string; image: NewImage; pool?: string }) {
+  const { spec, node, image, pool } = parts;
+  const { disk } = image;
+  const alone = { ...spec, disks: [disk], memoryMib: 0, stateDirectory: disk.kind === "file" ? disk.source : null };
+  if (
+    pool !== undefined &&
+    !(await prepareForGuest(work, choosePool(work.state, pool), { spec: alone, images: [image] }))
+  )
+    return false;
+  const mounted = clusterDisksOf(work, vm.name).map((one) => String(one.privateProperties["MountPoint"]));
+  await checkNodes(work, { spec, images: [image] }, mounted);
+  await checkSharedPaths(work, { ...alone, stateDirectory: null });
+  await addVolumes(work, vm, spec);
+  // A move that was interrupted has left it.
+  const isLeftOver = createdFilesOf(work, vm).includes(disk.source);
+  if (isLeftOver && !work.dryRun) await orderOn(work, node, "remove", { directory: null, disks: [disk] });
+  if (!isLeftOver) await orderOn(work, node, "create", { directory: null, images: [image], dryRun: true });
+  await warnOfCapacity(work, node, [[disk, (image.content as { sizeBytes: number }).sizeBytes]]);
+  if (work.dryRun) return false;
+  if (!isLeftOver) await record(work, vm, "CreatedFiles+", disk);
+  // It stays unless the log has settled on the other file.
+  work.undo(
+    () => removeIfUnused(work, vm, node, disk),
+    `${disk.source} may remain. See: muster vm show ${quoteWord(vm.name)}`,
+  );
+  await orderOn(work, node, "create", { directory: null, images: [image], dryRun: false });
+  return true;
+}
+
+function record(work: Work, { resource }: ValidVm, key: `CreatedFiles${"+" | "-"}`, { source }: VmDisk): Promise<void> {
+  return work.internally({ verb: "resource.set", resource, privateProperties: { [key]: [source] }, force: true });
+}
+
+async function mirror(work: Work, vm: ValidVm, to: VmDisk): Promise<void> {
+  const [{ resource }, id] = [vm, randomBytes(4).toString("hex")];
+  const DiskMove = diskMoveLines({ id, to, isCancelled: false });
+  await work.command({ verb: "resource.set", resource, privateProperties: { DiskMove } });
+  await work.refresh();
+  for (; ; await sleepMs(POLL_MS)) {
+    const { move, moveStatus } = describeRunningVm(work.state, resource);
+    if (move?.id !== id) break;
+    if (moveStatus?.id === id) work.progress(moveStatus.percent / 100);
+    if (work.isCancelled && !move.isCancelled)
+      await work.internally({
+        verb: "diskmove.record",
+        resource: describeResource(work.state, resource).id,
+        id,
+        action: "cancel",
+      });
+  }
+  if ((await findVm(work, vm.name)).hardware.disks.some(({ source }) => source === to.source)) {
+    work.keep();
+    // Until then QEMU has the old file open.
+    return void (await untilFollowed(work, vm));
+  }
+  const { moveStatus } = describeRunningVm(work.state, resource);
+  const why = moveStatus?.id === id && moveStatus.phase === "failed" ? moveStatus.text : "the guest has stopped";
+  if (why === CANCELLED) throw new MusterError("MUSTER_CANCELLED", {});
+  throw refused(`'${to.name}' stays where it was, because ${why}`);
+}
+
+async function removeIfUnused(work: Work, { name }: ValidVm, node: string, disk: VmDisk): Promise<void> {
+  const vm = await findVm(work, name);
+  const isUsed = vm.hardware.disks.some(({ source }) => source === disk.source);
+  if (isUsed || describeRunningVm(work.state, vm.resource).move !== null) throw new Error("it may be current");
+  await orderOn(work, node, "remove", { directory: null, disks: [disk] });
+  await record(work, vm, "CreatedFiles-", disk);
+  await leaveVolumeOf(work, vm, disk.source);
+}
+
+async function discard(work: Work, vm: ValidVm, node: string, old: VmDisk, isKept: boolean): Promise<void> {
+  const isOwn = createdFilesOf(work, vm).includes(old.source);
+  if (isOwn && !isKept) {
+    work.step(`Delete ${old.source}`);
+    if (work.dryRun) return;
+    return removeIfUnused(work, vm, node, old).catch(({ message }: Error) =>
+      work.warn(`${old.source} remains. ${message}`),
+    );
+  }
+  work.warn(`${old.source} is kept${isOwn ? "" : ", because Muster did not create it"}. It is out of date afterwards.`);
+  if (work.dryRun) return;
+  if (isOwn) await record(work, vm, "CreatedFiles-", old);
+  await leaveVolumeOf(work, await findVm(work, vm.name), old.source);
+}
