@@ -41,6 +41,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   mariadb: "mariadb-client-core",
   "mariadb-install-db": "mariadb-server-core",
   mariadbd: "mariadb-server",
+  mformat: "mtools",
   "mkfs.ext4": "e2fsprogs",
   "mkfs.xfs": "xfsprogs",
   modprobe: "kmod",

@@ -18,6 +18,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/migration/ceph": "migration-ceph.ts",
   "stories/migration/nfs": "migration-nfs.ts",
   "stories/migration/pool": "migration-nfs.ts --pool --migrations 4",
+  "stories/guest-vlans": "guest-vlans.ts",
   "stories/pool/rebuild": "pool-rebuild.ts",
   "stories/pool/interruptions": "pool-interruptions.ts",
   "stories/pool/ceph": "pool-ceph.ts",

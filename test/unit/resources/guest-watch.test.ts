@@ -26,7 +26,7 @@ async function watchedGuest(t: TestContext) {
       return { status };
     },
   };
-  const qemu = { qmp, spec: { uuid: "", disks: [] }, exited: new Promise(() => {}) };
+  const qemu = { qmp, spec: { uuid: "", disks: [], networks: [] }, exited: new Promise(() => {}) };
   const context = {
     values: {},
     groupName: "web",

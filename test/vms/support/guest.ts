@@ -49,20 +49,31 @@ cd ..; rm -r work; chmod -R a+rX .`;
 
 /** Builds the guest, unless it is cached. Every lab host sees the files. */
 export async function testGuest(): Promise<{ readonly kernel: string; readonly initrd: string }> {
-  const digest = createHash("sha256").update(BUILD_SCRIPT).update(readFileSync(INIT)).digest("hex");
-  const directory = join(CACHE, `guest-${digest.slice(0, 12)}`);
+  const directory = await buildCached("guest", BUILD_SCRIPT, [INIT], readFileSync(INIT, "utf8"));
+  return { kernel: join(directory, "kernel"), initrd: join(directory, "initrd") };
+}
+
+/** Runs a script in a new directory, once for each script and `version`. @returns that directory */
+export async function buildCached(
+  name: string,
+  script: string,
+  args: readonly string[],
+  version: string,
+): Promise<string> {
+  const digest = createHash("sha256").update(script).update(version).digest("hex");
+  const directory = join(CACHE, `${name}-${digest.slice(0, 12)}`);
   if (!existsSync(directory)) {
     mkdirSync(CACHE, { recursive: true });
     const cwd = mkdtempSync(join(CACHE, "building-"));
     try {
       const env = { ...process.env, PATH: SYSTEM_PATH, LC_ALL: "C" };
-      await promisify(execFile)("sh", ["-ec", BUILD_SCRIPT, "sh", INIT], { cwd, env, timeout: BUILD_LIMIT_MS });
+      await promisify(execFile)("sh", ["-ec", script, "sh", ...args], { cwd, env, timeout: BUILD_LIMIT_MS });
       if (!existsSync(directory)) renameSync(cwd, directory);
     } finally {
       rmSync(cwd, { recursive: true, force: true });
     }
   }
-  return { kernel: join(directory, "kernel"), initrd: join(directory, "initrd") };
+  return directory;
 }
 
 /** The kernel's command line. @param args settings of guest-init.sh, such as "addr=10.79.0.100/24" */

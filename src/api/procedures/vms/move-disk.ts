@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
 import { choosePool, describeResource, describeRunningVm } from "../../../core/index.ts";
+import { quoteCommandLine } from "../../../model/command-line.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { guestVolumeOf } from "../../../model/pools.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -16,7 +17,7 @@ import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import { sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, clusterDisksOf, warnOfCapacity } from "./checks.ts";
-import { whileInPlace } from "./disk-lock.ts";
+import { refuseDiskMove, whileInPlace } from "./disk-lock.ts";
 import { chooseDisk, orderFor, takesSnapshots } from "./disks.ts";
 import { createdFilesOf, requireRecords, withFiles } from "./files.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
@@ -40,13 +41,26 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
   const vm = await findVm(work, input.group);
   const from = chooseDisk(vm, input.disk);
   const to = targetOf(work, vm, from, input);
-  if (to.source === from.source) return work.outcome(vm.name, { message: `'${from.name}' is ${to.source} already.` });
+  if (to.source === from.source) {
+    await removeLeftovers(work, vm, to, input.keepSource === true);
+    return work.outcome(vm.name, { message: `'${from.name}' is ${to.source} already.` });
+  }
   const order = orderFor(work, vm, [from]);
   if (!order.isRunning) throw refused(`'${vm.name}' does not run`, `muster vm start ${quoteWord(vm.name)}`);
   const spec = { ...vm.hardware, disks: vm.hardware.disks.map((disk) => (disk === from ? to : disk)) };
   checkNotShared(work, spec);
   const plan = { title: `Move ${from.name} of '${vm.name}' to ${to.source}`, isCancellable: true };
-  const recovery = `muster vm show ${quoteWord(vm.name)}`;
+  const options = { disk: from.name, pool: input.pool, volume: input.volume, path: input.path, rbd: input.rbdPool };
+  const given = Object.entries({ ...options, "ceph-user": input.cephUser, "ceph-conf": input.cephConf });
+  const words = given.flatMap(([option, value]) => (value === undefined ? [] : [`--${option}`, value]));
+  const recovery = quoteCommandLine([
+    "muster",
+    "vm",
+    "move-disk",
+    vm.name,
+    ...words,
+    ...(input.keepSource ? ["--keep-source"] : []),
+  ]);
   await whileInPlace(work, vm, { ...plan, recovery }, () =>
     withFiles(work, vm, async (node) => {
       const snapshots = takesSnapshots(from) ? await orderOn(work, node, "snapshots", order) : [];
@@ -154,6 +168,19 @@ async function removeIfUnused(work: Work, { name }: ValidVm, node: string, disk:
   await orderOn(work, node, "remove", { directory: null, disks: [disk] });
   await record(work, vm, "CreatedFiles-", disk);
   await leaveVolumeOf(work, vm, disk.source);
+}
+
+/** A command that was interrupted after the move has not deleted the old file. */
+async function removeLeftovers(work: Work, vm: ValidVm, like: VmDisk, isKept: boolean): Promise<void> {
+  const { disks, stateDirectory } = vm.hardware;
+  const used = [stateDirectory, ...disks.map(({ source }) => source)];
+  refuseDiskMove(work, vm);
+  for (const source of createdFilesOf(work, vm).filter(
+    (one) => !used.includes(one) && new RegExp(`[-/]${like.name}(\\.qcow2)?$`).test(one),
+  ))
+    await withFiles(work, vm, (node) =>
+      discard(work, vm, node, { ...like, source, kind: kindOfSource(source) }, isKept),
+    );
 }
 
 async function discard(work: Work, vm: ValidVm, node: string, old: VmDisk, isKept: boolean): Promise<void> {
