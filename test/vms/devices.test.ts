@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CEPH_POOL } from "../../src/lab/kernel/ceph.ts";
+import type { ClusterEvent } from "../../src/model/events.ts";
 import type { OperationView } from "../../src/model/operations.ts";
+import { withinMs } from "../../src/platform/clock.ts";
 import type { Qmp } from "../../src/qemu/qmp.ts";
 import { expectExit, SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { sh } from "../support/sh.ts";
@@ -108,6 +110,10 @@ class Moves {
     return (await this.vm.view(node)).hardware!.disks[0]!.source;
   }
 
+  async files(): Promise<string[]> {
+    return ((await this.vm.values())["CreatedFiles"] as string[]).filter((one) => one.includes("disk0"));
+  }
+
   async command(): Promise<string> {
     return `vm move-disk ${this.vm.name} ${(await this.source()).startsWith("/") ? IN_CEPH : ON_VOLUME}`;
   }
@@ -119,9 +125,7 @@ class Moves {
     const asked = nextHost(owner);
     const running = vm.try(command, asked);
     // The command itself uses QEMU's socket before it records the new file.
-    const isRecorded = async () =>
-      ((await vm.values())["CreatedFiles"] as string[]).filter((one) => /disk0/.test(one)).length === 2;
-    await until("the new file is recorded", isRecorded, { everyMs: 10 });
+    await until("the new file is recorded", async () => (await this.files()).length === 2, { everyMs: 10 });
     await vm.withQemu(async (qmp) => {
       const job = String((await event(qmp, "JOB_STATUS_CHANGE"))["id"]);
       await qmp.execute("job-pause", { id: job });
@@ -146,18 +150,26 @@ class Moves {
     const { vm, lines } = this;
     await vm.untilRebooted(bootId);
     await lines.verify();
-    const events = (await vm.muster("events --limit 200"))
-      .split("\n")
-      .filter((line) => line.includes("Disk 'disk0' of"));
-    assert.match(events.at(-1)!, wanted);
-    assert.equal(/(?:stays|is now) (\S+?)[,.] /.exec(events.at(-1)!)![1], await this.source());
+    const events = await vm.site.cluster
+      .api(vm.site.witness)
+      .get<ClusterEvent[]>("/v1/events", { query: { limit: "1000" } });
+    const { text } = events.findLast((one) => one.text.startsWith("Disk 'disk0' of"))!;
+    assert.match(text, wanted);
+    assert.equal(/(?:stays|is now) (\S+?)[,.] /.exec(text)![1], await this.source());
     await vm.site.powerOn(owner);
+    // Ceph keeps an image for 30 s after its last client was lost.
+    const stay = `vm move-disk ${vm.name} ${(await this.source()).startsWith("/") ? ON_VOLUME : IN_CEPH}`;
+    await until("the other file is removed", async () => (await vm.muster(stay), (await this.files()).length === 1), {
+      everyMs: 2_000,
+    });
     await lines.start();
   }
 }
 
-function event(qmp: Qmp, wanted: string): Promise<Record<string, unknown>> {
-  return new Promise((resolve) => qmp.onEvent((name, data) => name === wanted && resolve(data)));
+async function event(qmp: Qmp, wanted: string): Promise<Record<string, unknown>> {
+  const { promise, resolve } = Promise.withResolvers<Record<string, unknown>>();
+  qmp.onEvent((name, data) => name === wanted && resolve(data));
+  return (await withinMs(promise, 120_000, null)) ?? assert.fail(`QEMU has not reported ${wanted}`);
 }
 
 async function moving(moves: Moves): Promise<void> {

@@ -75,7 +75,7 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
       const image: NewImage = { disk: to, content: { kind: "empty", sizeBytes } };
       work.step(`Copy ${from.source} to ${to.source} (${writeSize(sizeBytes)})`);
       if (await prepare(work, vm, { spec, node, image, pool: input.pool })) await mirror(work, vm, to);
-      await discard(work, vm, node, from, input.keepSource === true);
+      await discard(work, vm, from, input.keepSource === true);
     }),
   );
   return work.outcome(vm.name);
@@ -122,8 +122,8 @@ async function prepare(work: Work, vm: ValidVm, parts: { spec: VmSpec; node: str
   if (!isLeftOver) await record(work, vm, "CreatedFiles+", disk);
   // It stays unless the log has settled on the other file.
   work.undo(
-    () => removeIfUnused(work, vm, node, disk),
-    `${disk.source} may remain. See: muster vm show ${quoteWord(vm.name)}`,
+    () => removeIfUnused(work, vm, disk),
+    `${disk.source} may remain. A repetition of the command replaces it.`,
   );
   await orderOn(work, node, "create", { directory: null, images: [image], dryRun: false });
   return true;
@@ -161,11 +161,12 @@ async function mirror(work: Work, vm: ValidVm, to: VmDisk): Promise<void> {
   throw refused(`'${to.name}' stays where it was, because ${why}`);
 }
 
-async function removeIfUnused(work: Work, { name }: ValidVm, node: string, disk: VmDisk): Promise<void> {
+async function removeIfUnused(work: Work, { name }: ValidVm, disk: VmDisk): Promise<void> {
   const vm = await findVm(work, name);
   const isUsed = vm.hardware.disks.some(({ source }) => source === disk.source);
   if (isUsed || describeRunningVm(work.state, vm.resource).move !== null) throw new Error("it may be current");
-  await orderOn(work, node, "remove", { directory: null, disks: [disk] });
+  // The node that made the copy may be gone.
+  await withFiles(work, vm, (node) => orderOn(work, node, "remove", { directory: null, disks: [disk] }));
   await record(work, vm, "CreatedFiles-", disk);
   await leaveVolumeOf(work, vm, disk.source);
 }
@@ -178,19 +179,15 @@ async function removeLeftovers(work: Work, vm: ValidVm, like: VmDisk, isKept: bo
   for (const source of createdFilesOf(work, vm).filter(
     (one) => !used.includes(one) && new RegExp(`[-/]${like.name}(\\.qcow2)?$`).test(one),
   ))
-    await withFiles(work, vm, (node) =>
-      discard(work, vm, node, { ...like, source, kind: kindOfSource(source) }, isKept),
-    );
+    await discard(work, vm, { ...like, source, kind: kindOfSource(source) }, isKept);
 }
 
-async function discard(work: Work, vm: ValidVm, node: string, old: VmDisk, isKept: boolean): Promise<void> {
+async function discard(work: Work, vm: ValidVm, old: VmDisk, isKept: boolean): Promise<void> {
   const isOwn = createdFilesOf(work, vm).includes(old.source);
   if (isOwn && !isKept) {
     work.step(`Delete ${old.source}`);
     if (work.dryRun) return;
-    return removeIfUnused(work, vm, node, old).catch(({ message }: Error) =>
-      work.warn(`${old.source} remains. ${message}`),
-    );
+    return removeIfUnused(work, vm, old).catch(({ message }: Error) => work.warn(`${old.source} remains. ${message}`));
   }
   work.warn(`${old.source} is kept${isOwn ? "" : ", because Muster did not create it"}. It is out of date afterwards.`);
   if (work.dryRun) return;
