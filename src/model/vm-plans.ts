@@ -46,6 +46,8 @@ const CPU_MODELS = [
   "Nehalem",
   "qemu64",
 ];
+/** q35 has it from version 6.1 on. */
+const WITHOUT_ACPI_HOT_PLUG = /^pc-q35-([2-5]\.|6\.0$)/;
 /** The CD drives for installation media. */
 export const DRIVES = ["iso", "iso2"] as const;
 /** What Windows 11 and Server 2025 require, and have drivers for. */
@@ -251,7 +253,8 @@ export function planVm(given: InputOf<"vm create">, chosen: Choices): VmPlan {
   const { spec, images } = planDevices({ ...input, uefi: isUefi }, chosen);
   const disks = spec.disks.map((disk) => onBus(disk, input.diskBus));
   const placed = images.map((image) => ({ ...image, disk: disks[spec.disks.indexOf(image.disk)]! }));
-  return { spec: withFeatures({ ...spec, disks }, input), images: placed };
+  const hasHotPlug = spec.hasHotPlug === true && !WITHOUT_ACPI_HOT_PLUG.test(spec.machineType);
+  return { spec: withFeatures({ ...spec, disks }, { ...input, hasHotPlug }), images: placed };
 }
 
 function planDevices(input: InputOf<"vm create">, { newMac, ...chosen }: Choices): VmPlan {

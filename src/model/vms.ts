@@ -313,7 +313,8 @@ export function vmSockets(uuid: string) {
     freeze: `${directory}/freeze`,
     serial: `${directory}/serial`,
     vnc: `${directory}/vnc`,
-    tpm: `${directory}/tpm.socket`,
+    /** In the directory of swtpm, which creates it without root. */
+    tpm: `${directory}/tpm/socket`,
   } as const;
 }
 

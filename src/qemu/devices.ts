@@ -21,6 +21,8 @@ export const HOT_PLUG_BRIDGE = {
   id: "slots",
   addr: "7",
   chassis_nr: 1,
+  // ACPI does the hot plug.
+  shpc: false,
   "io-reserve": 4 * 1024,
   "mem-reserve": 16 * 1024 ** 2,
   "pref64-reserve": 16 * 1024 ** 2,

@@ -12,41 +12,20 @@ import { CreatedVm, POLLING } from "./support/created-vm.ts";
 import { LineWriter } from "./support/guest-client.ts";
 import { SIGNED_GUEST, signedGuest } from "./support/signed-guest.ts";
 import { BRIDGE, VmSite } from "./support/site.ts";
+import { defineTpmValue, readTpmValue, untilTpmValueStored, writeTpmValue } from "./support/tpm.ts";
 
 /** The hardware of `--os windows`, with a Linux guest that has no more drivers than Windows Setup. */
 
-/** TPM 2.0 Library, part 3: the owner's hierarchy, an index of its own, and an empty password. */
-const [OWNER, INDEX, SESSION] = ["40000001", "01000010", "00000009400000090000000000"];
-const DEFINE = `0000012a${OWNER}${SESSION}0000000e${INDEX}000b0002000200000004`;
-const READ = `0000014e${OWNER}${INDEX}${SESSION}00040000`;
-const write = (value: string): string => `00000137${OWNER}${INDEX}${SESSION}0004${value}0000`;
 const SECURE_BOOT = "tail -c 1 /sys/firmware/efi/efivars/SecureBoot-* | xxd -p";
 
-/** @param command in hexadecimal, from its code on @returns the parameters of the answer */
-async function askTpm({ guest }: CreatedVm, command: string): Promise<string> {
-  const request = `8002${(6 + command.length / 2).toString(16).padStart(8, "0")}${command}`;
-  const answer = await guest.run(
-    `echo ${request} | xxd -r -p > /run/request; exec 3<> /dev/tpm0
-    dd if=/run/request bs=4096 >&3 2> /dev/null; dd bs=4096 count=1 <&3 2> /dev/null | xxd -p -c 256; exec 3>&-`,
-  );
-  assert.equal(answer.slice(12, 20), "00000000", answer);
-  return answer.slice(28);
-}
-
-async function checkValue(vm: CreatedVm, value: string): Promise<void> {
-  const found = (await askTpm(vm, READ)).slice(4, 12);
+async function checkValue({ guest }: CreatedVm, value: string): Promise<void> {
+  const found = await readTpmValue(guest);
   checkSafety("lost write", () => assert.equal(found, value));
 }
 
-/** The TPM answers before its state is on the shared storage. */
 async function storeValue(vm: CreatedVm, value: string): Promise<void> {
-  await askTpm(vm, write(value));
-  const script = `od -An -v -tx1 ${PATH}/office/tpm-state | tr -d ' \\n' | grep -c ${value}`;
-  await until(
-    "the TPM's state is stored",
-    async () => (await sh(vm.site.lab.host(await vm.owner()), script)) === "1",
-    POLLING,
-  );
+  await writeTpmValue(vm.guest, value);
+  await untilTpmValueStored(vm.site.lab.host(await vm.owner()), `${PATH}/office`, value);
 }
 
 async function boot(vm: CreatedVm): Promise<void> {
@@ -76,11 +55,11 @@ test("a guest with the hardware for Windows keeps its TPM", { timeout: 2_400_000
     await boot(vm);
     const [lines, firstBoot] = [new LineWriter(vm.guest), await vm.guest.bootId()];
     await lines.start();
-    await askTpm(vm, DEFINE);
+    await defineTpmValue(vm.guest);
     // The first medium is ejected while it runs, which also shortens later boots.
     assert.doesNotMatch(await vm.muster("vm set office --eject"), /Restart pending/);
     for (const value of ["c0ffee01", "c0ffee02"]) {
-      await askTpm(vm, write(value));
+      await writeTpmValue(vm.guest, value);
       await vm.migrate();
       await checkValue(vm, value);
       await lines.untilMore();

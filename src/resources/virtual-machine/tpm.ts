@@ -74,7 +74,9 @@ export class Tpm {
     void child.exited.then(({ code, signal }) => (exit = `${TPM_PROGRAM} ${describeExit(code, signal)}`));
     await pollUntil(() => exit !== null || existsSync(sockets.tpm), { ...START_WAIT, signal: context.signal });
     if (!existsSync(sockets.tpm))
-      throw new Error(`its TPM does not start: ${exit ?? `${TPM_PROGRAM} does not listen`}`);
+      throw new Error(
+        `its TPM does not start: ${context.lastOutputLine(`${TPM_PROGRAM}:`) ?? exit ?? "it does not listen"}`,
+      );
     const tpm = new Tpm(context, problems, spec, await open(shared, constants.O_RDONLY | constants.O_DIRECTORY));
     const command = `muster resource restart ${quoteWord(context.resource.name)}`;
     // Most guests need their TPM only to boot, so this one keeps running.

@@ -2,13 +2,15 @@ import { FILE_SERVER_PROGRAMS, HOST_PROGRAMS, QEMU_PROGRAMS } from "../../../scr
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
 import type { Lab } from "../../../src/lab/lab.ts";
 import { CEPH_HEALTH_MS } from "../../../src/model/fault-times.ts";
-import type { ResourceView } from "../../../src/model/views.ts";
+import type { GroupView, ResourceView } from "../../../src/model/views.ts";
 import { withPassword } from "../../files/smb.ts";
 import { installUnit, writeUnit } from "../../lab/support/units.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { CopyWatch } from "../../vms/support/copy-watch.ts";
+import { GuestClient } from "../../vms/support/guest-client.ts";
 import { GUEST_MEMORY, guestArguments, testGuest } from "../../vms/support/guest.ts";
 import { BRIDGE, NETWORKS, prepareHypervisor, startCephWithPool } from "../../vms/support/site.ts";
+import { defineTpmValue, readTpmValue, untilTpmValueStored, writeTpmValue } from "../../vms/support/tpm.ts";
 import { FILE_SYSTEM } from "../../volumes/ceph.ts";
 import { PATH, VOLUME } from "../../volumes/rig.ts";
 import { ledger, ledgerCommand, ledgerOptions, ledgerPattern } from "../ledger.ts";
@@ -165,7 +167,7 @@ export const ceph: Deployment = {
     // Ceph marks an OSD down only on reports from two other hosts, and the lab has all on one.
     await sh(site.lab.host("storage"), "ceph config set mon mon_osd_reporter_subtree_level osd");
     await site.muster(`volume add --cephfs ${FILE_SYSTEM} --name ${VOLUME}`);
-    await createGuest(site);
+    await createGuest(site, "");
     await site.muster(`role create ${ledgerOptions(APP)} -- ${ledgerCommand(site, APP, PATH)}`);
     await site.muster(`role create ${ledgerOptions(UNIT)} --unit ledger`);
     await site.muster(`role create files --template scale-out-file-server --volume ${VOLUME}`);
@@ -174,13 +176,44 @@ export const ceph: Deployment = {
   },
 };
 
-async function createGuest(site: Site): Promise<void> {
+const tpmOf = (site: Site): GuestClient => new GuestClient(site.lab.client, GUEST.address);
+let tpmValue = 0xc0_ff_ee_00;
+
+/** A TPM needs a volume for its state, and the guest of `ceph` shows how one without a volume fares. */
+export const tpm: Deployment = {
+  ...ceph,
+  name: "tpm",
+  title: "Three nodes with a guest that has a TPM",
+  description:
+    "`guest` is a virtual machine on RBD, with the state of its TPM on a CephFS volume. A value is stored in the TPM " +
+    "before each fault, and must be there after the repair.",
+  workloads: [GUEST],
+  victims: [node("owner"), ...clusterDaemons("owner"), program("qemu", /^\S*qemu-system/, "guest machine")],
+  async setUp(site) {
+    await startCephWithPool(site.lab, site.lab.host("storage"));
+    await site.muster(`volume add --cephfs ${FILE_SYSTEM} --name ${VOLUME}`);
+    await createGuest(site, `--volume ${VOLUME} --tpm yes`);
+    await tpmOf(site).untilReady();
+    await defineTpmValue(tpmOf(site));
+  },
+  async beforeFault(site) {
+    const { ownerNode } = (await site.ask<GroupView>("/groups/guest"))!;
+    await writeTpmValue(tpmOf(site), (++tpmValue).toString(16));
+    await untilTpmValueStored(site.lab.host(ownerNode!), `${PATH}/guest`, tpmValue.toString(16));
+  },
+  async afterRepair(site) {
+    const [found, wanted] = [await readTpmValue(tpmOf(site)), tpmValue.toString(16)];
+    return found === wanted ? null : `the TPM has ${found}, and not ${wanted}`;
+  },
+};
+
+async function createGuest(site: Site, options: string): Promise<void> {
   const { kernel, initrd } = await testGuest();
   const image = `${site.shared}/guest.raw`;
   await sh(site.lab.client, `mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 ${image} 32M`);
   await site.muster(
     `vm create guest --rbd ${CEPH_POOL} --image ${image} --bridge ${BRIDGE} --memory ${GUEST_MEMORY}M ` +
-      `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${GUEST.address}/24`)}' --no-start`,
+      `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${GUEST.address}/24`)}' --no-start ${options}`,
   );
   await site.muster("resource set 'guest machine' SleepStates=1");
   await site.muster("vm start guest");

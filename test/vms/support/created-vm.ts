@@ -4,12 +4,15 @@ import type { VmView } from "../../../src/model/vm-requests.ts";
 import { vmSockets } from "../../../src/model/vms.ts";
 import { Qmp } from "../../../src/qemu/qmp.ts";
 import { sh } from "../../support/sh.ts";
-import { until } from "../../support/until.ts";
+import { untilWith } from "../../support/until.ts";
 import { GuestClient } from "./guest-client.ts";
 import { GUEST_MEMORY, guestArguments, testGuest } from "./guest.ts";
 import { BRIDGE } from "./site.ts";
 import type { VmSite } from "./site.ts";
 import { nextHost } from "./trial.ts";
+
+/** Emulated processors need minutes to boot through Secure Boot on a busy machine. */
+const until = untilWith({ limitMs: 600_000 });
 
 export const POLLING = { everyMs: 100, ignoresErrors: true };
 
@@ -82,7 +85,10 @@ export class CreatedVm {
   async untilGuest(script: string, wanted: string): Promise<void> {
     let found: string | null = null;
     const check = async (): Promise<boolean> => (found = await this.guest.attempt(script, 5_000)) === wanted;
-    await until(() => `'${script}' prints '${wanted}' in the guest, and not '${found}'`, check, POLLING);
+    await until(() => `'${script}' prints '${wanted}' in the guest, and not '${found}'`, check, {
+      ...POLLING,
+      everyMs: 500,
+    });
   }
 
   async untilRebooted(bootId: string): Promise<void> {

@@ -2,7 +2,7 @@ import { guestArguments, buildCached, testGuest } from "./guest.ts";
 
 /** The test guest as a stand-in for Windows Setup: on a CD, with Debian's signed loaders, and without virtio drivers. */
 
-export const SIGNED_GUEST = { address: "10.79.0.90", memory: "256M" } as const;
+export const SIGNED_GUEST = { address: "10.79.0.90", memory: "512M" } as const;
 
 const BUILD_SCRIPT = String.raw`
 depends() { apt-cache depends "$1" | awk -v name="$2" '$1 == "Depends:" && $2 ~ name { print $2; exit }'; }
