@@ -32,6 +32,7 @@ import { domainRoutes } from "./routes/domain.ts";
 import { eventRoutes } from "./routes/events.ts";
 import { failoverRoutes } from "./routes/failovers.ts";
 import { historyRoutes } from "./routes/history.ts";
+import { imageUploadRoutes } from "./routes/image-uploads.ts";
 import { JOIN_PATH, joiningRoutes, READY_PATH } from "./routes/joining.ts";
 import { keyRoutes } from "./routes/keys.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
@@ -123,6 +124,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       databaseRoutes(routes as ApiServer, facade);
       // By itself, because it reads its body in another way.
       void routes.register((own) => batchRoutes(own as ApiServer, facade));
+      void routes.register((own) => imageUploadRoutes(own as ApiServer));
       auditRoutes(routes as ApiServer, facade);
       eventRoutes(routes as ApiServer, facade);
       changeRoutes(routes as ApiServer, facade);

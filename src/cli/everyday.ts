@@ -8,7 +8,7 @@ const EVERYDAY: Readonly<Record<string, string>> = {
   muster: "status top console why what-if events role resource vm disk share cluster node validate update nlb try",
   role: "list show create set delete move start stop restart log",
   resource: "list show create set delete start stop restart",
-  vm: "list show create set delete start stop console snapshot",
+  vm: "list show create clone set delete start stop console snapshot",
   disk: "list show create add grow remove",
   cluster: "show create set hold release stop start export apply backup restore",
   node: "list show add token join start stop drain resume remove",

@@ -155,6 +155,7 @@ function valueOf(given: unknown, field: Field, option: string): unknown {
  * Has the cluster run a procedure, prints its outcome, and waits for what is pending.
  *
  * @param undo the command that is printed if that wait is interrupted
+ * @param needsClient the procedure fails without this process
  * @throws MusterError
  */
 export async function runProcedure<Name extends ProcedureName>(
@@ -162,13 +163,13 @@ export async function runProcedure<Name extends ProcedureName>(
   name: Name,
   input: InputOf<Name>,
   options: ChangeOptions,
-  { print, undo }: Pick<Adaptation, "print"> & { readonly undo?: string } = {},
+  { print, undo, needsClient }: Pick<Adaptation, "print"> & { undo?: string; needsClient?: boolean } = {},
 ): Promise<OutcomeOf<Name>> {
   const { dryRun = false, wait = true } = options;
   const limitMs = timeoutMs(options);
   const interrupted = dryRun
     ? "Nothing was changed."
-    : "Stopped waiting. The cluster continues. See: muster operation list";
+    : `Stopped waiting. The cluster ${needsClient ? "soon gives up" : "continues"}. See: muster operation list`;
   const answered = new AbortController();
   if (!dryRun && options.json !== true) void printProgress(client, input, answered.signal);
   const outcome: ProcedureOutcome = await printWhenInterrupted(interrupted, () =>

@@ -14,6 +14,7 @@ import { eventCommands } from "./commands/events.ts";
 import { explainingCommands } from "./commands/explaining.ts";
 import { helpCommand } from "./commands/help.ts";
 import { historyCommands } from "./commands/history.ts";
+import { imageCommands } from "./commands/images.ts";
 import { iscsiCommands } from "./commands/iscsi.ts";
 import { labCommands } from "./commands/lab/index.ts";
 import { leaseCommands } from "./commands/lease.ts";
@@ -59,6 +60,7 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
       "replica",
       "postgresql",
       "vm",
+      "image",
       "disk",
       "volume",
       "share",
@@ -94,6 +96,7 @@ export function createProgram(): Program {
   resourceCommands(program);
   replicaCommands(program);
   vmCommands(program);
+  imageCommands(program);
   diskCommands(program);
   poolCommands(program);
   backupCommands(program);

@@ -4,6 +4,7 @@ import type { EventSourceMessage } from "eventsource-parser";
 import { MusterError } from "../model/errors.ts";
 import type { ErrorBody } from "../model/errors.ts";
 import type { ClusterEvent } from "../model/events.ts";
+import { UPLOAD_TYPE } from "../model/images.ts";
 import { LINES_TYPE } from "../model/lines.ts";
 import type { Exchange } from "./database-writer.ts";
 import type { Endpoint } from "./endpoint.ts";
@@ -74,6 +75,12 @@ export class ApiClient {
     options: RequestOptions = {},
   ): Promise<Answer> {
     return (await this.#call(method, path, options)) as Answer;
+  }
+
+  /** Sends a part of an upload. */
+  async putBytes(path: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+    const headers = { "content-type": UPLOAD_TYPE, "content-length": String(bytes.length) };
+    await readAll(await this.#open("PUT", path, {}, signal, headers, (request) => request.end(bytes)));
   }
 
   /** Events after an id as they happen; finishes when the node stops. Resume by giving the last id seen. */

@@ -6,6 +6,7 @@ import type { DiskView } from "../model/disks.ts";
 import type { DomainView } from "../model/domain.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
 import type { FileServerView } from "../model/file-servers.ts";
+import type { ImageView } from "../model/images.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { OperationView } from "../model/operations.ts";
 import type { DiskSnapshotView, PoolView } from "../model/pools.ts";
@@ -92,6 +93,7 @@ export const queries = {
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
   "vm list": query<readonly VmView[]>("/machines", "All virtual machines"),
   "vm show": query<VmView>("/machines/:group", "One virtual machine, with its hardware"),
+  "image list": query<readonly ImageView[]>("/images", "The ISOs and cloud images on the volumes that are active"),
   "volume list": query<readonly VolumeView[]>("/volumes", "All shared volumes, with their state on each node"),
   "share list": query<readonly FileServerView[]>("/file-servers", "All file servers, with their shares and users"),
   "operation list": query<readonly OperationView[]>("/operations", "Running and recent operations, oldest first"),

@@ -1,4 +1,5 @@
 import type { WithConditions } from "./conditions.ts";
+import type { Checksum, ImageUpload, ImageView } from "./images.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import type { PendingChange } from "./restart-pending.ts";
 import type { ResourceState } from "./states.ts";
@@ -48,12 +49,22 @@ export type ConsoleKind = (typeof CONSOLE_KINDS)[number];
 export const SNAPSHOT_ACTIONS = ["create", "revert", "delete"] as const;
 export type SnapshotAction = (typeof SNAPSHOT_ACTIONS)[number];
 
+/** The content of another disk. */
+export interface DiskCopy {
+  readonly kind: "disk";
+  readonly from: VmDisk;
+  /** null = the disk itself is read, so its machine must be stopped. */
+  readonly snapshot: string | null;
+  readonly sizeBytes: number;
+}
+
 /** A disk that does not exist yet. */
 export interface NewImage {
   readonly disk: VmDisk;
   readonly content:
     | { readonly kind: "empty"; readonly sizeBytes: number }
     | { readonly kind: "copy"; readonly path: string; readonly sizeBytes: number | null }
+    | DiskCopy
     | { readonly kind: "seed"; readonly files: Readonly<Record<string, string>> };
 }
 
@@ -118,6 +129,24 @@ export interface VmOrders {
   snapshots(order: VmDisks): readonly VmSnapshot[];
   snapshot(order: VmDisks & VmFiles & { readonly action: SnapshotAction; readonly name: string }): null;
   resize(order: VmDisks & VmFiles & { readonly sizeBytes: number; readonly dryRun: boolean }): null;
+  /** @returns why the guest's file systems were not frozen for the snapshot, as a clause; null = they were */
+  frozenSnapshot(order: VmDisks & VmFiles & { readonly name: string }): string | null;
+  /** Copies those of the files that exist to another StateDirectory. */
+  copyState(order: { readonly from: string; readonly to: string; readonly names: readonly string[] }): null;
+  /** The files of an image for cloud-init. */
+  readSeed(order: { readonly disk: VmDisk }): Readonly<Record<string, string>>;
+  listImages(order: { readonly volumes: readonly string[] }): readonly ImageView[];
+  /** null = the server does not tell. */
+  sizeOfDownload(order: { readonly url: string }): number | null;
+  /** Writes the file `partial`, and gives it its name when it is complete, checked and durable. @returns its size */
+  storeImage(order: {
+    readonly source: string | ImageUpload;
+    readonly checksum: Checksum | null;
+    readonly directory: string;
+    readonly partial: string;
+    readonly name: string;
+    readonly bytesMax: number;
+  }): number;
   /** Fails if libvirt runs the domain. @returns the steps that keep libvirt from starting it */
   leaveLibvirt(order: { readonly domain: string; readonly dryRun: boolean }): readonly string[];
   /** Why this file cannot hold the UEFI variables of a VM, as a clause; null = it can. */
@@ -129,7 +158,14 @@ export type VmOrderName = keyof VmOrders;
 /** The problem of an order that was cancelled, and has left nothing. */
 export const CANCELLED = "it was cancelled";
 /** These may copy a whole disk. */
-export const LONG_ORDERS: readonly VmOrderName[] = ["create", "remove", "snapshot", "resize"];
+export const LONG_ORDERS: readonly VmOrderName[] = [
+  "create",
+  "remove",
+  "snapshot",
+  "resize",
+  "frozenSnapshot",
+  "storeImage",
+];
 export type VmOrder<Name extends VmOrderName> = Parameters<VmOrders[Name]>[0];
 export type VmResult<Name extends VmOrderName> = ReturnType<VmOrders[Name]>;
 export type VmAnswer<Name extends VmOrderName> = { readonly result: VmResult<Name> } | { readonly problem: string };

@@ -15,6 +15,11 @@ export class CopyProgress {
     this.#passes = passes;
   }
 
+  /** Aborted when the operation is cancelled. */
+  get signal(): AbortSignal {
+    return this.#control.signal;
+  }
+
   /**
    * Runs one pass. Its progress is what the program has read (proc(5), `rchar`), which is known without touching the
    * storage. Programs skip the holes of a sparse file, so a pass can finish early.

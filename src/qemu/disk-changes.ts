@@ -181,10 +181,13 @@ function runOnImage(disk: VmDisk, args: readonly string[], limitMs?: number): Pr
   }, limitMs);
 }
 
-/** qemu-img would also resize an external data file. QEMU can be asked what it has opened before it changes that. */
-function resizeStopped(disk: VmDisk, size: number): Promise<void> {
+/**
+ * Has a QEMU without a guest change a file. qemu-img would also write to an external data file, but QEMU can be asked
+ * what it has opened.
+ */
+export function withDiskTool(disk: VmDisk, userId: number, work: (qmp: Qmp) => Promise<unknown>): Promise<void> {
   return withPins(async (pins) => {
-    const launch = { version: (await qemuCapabilities()).version, user: { userId: NOBODY, groupId: NOBODY } };
+    const launch = { version: (await qemuCapabilities()).version, user: { userId, groupId: userId } };
     const args = diskToolArguments(disk, await pinDisk(pins, disk), launch);
     const child = spawn(qemuPath(), args, { cwd: "/", timeout: LONG_MS, killSignal: "SIGKILL" });
     let errors = "";
@@ -193,9 +196,9 @@ function resizeStopped(disk: VmDisk, size: number): Promise<void> {
     try {
       const qmp = await Qmp.over(Duplex.from({ readable: child.stdout, writable: child.stdin }), LONG_MS);
       await requireSingleFiles(qmp, [disk]);
-      await qmp.execute("block_resize", { "node-name": disk.name, size }, { limitMs: LONG_MS });
+      await work(qmp);
       qmp.execute("quit").catch(() => undefined);
-      if ((await closed)[0] !== 0) throw new Error("QEMU has not stored the new size");
+      if ((await closed)[0] !== 0) throw new Error("QEMU has not stored the change");
     } catch (error) {
       child.kill("SIGKILL");
       await withinMs(closed, CONNECT_MS, null);
@@ -220,7 +223,10 @@ export async function resizeDisk(order: VmOrder<"resize">): Promise<void> {
     throw new Error("the machine is saved, and its guest would not notice the new size. Start it first");
   if (dryRun) return;
   if (isRunning) await changeRunning(order, "block_resize", ([node]) => ({ "node-name": node, size: sizeBytes }));
-  else if (disk.kind === "file") await resizeStopped(disk, sizeBytes);
+  else if (disk.kind === "file")
+    await withDiskTool(disk, NOBODY, (qmp) =>
+      qmp.execute("block_resize", { "node-name": disk.name, size: sizeBytes }, { limitMs: LONG_MS }),
+    );
   else if (sizeBytes > now)
     await runRbd(disk, ["resize", "--no-progress", `--size=${sizeBytes}B`, rbdDiskOf(disk).path]);
 }

@@ -1,25 +1,19 @@
-import { createReadStream } from "node:fs";
-import { chown, mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { buffer } from "node:stream/consumers";
 import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
-import type { JobControl } from "../model/operations.ts";
-import { writeSize } from "../model/sizes.ts";
-import { CANCELLED } from "../model/vm-requests.ts";
-import type { VmFiles, VmOrder, NewImage } from "../model/vm-requests.ts";
+import type { VmFiles, VmOrder } from "../model/vm-requests.ts";
 import { rbdDiskOf, savedStatePath, STATE_FILES } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { isInstalled, runTool } from "../platform/run.ts";
 import type { RunOptions } from "../platform/run.ts";
 import { requirePrograms, run as runCeph } from "../storage/ceph/programs.ts";
-import { CopyProgress } from "./copy-progress.ts";
 import { HEADER_BYTES, readImageHeader } from "./image-header.ts";
 import type { ImageHeader } from "./image-header.ts";
 import { Pins } from "./pins.ts";
 
 /**
- * Creates and removes the disks of VMs. Every function throws an Error that is a clause with the next step.
+ * Examines and removes the disks of VMs. Every function throws an Error that is a clause with the next step.
  *
  * Shared storage is touched only by child processes, because a call waits for as long as a volume is paused. The files
  * belong to root: QEMU opens them before it gives up its rights, and so cannot open those of another VM later.
@@ -34,7 +28,7 @@ const PACKAGES = new Map([
 ]);
 export const NOBODY = 65_534;
 
-function requireProgram(program: string): void {
+export function requireProgram(program: string): void {
   if (!isInstalled(program))
     throw new Error(`there is no program '${program}'. On Debian: apt install ${PACKAGES.get(program) ?? program}`);
 }
@@ -80,8 +74,8 @@ export function withPins<Result>(work: (pins: Pins) => Promise<Result>, limitMs 
   return Pins.with(hangSignal(limitMs), work);
 }
 
-async function headerOf(path: string, mayBeLink = false): Promise<ImageHeader & { readonly sizeBytes: number }> {
-  const file = await withPins((pins) => pins.file(path, { headBytes: HEADER_BYTES, mayBeLink }));
+async function headerOf(path: string): Promise<ImageHeader & { readonly sizeBytes: number }> {
+  const file = await withPins((pins) => pins.file(path, { headBytes: HEADER_BYTES }));
   const header = readImageHeader(path, file.head);
   return { ...header, sizeBytes: header.sizeBytes ?? file.sizeBytes };
 }
@@ -113,139 +107,27 @@ export async function sizeOfDisk(disk: VmDisk): Promise<number> {
     : (await headerOf(disk.source)).sizeBytes;
 }
 
-/** The size that a guest would see in a copy of this image, in bytes. */
-export async function sizeOfImage(path: string): Promise<number> {
-  return (await headerOf(path, true)).sizeBytes;
-}
-
-async function checkNew({ disk, content }: NewImage): Promise<void> {
-  if (disk.kind === "rbd") {
-    if (await diskExists(disk))
-      throw new Error(`the image ${rbdDiskOf(disk).path} already exists. Rename it, or attach it as it is`);
-  } else if (await exists(disk.source))
-    throw new Error(`${disk.source} already exists. Rename it, or attach it as it is`);
-  requireProgram(content.kind === "seed" ? "genisoimage" : "qemu-img");
-  if (content.kind !== "copy") return;
-  const sizeBytes = await sizeOfImage(content.path);
-  if (content.sizeBytes !== null && content.sizeBytes < sizeBytes)
-    throw new Error(`${content.path} needs a disk of at least ${writeSize(sizeBytes)}`);
-}
-
-/** Creates the directory and the images, or nothing. Nothing that exists is overwritten. */
-export async function createFiles(
-  { directory, images, dryRun }: VmOrder<"create">,
-  control: JobControl,
-): Promise<void> {
-  if (directory !== null && (await exists(directory)))
-    throw new Error(`${directory} already exists. Rename it, or choose another name`);
-  // So that a dry run refuses a link in the path too.
-  if (directory !== null) await inDirectory(dirname(directory), async () => undefined);
-  for (const image of images) await checkNew(image);
-  if (dryRun) return;
-  if (directory !== null) await createIn(directory, (path) => run(["mkdir", "-m", "700", path]));
-  const created: VmDisk[] = [];
-  try {
-    for (const image of images) await createImage(image, control, () => created.push(image.disk));
-    if (directory !== null) await run(["sync", directory, `${directory}/..`]);
-  } catch (error) {
-    await removeFiles({ directory, disks: created }).catch((second: Error) => {
-      const message = `${(error as Error).message}. What was created could not be removed: ${second.message}`;
-      throw new Error(message, { cause: error });
-    });
-    throw control.signal.aborted ? new Error(CANCELLED, { cause: error }) : error;
-  }
-}
-
-/** @param create gets the path within the pinned parent directory, and must fail if that exists */
-function createIn(path: string, create: (path: string) => Promise<unknown>): Promise<unknown> {
-  return withPins(async (pins) => {
-    const parent = await pins.find({ path: dirname(path), isDirectory: true });
-    if (parent === null) throw new Error(`there is no directory ${dirname(path)}`);
-    return create(`${parent.path}/${basename(path)}`);
-  });
-}
-
-/** @param onCreated called once the disk exists and is known to be ours, even if it is not complete */
-async function createImage({ disk, content }: NewImage, control: JobControl, onCreated: () => void): Promise<void> {
-  const { kind, source, format } = disk;
-  if (kind === "rbd" && content.kind === "empty") {
-    await runRbd(disk, ["create", `--size=${content.sizeBytes}B`, rbdDiskOf(disk).path]);
-    return onCreated();
-  }
+/** Runs `work` with a new directory that only this process uses. */
+export async function withStage<Result>(work: (stage: string) => Promise<Result>): Promise<Result> {
   const stage = await mkdtemp("/var/tmp/muster-image-");
   try {
-    const staged = `${stage}/image`;
-    // Other images are small, and would make the progress jump.
-    const progress = new CopyProgress(content.kind === "copy" ? control : { ...control, progress: () => undefined }, 3);
-    if (content.kind === "empty") await run(["qemu-img", "create", "-f", format, staged, String(content.sizeBytes)]);
-    else if (content.kind === "seed") await writeSeed(content.files, `${stage}/seed`, staged);
-    else await convert(content.path, `${stage}/source`, staged, format, progress);
-    if (content.kind === "copy" && content.sizeBytes !== null)
-      await run(["qemu-img", "resize", "-f", format, staged, String(content.sizeBytes)]);
-    const { size } = await stat(staged);
-    if (kind === "rbd") await importImage(disk, staged, size, progress, onCreated);
-    else
-      await createIn(source, (path) => run(["sh", "-ec", 'umask 077; dd conv=excl status=none of="$1"', "sh", path]));
-    onCreated();
-    if (kind === "rbd") return;
-    await withPins(async (pins) => {
-      const { path } = await pins.file(source);
-      await progress.pass(size, (options) => run(["cp", staged, path], LONG_MS, options));
-      await run(["sync", path], LONG_MS);
-    }, 2 * LONG_MS);
+    return await work(stage);
   } finally {
     await rm(stage, { recursive: true, force: true });
   }
 }
 
-async function importImage(disk: VmDisk, file: string, size: number, progress: CopyProgress, onKilled: () => void) {
-  await progress.pass(size, (options) =>
-    runRbd(disk, ["import", "--no-progress", file, rbdDiskOf(disk).path], LONG_MS, options).catch((error: unknown) => {
-      // An import that fails removes its image, but one that is killed cannot.
-      if (options.signal!.aborted) onKilled();
-      throw error;
-    }),
-  );
-}
-
-async function writeSeed(files: Readonly<Record<string, string>>, directory: string, target: string): Promise<void> {
-  await mkdir(directory);
-  for (const [name, text] of Object.entries(files)) await writeFile(`${directory}/${name}`, text);
-  const options = ["-quiet", "-input-charset", "utf-8", "-volid", "cidata", "-joliet", "-rock"];
-  await run(["genisoimage", ...options, "-output", target, directory]);
-}
-
-/** An untrusted image is checked as a private copy, and parsed by a process that has no rights but to the two files. */
-async function convert(
-  path: string,
-  copy: string,
-  target: string,
-  format: VmDisk["format"],
-  progress: CopyProgress,
-): Promise<void> {
-  await withPins(async (pins) => {
-    const source = await pins.file(path, { mayBeLink: true });
-    const command = ["cp", "--reflink=auto", "--no-preserve=mode", source.path, copy];
-    await progress.pass(source.sizeBytes, (options) => run(command, LONG_MS, options));
-  }, LONG_MS);
-  const found = await privateHeaderOf(copy);
-  await writeFile(target, "");
-  for (const file of [copy, target]) await chown(file, NOBODY, NOBODY);
+/**
+ * The command line that runs a program without rights.
+ *
+ * @param input a file of {@link NOBODY} in a stage, which the program opens as /proc/self/fd/3
+ * @param output another, as /proc/self/fd/4
+ */
+export function asNobody(command: readonly string[], input: string, output = "/dev/null"): string[] {
   const script =
-    `exec setpriv --reuid=${NOBODY} --regid=${NOBODY} --clear-groups --no-new-privs ` +
-    'qemu-img convert -f "$3" -O "$4" /proc/self/fd/3 /proc/self/fd/4 3<"$1" 4<>"$2"';
-  const command = ["sh", "-ec", script, "sh", copy, target, found.format, format];
-  await progress
-    .pass((await stat(copy)).size, (options) => run(command, LONG_MS, options))
-    .catch((error: Error) => {
-      throw new Error(`${path} cannot be converted: ${error.message}`);
-    });
-  if (format === "qcow2") await privateHeaderOf(target);
-}
-
-/** For a file in a directory that only this process uses. */
-async function privateHeaderOf(path: string): Promise<ImageHeader> {
-  return readImageHeader(path, await buffer(createReadStream(path, { end: HEADER_BYTES - 1 })));
+    'exec 3<"$1" 4<>"$2"; shift 2; ' +
+    `exec setpriv --reuid=${NOBODY} --regid=${NOBODY} --clear-groups --no-new-privs "$@"`;
+  return ["sh", "-ec", script, "sh", input, output, ...command];
 }
 
 /** Removes the disks with their snapshots, and the directory unless it holds files that Muster did not create. */

@@ -11,7 +11,7 @@ function pin(request: PinRequest): PinAnswer {
   const status = fstatSync(descriptor);
   const [isDevice, sizeBytes] = [status.isBlockDevice(), status.size];
   const isDirect = !status.isDirectory() && supportsDirect(path);
-  return { found: { path, isDevice, isDirect, sizeBytes, head: headOf(path, request.headBytes ?? 0) } };
+  return { found: { path, isDevice, isDirect, sizeBytes, head: headOf(path, request) } };
 }
 
 function supportsDirect(path: string): boolean {
@@ -23,12 +23,12 @@ function supportsDirect(path: string): boolean {
   }
 }
 
-function headOf(path: string, bytes: number): Buffer {
+function headOf(path: string, { headBytes: bytes = 0, offset = 0 }: PinRequest): Buffer {
   const buffer = Buffer.alloc(bytes);
   if (bytes === 0) return buffer;
   const descriptor = openSync(path, "r");
   try {
-    return buffer.subarray(0, readSync(descriptor, buffer));
+    return buffer.subarray(0, readSync(descriptor, buffer, 0, bytes, offset));
   } finally {
     closeSync(descriptor);
   }

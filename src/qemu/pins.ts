@@ -13,6 +13,8 @@ import type { PathRequest } from "./safe-path.ts";
 export interface PinRequest extends PathRequest {
   /** How much of the file to read. Default: nothing. */
   readonly headBytes?: number;
+  /** Where to read them. Default: 0. */
+  readonly offset?: number;
 }
 
 export interface Pinned {
@@ -71,7 +73,7 @@ export class Pins {
   }
 
   /** A file that must exist. */
-  async file(path: string, options: Pick<PinRequest, "headBytes" | "mayBeLink"> = {}): Promise<Pinned> {
+  async file(path: string, options: Pick<PinRequest, "headBytes" | "offset" | "mayBeLink"> = {}): Promise<Pinned> {
     const found = await this.find({ path, ...options });
     if (found === null) throw new Error(`there is no file ${path}`);
     return found;

@@ -3,7 +3,8 @@ import type { VmOrder } from "../model/vm-requests.ts";
 import { rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { spaceOfPool } from "../storage/ceph/programs.ts";
-import { diskExists, exists, inDirectory, run, sizeOfDisk, sizeOfImage } from "./images.ts";
+import { sizeOfImage } from "./image-conversion.ts";
+import { diskExists, exists, inDirectory, run, sizeOfDisk } from "./images.ts";
 
 /** Questions about the storage of VMs. Every function throws an Error that is a clause. */
 

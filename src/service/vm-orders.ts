@@ -4,8 +4,12 @@ import { VIRTUAL_MACHINE } from "../model/vms.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { qemuCapabilities } from "../qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../qemu/disk-changes.ts";
-import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
+import { copyState, readSeed, takeFrozenSnapshot } from "../qemu/disk-copy.ts";
+import { listImages, storeImage } from "../qemu/image-library.ts";
+import { sizeOfDownload } from "../qemu/image-sources.ts";
+import { checkDisks, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
+import { createFiles } from "../qemu/new-disks.ts";
 import { capacityOf, handleToken, sumOfSizes } from "../qemu/storage-checks.ts";
 import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
@@ -38,6 +42,12 @@ const handlers: Handlers = {
   snapshots: listSnapshots,
   snapshot: (order, _monitor, control) => changeSnapshot(order, control),
   resize: resizeDisk,
+  frozenSnapshot: (order, _monitor, control) => takeFrozenSnapshot(order, control),
+  copyState,
+  readSeed,
+  listImages,
+  sizeOfDownload: ({ url }) => sizeOfDownload(url),
+  storeImage: (order, _monitor, control) => storeImage(order, control),
   leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
   checkVariables: ({ path }) => whyVariablesUnusable(path),
   copyVariables: ({ path, directory }) => copyVariables(path, directory),

@@ -55,6 +55,8 @@ import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { poolsWithFigures, snapshotsOf } from "../../service/pool-figures.ts";
 import { describePostgresql, replicaSetsWithFigures, replicaSetWithFigures } from "../../service/replica-figures.ts";
+import { listImages } from "../procedures/vms/nodes.ts";
+import { Work } from "../procedures/work.ts";
 import { NameSchema, ReadQuerySchema, responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
@@ -68,6 +70,9 @@ type Reading<Answer> = (facade: ServiceFacade, name: string, request: FastifyReq
 function fromState<Answer>(read: (state: ClusterState, name: string) => Answer): Reading<Answer> {
   return (facade, name) => read(facade.state(), name);
 }
+
+/** It starts programs, so requests that arrive meanwhile share its answer. */
+let listing: Promise<AnswerOf<"image list">> | null = null;
 
 /** The handler of each query. The compiler checks that none is missing. */
 const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
@@ -120,6 +125,8 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "iscsi list": fromState(describeIscsiTargets),
   "vm list": fromState(describeVms),
   "vm show": fromState(describeVm),
+  "image list": (facade, _name, request) =>
+    (listing ??= listImages(new Work(facade, request)).finally(() => (listing = null))),
   "volume list": fromState(describeVolumes),
   "operation list": (facade) => withProgress(facade, describeOperations(facade.state())),
   "operation show": async (facade, id) => (await withProgress(facade, [describeOperation(facade.state(), id)]))[0]!,

@@ -7,6 +7,7 @@ import { clusterActions, tokenForms } from "./cluster.ts";
 import { declaredAction } from "./declared.ts";
 import type { Adaptation } from "./declared.ts";
 import { domainForms } from "./domain.ts";
+import { imageForms } from "./images.ts";
 import { roleForms } from "./new-role.ts";
 import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
@@ -54,6 +55,7 @@ const FORMS: ProcedureForms = {
   ...roleForms,
   ...replicaForms,
   ...vmForms,
+  ...imageForms,
   ...diskForms,
   ...poolForms,
   ...backupForms,

@@ -22,6 +22,7 @@ export const kinds = {
   order: { title: "Start order", list: "/start-orders", hasPage: true },
   type: { title: "Resource type", list: "/resource-types" },
   vm: { title: "Virtual machine", list: "/machines", hasPage: true },
+  image: { title: "Image", list: "/images" },
   node: { title: "Node", list: "/nodes", hasPage: true },
   site: { title: "Site", list: "/sites", hasPage: true },
   pool: { title: "Pool", list: "/pools", hasPage: true },

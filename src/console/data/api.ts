@@ -5,6 +5,7 @@ import { requestOf } from "../../model/commands/request.ts";
 import { ErrorCatalogue, MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Done } from "../../model/explanations.ts";
+import { UPLOAD_TYPE } from "../../model/images.ts";
 import type { Api, CallOptions, Method } from "../actions/action.ts";
 
 /** The cluster's API, as a page asks it: the session's cookie goes along by itself. */
@@ -12,6 +13,9 @@ import type { Api, CallOptions, Method } from "../actions/action.ts";
 interface Options extends CallOptions {
   /** Instead of the cookie, for a login. */
   readonly token?: string;
+  /** Instead of a body in JSON. */
+  readonly file?: Blob;
+  readonly signal?: AbortSignal;
 }
 
 const TIMEOUT_MS = 20_000;
@@ -43,20 +47,21 @@ export async function text(path: string): Promise<string> {
 }
 
 async function open(method: Method, path: string, options: Options): Promise<Response> {
-  const { query = {}, body, token, timeoutMs = TIMEOUT_MS } = options;
+  const { query = {}, body, file, signal, token, timeoutMs = TIMEOUT_MS } = options;
   const given = Object.entries(query).filter((pair): pair is [string, string] => pair[1] !== undefined);
   const search = new URLSearchParams(given).toString();
   let response: Response;
   try {
     response = await fetch(`/v1${path}${search === "" ? "" : `?${search}`}`, {
       method,
-      signal: AbortSignal.timeout(timeoutMs),
+      signal: AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal === undefined ? [] : [signal])]),
       headers: {
         "muster-console": "1",
         ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
         ...(body === undefined ? {} : { "content-type": "application/json" }),
+        ...(file === undefined ? {} : { "content-type": UPLOAD_TYPE }),
       },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+      body: body === undefined ? (file ?? null) : JSON.stringify(body),
     });
   } catch {
     throw new Refusal(0, {

@@ -62,6 +62,7 @@ import * as failovers from "./timeline/failovers.tsx";
 import * as updateSettings from "./updates/settings.tsx";
 import * as updates from "./updates/view.tsx";
 import * as validation from "./validation/view.tsx";
+import * as images from "./vms/images.tsx";
 import * as hosts from "./vms/list.tsx";
 import * as host from "./vms/vm.tsx";
 
@@ -97,7 +98,12 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       ],
       [one("role", role.One), one("resource", resources.One), one("rule", rules.One), one("order", orders.One)],
     ),
-    section("Virtual machines", Monitor, [list("vm", "Virtual machines", hosts.List)], [one("vm", host.One)]),
+    section(
+      "Virtual machines",
+      Monitor,
+      [list("vm", "Virtual machines", hosts.List), list("image", "Images", images.List)],
+      [one("vm", host.One)],
+    ),
     section(
       "Shares",
       FolderOpen,

@@ -3,6 +3,7 @@ import { backupProcedures } from "./backups.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { diskProcedures } from "./disks.ts";
 import { domainProcedures } from "./domain.ts";
+import { imageProcedures } from "./images.ts";
 import { iscsiProcedures } from "./iscsi.ts";
 import { poolProcedures } from "./pools.ts";
 import { replicaProcedures } from "./replicas.ts";
@@ -17,6 +18,7 @@ export const procedures = {
   ...roleProcedures,
   ...replicaProcedures,
   ...vmProcedures,
+  ...imageProcedures,
   ...diskProcedures,
   ...poolProcedures,
   ...shareProcedures,

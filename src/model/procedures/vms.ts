@@ -12,7 +12,7 @@ const ofSnapshot = { group, snapshot: line("the name of the snapshot") };
 const diskSize = (description: string) =>
   size(description, { minimum: 1024 ** 2, maximum: IMAGE_BYTES.max, multipleOf: 512 });
 const existingDisk = shownAs("source", source("an existing file or rbd:POOL/IMAGE, with ,format=qcow2|raw"));
-const iso = source("the path of an installation medium that all nodes have");
+const iso = source("an installation medium: a name in the library, or a path that all nodes have");
 const force = optional(flag("even if some nodes could not run it"));
 const cpuModel = optional(
   as("cpu", shownAs("model", line("a named model of QEMU; a new machine has the best that all nodes support"))),
@@ -50,7 +50,9 @@ export const vmProcedures = {
       clusterDisk: optional(line("keep its files on this cluster disk; it then cannot move while it runs")),
       path: optional(path("keep its files below this directory, which all nodes have mounted")),
       sizeBytes: optional(as("size", diskSize("the size of its new disk, such as 20G"))),
-      image: optional(path("its new disk is a copy of this cloud image, qcow2 or raw, on the responding node")),
+      image: optional(
+        source("copy this image to its new disk: a name in the library, or a file on the responding node"),
+      ),
       iso: optional(iso),
       iso2: optional(source("a second medium, such as one with drivers")),
       bridges: optional(as("bridge", repeated(line("a network adapter on this bridge")))),

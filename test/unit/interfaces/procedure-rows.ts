@@ -355,7 +355,52 @@ const roleRows: Rows = {
   ],
 };
 
+const [SOURCE, CHECKSUM] = ["https://images.example/a.iso", "0".repeat(64)];
+const withImage = async (site: Site) => {
+  await withVolume(site);
+  await site.client.procedure("image add", { source: SOURCE, checksum: CHECKSUM });
+};
+const addingRow = (before: Row["before"], checksum: string, error?: RegExp) => ({
+  before,
+  line: `${SOURCE} --checksum ${checksum}`,
+  form: [null, { source: SOURCE, checksum }] as const,
+  input: { source: SOURCE, checksum },
+  error,
+});
+const removalRow = { line: "a.iso", form: ["a.iso", {}], input: { image: "a.iso" } } as const;
+const cloneRow = (name: string) => ({
+  before: withVm,
+  line: `web ${name}`,
+  form: ["web", { name }] as const,
+  input: { group: "web", name },
+});
+
+const imageRows: Rows = {
+  "image add": [
+    addingRow(withVolume, CHECKSUM),
+    addingRow(withVolume, "abc", /SHA-256/),
+    addingRow(withImage, CHECKSUM, /has 'a.iso' already/),
+    addingRow(undefined, CHECKSUM, /kept on a shared volume/),
+  ],
+  "image remove": [
+    { ...removalRow, before: withImage },
+    {
+      ...removalRow,
+      async before(site) {
+        await withImage(site);
+        await site.client.procedure("vm create", { name: "web", volume: "data", sizeBytes: GIB, iso: "a.iso" });
+      },
+      error: /'web' has 'a.iso' as iso/,
+    },
+  ],
+  "vm clone": [
+    { ...cloneRow("copy"), warning: /keeps the host name/ },
+    { ...cloneRow("web"), error: /'web'/ },
+  ],
+};
+
 const otherRows: Rows = {
+  ...imageRows,
   ...roleRows,
   ...replicaRows,
   ...vmRows,

@@ -4,6 +4,8 @@ import { createProgram } from "../../../src/cli/program.ts";
 import { run } from "../../../src/cli/run.ts";
 import { ClusterClient } from "../../../src/client/cluster-client.ts";
 import { describeVolumes, replicaSets } from "../../../src/core/index.ts";
+import { imageView } from "../../../src/model/images.ts";
+import type { ImageView } from "../../../src/model/images.ts";
 import type { PoolOrder } from "../../../src/model/pool-orders.ts";
 import { snapshotVolume } from "../../../src/model/pools.ts";
 import type { VmOrder, VmSnapshot } from "../../../src/model/vm-requests.ts";
@@ -49,15 +51,18 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
     return { problem: null, warnings: [], disk: { ...EMPTY, drivers: ["rbd"], id: order.id, device: "" } };
   };
   const snapshots: VmSnapshot[] = [];
+  const images: ImageView[] = [];
   const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
   const results: Readonly<Record<string, unknown>> = { support, snapshots, leaveLibvirt: [], sizes: 0 };
   answers.machineQuery = (node, { name }) => {
+    if (name === "listImages") return { result: images } as never;
     if (name === "wake") calls.push(`wake on ${node}`);
     return { result: results[name] ?? null } as never;
   };
   answers.machineChange = (node, { name, order }) => {
     const { dryRun, action, name: snapshot } = order as VmOrder<"snapshot"> & { readonly dryRun?: boolean };
     if (dryRun !== true) calls.push(`${action ?? name} on ${node}`);
+    if (name === "storeImage") images.push(imageView("data", snapshot, GIB));
     if (action === "create") snapshots.push({ name: snapshot, atMs: 0, disks: ["disk0"] });
     return { result: null };
   };

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { describeDisks, describeRole } from "../../../core/index.ts";
+import { describeDisks, describeRole, describeVms } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
@@ -7,6 +7,7 @@ import { newRole } from "../../../model/new-role.ts";
 import type { NewRole } from "../../../model/new-role.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import type { PropertyBag } from "../../../model/property-definition.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import { GroupType } from "../../../model/states.ts";
@@ -19,11 +20,17 @@ import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
 import { hasRecords, requireKnownHardware } from "./files.ts";
-import { newMac, orderOn, tryOrderOn } from "./nodes.ts";
+import { newMac, orderOn, refused, tryOrderOn } from "./nodes.ts";
 import { prepareForGuest, withPool } from "./pool.ts";
 
 /** A VM to be, with its role. */
-export type Blueprint = VmPlan & Pick<NewRole, "name" | "preferredOwners" | "disks" | "force">;
+export type Blueprint = VmPlan &
+  Pick<NewRole, "name" | "preferredOwners" | "disks" | "force"> & {
+    /** Private properties besides its hardware. */
+    readonly values?: PropertyBag;
+    /** The node that creates its files. Default: this one. */
+    readonly node?: string;
+  };
 
 /** Creates a virtual machine, and starts it if asked to. @throws MusterError, after removing whatever it had created */
 export async function createVm(work: Work, given: InputOf<"vm create">): Promise<ProcedureOutcome> {
@@ -33,6 +40,7 @@ export async function createVm(work: Work, given: InputOf<"vm create">): Promise
   if ([volume, clusterDisk, path].filter((one) => one !== undefined).length > 1)
     throw invalid("volume", "give only one of --volume, --cluster-disk and --path");
   await work.refresh();
+  refuseDiskInUse(work, input);
   const disks = clusterDisk === undefined ? [] : [availableDisk(work, clusterDisk)];
   const parent = volume === undefined ? (disks[0]?.mountPoint ?? path) : volumePath(checkVolumeName(volume, "volume"));
   const support = await supportOfNodes(work);
@@ -59,6 +67,13 @@ export async function createVm(work: Work, given: InputOf<"vm create">): Promise
   return work.outcome(name, { pending, next: [`To see its console: muster vm console ${name}`] });
 }
 
+/** A copy of a disk that changes meanwhile is damaged. */
+function refuseDiskInUse(work: Work, { name, image }: InputOf<"vm create">): void {
+  for (const vm of describeVms(work.state).filter(({ state }) => state !== "Offline" && state !== "Failed"))
+    if (vm.hardware?.disks.some(({ source, media }) => source === image && media === "disk") === true)
+      throw refused(`${image} is a disk of '${vm.name}', which runs`, `muster vm clone ${quoteWord(vm.name)} ${name}`);
+}
+
 /** The StateDirectory of a new VM. */
 export function directoryIn(parent: string | undefined, name: string): string | null {
   return parent === undefined ? null : `${parent.replace(/\/+$/, "")}/${name}`;
@@ -75,7 +90,8 @@ function availableDisk(work: Work, wanted: string): { name: string; mountPoint: 
 export function imageStep({ disk, content }: NewImage): string {
   if (content.kind === "seed") return `Create ${disk.source} for cloud-init`;
   const size = content.sizeBytes === null ? "" : ` with ${writeSize(content.sizeBytes)}`;
-  return `Create ${disk.source}${size}${content.kind === "copy" ? ` from ${content.path}` : ""}`;
+  const from = content.kind === "empty" ? "" : ` from ${content.kind === "copy" ? content.path : content.from.source}`;
+  return `Create ${disk.source}${size}${from}`;
 }
 
 /**
@@ -84,12 +100,12 @@ export function imageStep({ disk, content }: NewImage): string {
  * @param beforeResource runs when only the VM's resource is missing; a failure undoes the rest
  */
 export async function build(work: Work, plan: Blueprint, beforeResource?: () => Promise<void>): Promise<void> {
-  const { name, spec, images, disks = [], preferredOwners } = plan;
+  const { name, spec, images, disks = [], preferredOwners, node = work.here } = plan;
   const { stateDirectory: directory } = spec;
   requireKnownHardware(work, spec);
   const created = images.map(({ disk }) => disk);
   const CreatedFiles = [...created.map(({ source }) => source), ...(directory === null ? [] : [directory])];
-  const privateProperties = { ...hardwareValues(spec), ...(hasRecords(work) && { CreatedFiles }) };
+  const privateProperties = { ...plan.values, ...hardwareValues(spec), ...(hasRecords(work) && { CreatedFiles }) };
   const commands = newRole({
     name,
     properties: { GroupType: GroupType.VirtualMachine },
@@ -139,9 +155,9 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
     role: describeRole(work.state, name).id,
     isCancellable: true,
   });
-  await orderOn(work, work.here, "create", { directory, images, dryRun: false });
+  await orderOn(work, node, "create", { directory, images, dryRun: false });
   work.undo(async () => {
-    const answer = await tryOrderOn(work, work.here, "remove", { directory, disks: created });
+    const answer = await tryOrderOn(work, node, "remove", { directory, disks: created });
     return answer !== null && "result" in answer ? null : filesRemain(created);
   }, filesRemain(created));
   // The role goes before the files unless it holds them: after a timeout, the resource may exist.

@@ -16,9 +16,10 @@ import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import { sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, clusterDisksOf, warnOfCapacity } from "./checks.ts";
-import { whileInPlace } from "./disk-lock.ts";
+import { whileInPlace, whileStopped } from "./disk-lock.ts";
 import { chooseDisk, orderFor, takesSnapshots } from "./disks.ts";
 import { createdFilesOf, requireRecords, withFiles } from "./files.ts";
+import { refuseSaved, switchDisk } from "./move-stopped-disk.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 import { prepareForGuest } from "./pool.ts";
@@ -42,12 +43,11 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
   const to = targetOf(work, vm, from, input);
   if (to.source === from.source) return work.outcome(vm.name, { message: `'${from.name}' is ${to.source} already.` });
   const order = orderFor(work, vm, [from]);
-  if (!order.isRunning) throw refused(`'${vm.name}' does not run`, `muster vm start ${quoteWord(vm.name)}`);
   const spec = { ...vm.hardware, disks: vm.hardware.disks.map((disk) => (disk === from ? to : disk)) };
   checkNotShared(work, spec);
   const plan = { title: `Move ${from.name} of '${vm.name}' to ${to.source}`, isCancellable: true };
   const recovery = `muster vm show ${quoteWord(vm.name)}`;
-  await whileInPlace(work, vm, { ...plan, recovery }, () =>
+  await (order.isRunning ? whileInPlace : whileStopped)(work, vm, { ...plan, recovery }, () =>
     withFiles(work, vm, async (node) => {
       const snapshots = takesSnapshots(from) ? await orderOn(work, node, "snapshots", order) : [];
       if (snapshots.length > 0)
@@ -58,9 +58,14 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
       const sizeBytes = await orderOn(work, node, "sizes", { disks: [from] });
       if (sizeBytes === 0)
         throw invalid("disk", `the size of ${from.source} is not known. Only files and images can move`);
-      const image: NewImage = { disk: to, content: { kind: "empty", sizeBytes } };
+      const image: NewImage = {
+        disk: to,
+        content: order.isRunning ? { kind: "empty", sizeBytes } : { kind: "disk", from, snapshot: null, sizeBytes },
+      };
+      if (!order.isRunning) await refuseSaved(work, vm, node, order);
       work.step(`Copy ${from.source} to ${to.source} (${writeSize(sizeBytes)})`);
-      if (await prepare(work, vm, { spec, node, image, pool: input.pool })) await mirror(work, vm, to);
+      if (await prepare(work, vm, { spec, node, image, pool: input.pool }))
+        await (order.isRunning ? mirror : switchDisk)(work, vm, to);
       await discard(work, vm, node, from, input.keepSource === true);
     }),
   );

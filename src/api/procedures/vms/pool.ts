@@ -11,9 +11,9 @@ import { volumePath } from "../../../model/volumes.ts";
 import { findPooled, growPooled, planDisk, requireSpaceInCeph } from "../pools/disks.ts";
 import { startOfVolume } from "../volumes.ts";
 import type { Work } from "../work.ts";
-import { orderOn } from "./nodes.ts";
+import { listImages, orderOn } from "./nodes.ts";
 
-/** Guests in a pool. They share one volume, which is always large enough for their full disks and their memory. */
+/** Guests in a pool. They share one volume, which is always large enough for their full disks, memory and images. */
 
 const MIB = 1024 ** 2;
 /** What a file system can hold, in parts of its disk, without growing by itself. */
@@ -68,7 +68,13 @@ export async function prepareForGuest(work: Work, pool: PoolRecord, { spec, imag
     `The guests of pool '${pool.name}' share the volume '${name}'. ` +
       `If its coordinator is lost, all of them pause until another node has taken it over.`,
   );
-  const extraBytes = imageBytes + spec.memoryMib * MIB;
+  return prepareVolume(work, pool, imageBytes + spec.memoryMib * MIB);
+}
+
+/** Creates or grows the volume of a pool's guests. @returns as {@link prepareForGuest} */
+export async function prepareVolume(work: Work, pool: PoolRecord, extraBytes: number): Promise<boolean> {
+  const name = guestVolumeOf(pool.name);
+  const spec = { stateDirectory: `${volumePath(name)}/` };
   if (describeVolumes(work.state).some((one) => one.name === name))
     return reserveForGuests(work, spec, extraBytes).then(() => true);
   const sizeBytes = Math.max(VOLUME_BYTES_MIN, Math.ceil(extraBytes / USABLE_SHARE));
@@ -88,7 +94,11 @@ export async function prepareForGuest(work: Work, pool: PoolRecord, { spec, imag
 }
 
 /** Grows the volume, if the guest is on that of a pool. @param extraBytes what is added to its disks and memory */
-export async function reserveForGuests(work: Work, { stateDirectory }: VmSpec, extraBytes: number): Promise<void> {
+export async function reserveForGuests(
+  work: Work,
+  { stateDirectory }: Pick<VmSpec, "stateDirectory">,
+  extraBytes: number,
+): Promise<void> {
   const pool = poolOfPath(work, stateDirectory);
   const disk = pool === undefined ? null : findPooled(work, guestVolumeOf(pool.name));
   if (disk === null || extraBytes <= 0) return;
@@ -96,8 +106,9 @@ export async function reserveForGuests(work: Work, { stateDirectory }: VmSpec, e
   const isHere = (path: string | null): boolean => poolOfPath(work, path)?.name === pool!.name;
   const disks = guests.flatMap((one) => one.disks).filter(({ source }) => isHere(source));
   const memoryBytes = guests.reduce((sum, one) => sum + (isHere(one.stateDirectory) ? one.memoryMib * MIB : 0), 0);
+  const libraryBytes = (await listImages(work)).reduce((sum, one) => sum + (isHere(one.path) ? one.sizeBytes : 0), 0);
   const sizeBytes = Math.ceil(
-    ((await orderOn(work, work.here, "sizes", { disks })) + memoryBytes + extraBytes) / USABLE_SHARE,
+    ((await orderOn(work, work.here, "sizes", { disks })) + memoryBytes + libraryBytes + extraBytes) / USABLE_SHARE,
   );
   if (sizeBytes > disk.entry.sizeBytes) await growPooled(work, disk, sizeBytes);
 }

@@ -15,6 +15,7 @@ import { runCommands } from "../../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../../list-show.ts";
 import { table } from "../../output.ts";
 import { procedureCommands } from "../../procedures.ts";
+import { imageNameAdaptation } from "../images.ts";
 import { consoleCommand } from "./console.ts";
 import { exportCommand, importAdaptation } from "./libvirt.ts";
 import { snapshotCommands } from "./snapshots.ts";
@@ -37,7 +38,11 @@ export function vmCommands(program: Program): void {
   });
   showCommand(vm, "vm", "a virtual machine, with its hardware", vmText);
   snapshotCommands(vm);
-  procedureCommands(vm, { "vm import": importAdaptation });
+  procedureCommands(vm, {
+    "vm create": imageNameAdaptation,
+    "vm import": importAdaptation,
+    "vm set": imageNameAdaptation,
+  });
   const several = (verb: string, text: string): Program =>
     waiting(vm.command(verb).argument("<name...>", "one or more names").description(text));
   several("start", "Start a machine, restore a saved one, or wake its guest").action(
