@@ -484,6 +484,7 @@ export const SUITES: readonly Suite[] = [
     covers: "virtual machines on real QEMU and Ceph: migration, fencing, saving, the health of guests",
     command: nodeTest(1, "test/vms/*.test.ts"),
     needs: [
+      "chromium",
       ...HOST_PROGRAMS,
       ...QEMU_PROGRAMS,
       "genisoimage",

@@ -676,7 +676,10 @@ export interface VirtualMachine {
   AddNetwork(addNetwork?: FieldsOf<"vm set">["addNetwork"]): Promise<ProcedureOutcome>;
   /** Remove a network adapter, effective at the next start. `removeNetwork`: the name of an adapter, such as net1. */
   RemoveNetwork(removeNetwork?: FieldsOf<"vm set">["removeNetwork"]): Promise<ProcedureOutcome>;
-  /** Change its medium, effective at the next start. `iso`: the path of an installation medium that all nodes have. */
+  /**
+   * Change its medium, effective at the next start. `iso`: an installation medium: a name in the library, or a path
+   * that all nodes have.
+   */
   SetIso(iso?: FieldsOf<"vm set">["iso"]): Promise<ProcedureOutcome>;
   /**
    * Grow a disk of a virtual machine, running or stopped. `sizeBytes`: the new size, such as 40G. `disk`: its name, if

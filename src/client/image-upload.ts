@@ -5,7 +5,7 @@ import type { ImageUpload } from "../model/images.ts";
 
 export interface Uploader<Outcome> {
   readonly sizeBytes: number;
-  /** Runs the procedure, which ends when it has the whole file. */
+  /** Runs the procedure, which finishes when it has the whole file. */
   add(upload: ImageUpload): Promise<Outcome>;
   /** Sends these bytes of the file with PUT. @param path below /v1 */
   send(path: string, range: { readonly start: number; readonly end: number }, signal: AbortSignal): Promise<unknown>;

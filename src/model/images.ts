@@ -5,7 +5,7 @@ import { volumePath } from "./volumes.ts";
 
 export interface ImageView {
   readonly name: string;
-  /** "iso" if its name ends with .iso. */
+  /** "iso" if its name has the suffix .iso. */
   readonly kind: "iso" | "disk";
   readonly path: string;
   readonly sizeBytes: number;

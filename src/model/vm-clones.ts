@@ -4,7 +4,7 @@ import { RBD_PREFIX } from "./rbd.ts";
 import { kindOfSource, rbdDiskOf, vmValue } from "./vms.ts";
 import type { VmDisk, VmProperty, VmSpec } from "./vms.ts";
 
-/** What a copy of a VM shares with the original, and what it gets anew. */
+/** What a copy of a VM shares with the original, and what is new in it. */
 
 /** Besides the hardware. The others describe the original's files, or work in progress. */
 const KEPT: readonly VmProperty[] = [

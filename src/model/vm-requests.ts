@@ -136,7 +136,7 @@ export interface VmOrders {
   /** The files of an image for cloud-init. */
   readSeed(order: { readonly disk: VmDisk }): Readonly<Record<string, string>>;
   listImages(order: { readonly volumes: readonly string[] }): readonly ImageView[];
-  /** null = the server does not tell. */
+  /** null = the server does not report it. */
   sizeOfDownload(order: { readonly url: string }): number | null;
   /** Writes the file `partial`, and gives it its name when it is complete, checked and durable. @returns its size */
   storeImage(order: {

@@ -7,7 +7,7 @@ import { CopyProgress } from "./copy-progress.ts";
 import { fileNode, formatNode, rbdNode } from "./devices.ts";
 import { changeSnapshot, withDiskTool } from "./disk-changes.ts";
 import { whileGuestFrozen } from "./freeze.ts";
-import { asNobody, LONG_MS, NOBODY, run, runRbd, withPins, withStage } from "./images.ts";
+import { unprivileged, LONG_MS, NOBODY, run, runRbd, withPins, withStage } from "./images.ts";
 import { pinDisk } from "./vm-files.ts";
 
 /** Copies the disks and the state of a VM. Every function throws an Error that is a clause. */
@@ -78,7 +78,7 @@ export function readSeed({ disk }: VmOrder<"readSeed">): Promise<Record<string, 
     await chown(copy, NOBODY, NOBODY);
     const files: Record<string, string> = {};
     for (const name of SEED_FILES) {
-      const text = await run(asNobody(["isoinfo", "-R", "-i", "/proc/self/fd/3", "-x", `/${name}`], copy));
+      const text = await run(unprivileged(["isoinfo", "-R", "-i", "/proc/self/fd/3", "-x", `/${name}`], copy));
       if (text !== "") files[name] = text;
     }
     return files;

@@ -3,7 +3,7 @@ import { printable } from "../model/untrusted.ts";
 import { HEADER_BYTES, otherFileError, readImageHeader } from "./image-header.ts";
 
 /**
- * Recognizes an untrusted image that is to be copied, from a few fields at fixed places. QEMU is then told the format,
+ * Recognizes an untrusted image that is to be copied, from a few fields at fixed places. QEMU then gets the format,
  * and never guesses it. Every function throws an Error that is a clause about the image.
  */
 
@@ -59,7 +59,7 @@ export async function formatOf(file: ImageFile): Promise<ImageFormat> {
   // QEMU takes a sparse file without a capacity for a descriptor, which can name any file.
   if (text.startsWith("# Disk Descriptor") || (text.startsWith("KDMV") && head.readBigUInt64LE(12) === 0n))
     throw new Error(
-      `${path} is a VMDK descriptor, which names other files. Give its -flat.vmdk file, or export the machine as an OVA`,
+      `${path} is a VMDK descriptor, which names other files. Give its -flat.vmdk file, or export an OVA`,
     );
   if (text.startsWith("KDMV")) {
     const mayEndEarly = (head.readUInt32LE(8) & VMDK_COMPRESSED) === 0;
@@ -76,7 +76,7 @@ export async function formatOf(file: ImageFile): Promise<ImageFormat> {
   if (header.sizeBytes !== null) return { driver: "qcow2", sizeBytes: header.sizeBytes, mayEndEarly: true };
   if (/\.vhd$/i.test(path)) throw truncated(path, "it lacks the footer of a VHD");
   if (sizeBytes === 0) throw truncated(path, "it is empty");
-  if (endOfPartitions(head) > sizeBytes) throw truncated(path, "it ends before its partition table says");
+  if (endOfPartitions(head) > sizeBytes) throw truncated(path, "it is shorter than its partition table requires");
   return { driver: "raw", sizeBytes };
 }
 
@@ -135,7 +135,7 @@ async function membersOf(file: ImageFile) {
     const sizeBytes = header[124] === 0x80 ? header.readUIntBE(130, 6) : Number.parseInt(field(124, 136), 8);
     const [name, offset] = [["", "0"].includes(field(156, 157)) ? field(0, 100) : "", at + SECTOR];
     if (!(sizeBytes >= 0 && offset + sizeBytes <= file.sizeBytes))
-      throw truncated(file.path, `it ends within ${printable(name)}`);
+      throw truncated(file.path, `it is cut off within ${printable(name)}`);
     members.push({ name: name.replace(/^\.\//, ""), offset, sizeBytes });
     at = offset + Math.ceil(sizeBytes / SECTOR) * SECTOR;
   }

@@ -18,7 +18,7 @@ import { exists, LONG_MS, run, withPins } from "./images.ts";
 
 /** For the sender, and for a volume that fails over. */
 const SILENCE_MS = 180_000;
-/** By then, whoever wrote a partial image has long given up. */
+/** By then, the node that wrote a partial image has long given up. */
 const PARTIAL_MINUTES = 60;
 
 /** As the order "listImages". `find` follows no link, not even one in the place of the directory. */

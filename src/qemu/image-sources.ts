@@ -11,9 +11,9 @@ import { hangSignal } from "../platform/clock.ts";
 /** Where the bytes of a new image come from. Every function throws an Error that is a clause. */
 
 interface Incoming {
-  /** It fails if it ends early. */
+  /** It fails if it is cut off. */
   readonly body: Readable;
-  /** null = the server does not tell. */
+  /** null = the server does not report it. */
   readonly sizeBytes: number | null;
 }
 

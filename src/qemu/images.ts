@@ -118,12 +118,12 @@ export async function withStage<Result>(work: (stage: string) => Promise<Result>
 }
 
 /**
- * The command line that runs a program without rights.
+ * The command line that runs a program as a user without rights.
  *
- * @param input a file of {@link NOBODY} in a stage, which the program opens as /proc/self/fd/3
+ * @param input a file of that user in a stage, which the program opens as /proc/self/fd/3
  * @param output another, as /proc/self/fd/4
  */
-export function asNobody(command: readonly string[], input: string, output = "/dev/null"): string[] {
+export function unprivileged(command: readonly string[], input: string, output = "/dev/null"): string[] {
   const script =
     'exec 3<"$1" 4<>"$2"; shift 2; ' +
     `exec setpriv --reuid=${NOBODY} --regid=${NOBODY} --clear-groups --no-new-privs "$@"`;

@@ -64,7 +64,7 @@ test("the disk of an OVA must match its manifest", async () => {
   await copy("good.ova");
   sh("qemu-img compare -f raw -F qcow2 raw new");
   await refuses("changed.ova", /does not match the manifest/);
-  await refuses("cut.ova", /ends within d.vmdk/);
+  await refuses("cut.ova", /cut off within d.vmdk/);
 });
 
 test("a VMDK with a parent or with extents is refused", async () => {

@@ -26,7 +26,7 @@ function helpers({ cluster, lab }: VmSite) {
   return {
     guest: new GuestClient(lab.client, ADDRESS),
     muster: (line: string, node = "n1") => cluster.muster(node, ...line.split(" ")),
-    run: async (script: string) => (await sh(lab.host("n1"), script)).trim(),
+    run: async (script: string) => (await sh(lab.host("n1"), script, { stopsAtError: true })).trim(),
     hardware: async (name: string) => (await cluster.json<VmView>("n1", "vm", "show", name)).hardware!,
     async refuses(line: string, problem: RegExp): Promise<void> {
       const { code, stderr } = await cluster.try("n1", ...line.split(" "));

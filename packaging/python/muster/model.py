@@ -1008,8 +1008,8 @@ class VirtualMachine(Thing):
         return self._run("vm set", {"removeNetwork": removeNetwork})
 
     def SetIso(self, iso=None):
-        """Change its medium, effective at the next start. `iso`: the path of an installation
-        medium that all nodes have."""
+        """Change its medium, effective at the next start. `iso`: an installation medium: a name
+        in the library, or a path that all nodes have."""
         return self._run("vm set", {"iso": iso})
 
     def ResizeDisk(self, sizeBytes, disk=None):

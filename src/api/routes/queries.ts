@@ -55,8 +55,7 @@ import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { poolsWithFigures, snapshotsOf } from "../../service/pool-figures.ts";
 import { describePostgresql, replicaSetsWithFigures, replicaSetWithFigures } from "../../service/replica-figures.ts";
-import { listImages } from "../procedures/vms/nodes.ts";
-import { Work } from "../procedures/work.ts";
+import { listImages } from "../image-list.ts";
 import { NameSchema, ReadQuerySchema, responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 import { heartbeatOf } from "./heartbeat.ts";
@@ -125,8 +124,8 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "iscsi list": fromState(describeIscsiTargets),
   "vm list": fromState(describeVms),
   "vm show": fromState(describeVm),
-  "image list": (facade, _name, request) =>
-    (listing ??= listImages(new Work(facade, request)).finally(() => (listing = null))),
+  "image list": (facade) =>
+    (listing ??= listImages(facade).finally(() => (listing = null))),
   "volume list": fromState(describeVolumes),
   "operation list": (facade) => withProgress(facade, describeOperations(facade.state())),
   "operation show": async (facade, id) => (await withProgress(facade, [describeOperation(facade.state(), id)]))[0]!,

@@ -58,5 +58,5 @@ test("an OVA has one disk, which its manifest names", async () => {
   assert.equal((await formatOf(disk)).sizeBytes, 1024 ** 2);
   await assert.rejects(diskIn(fileOf(tar({ ...members, "a.mf": Buffer.from("\n") }))), /no checksum of a.vmdk/);
   await assert.rejects(diskIn(fileOf(tar({ ...members, "b.vmdk": VMDK }))), /2 disks \(a.vmdk, b.vmdk\)/);
-  await assert.rejects(diskIn(fileOf(tar(members).subarray(0, -1))), /ends within a.vmdk/);
+  await assert.rejects(diskIn(fileOf(tar(members).subarray(0, -1))), /cut off within a.vmdk/);
 });

@@ -11,9 +11,10 @@ import { quoteWord } from "../../../model/quote.ts";
 import { IMAGE_BYTES } from "../../../model/rbd.ts";
 import { roundedSize } from "../../../model/sizes.ts";
 import type { VmDisk } from "../../../model/vms.ts";
+import { activeVolumes, listImages } from "../../image-list.ts";
 import type { Work } from "../work.ts";
 import { requireRecords } from "./files.ts";
-import { activeVolumes, listImages, orderOn, refused } from "./nodes.ts";
+import { orderOn, refused } from "./nodes.ts";
 import { poolOfPath, prepareVolume } from "./pool.ts";
 
 /** The library of images. All functions throw MusterError. */
@@ -38,7 +39,7 @@ export async function addImage(work: Work, input: InputOf<"image add">): Promise
     throw invalid("name", "use up to 100 letters, digits, '_', '.', '+' and '-', beginning with a letter or digit");
   await work.refresh();
   const volume = chooseVolume(work, input);
-  if ((await listImages(work)).some((image) => image.name === name))
+  if ((await listImages(work.facade)).some((image) => image.name === name))
     throw invalid("name", `the library has '${name}' already. Give another name, or: muster image remove ${name}`);
   const sizeBytes = upload?.sizeBytes ?? (await orderOn(work, work.here, "sizeOfDownload", { url: source }));
   const { path } = imageView(volume, name, 0);
@@ -68,7 +69,7 @@ function chooseVolume(work: Work, { volume, pool }: InputOf<"image add">): strin
 
 /** @returns how large the image may be */
 async function requireSpace(work: Work, volume: string, path: string, sizeBytes: number): Promise<number> {
-  if (!activeVolumes(work).includes(volume))
+  if (!activeVolumes(work.facade).includes(volume))
     throw refused(`The volume '${volume}' is not active on ${work.here}`, "muster volume list");
   const freeBytes = await orderOn(work, work.here, "capacity", { disk: fileAt(path) });
   const bytesMax = Math.floor(SHARE_MAX * (freeBytes ?? IMAGE_BYTES.max));
@@ -77,7 +78,7 @@ async function requireSpace(work: Work, volume: string, path: string, sizeBytes:
 }
 
 async function findImage(work: Work, field: string, name: string, volume?: string): Promise<ImageView> {
-  const found = (await listImages(work)).filter((one) => one.name === name && one.volume === (volume ?? one.volume));
+  const found = (await listImages(work.facade)).filter((one) => one.name === name && one.volume === (volume ?? one.volume));
   if (found.length === 1) return found[0]!;
   if (found.length === 0) throw invalid(field, `there is no image '${name}' in the library. See: muster image list`);
   throw invalid(field, `several volumes have '${name}': ${found.map(({ path }) => path).join(", ")}`);

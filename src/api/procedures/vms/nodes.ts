@@ -1,13 +1,11 @@
 import { randomBytes } from "node:crypto";
-import { describeVm, describeVms, describeVolumes } from "../../../core/index.ts";
+import { describeVm, describeVms } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
-import type { ImageView } from "../../../model/images.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { CANCELLED, LONG_ORDERS } from "../../../model/vm-requests.ts";
 import type { VmAnswer, VmOrder, VmOrderName } from "../../../model/vm-requests.ts";
 import type { VmResult, VmView } from "../../../model/vm-requests.ts";
 import type { VmSpec } from "../../../model/vms.ts";
-import type { VolumeNodeView } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 
 /** What all procedures of virtual machines share: finding one, and giving orders about it to a node. */
@@ -47,18 +45,6 @@ export async function orderOn<Name extends VmOrderName>(
   if ("result" in answer) return answer.result;
   if (answer.problem === CANCELLED) throw new MusterError("MUSTER_CANCELLED", {});
   throw refused(`On ${node}, ${answer.problem}`);
-}
-
-/** The names of the volumes that this node can use now. */
-export function activeVolumes({ state, here }: Work): string[] {
-  const isActive = (one: VolumeNodeView): boolean => one.node === here && one.state === "Active";
-  return describeVolumes(state).flatMap(({ name, nodes }) => (nodes.some(isActive) ? [name] : []));
-}
-
-/** The library of images, as far as it is on those volumes. @throws MusterError */
-export async function listImages(work: Work): Promise<readonly ImageView[]> {
-  const volumes = activeVolumes(work);
-  return volumes.length === 0 ? [] : orderOn(work, work.here, "listImages", { volumes });
 }
 
 /** A locally administered address in QEMU's range that no virtual machine of the cluster has. */

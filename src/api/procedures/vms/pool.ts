@@ -8,10 +8,11 @@ import type { VmPlan } from "../../../model/vm-plans.ts";
 import type { NewImage } from "../../../model/vm-requests.ts";
 import type { VmSpec } from "../../../model/vms.ts";
 import { volumePath } from "../../../model/volumes.ts";
+import { listImages } from "../../image-list.ts";
 import { findPooled, growPooled, planDisk, requireSpaceInCeph } from "../pools/disks.ts";
 import { startOfVolume } from "../volumes.ts";
 import type { Work } from "../work.ts";
-import { listImages, orderOn } from "./nodes.ts";
+import { orderOn } from "./nodes.ts";
 
 /** Guests in a pool. They share one volume, which is always large enough for their full disks, memory and images. */
 
@@ -106,7 +107,7 @@ export async function reserveForGuests(
   const isHere = (path: string | null): boolean => poolOfPath(work, path)?.name === pool!.name;
   const disks = guests.flatMap((one) => one.disks).filter(({ source }) => isHere(source));
   const memoryBytes = guests.reduce((sum, one) => sum + (isHere(one.stateDirectory) ? one.memoryMib * MIB : 0), 0);
-  const libraryBytes = (await listImages(work)).reduce((sum, one) => sum + (isHere(one.path) ? one.sizeBytes : 0), 0);
+  const libraryBytes = (await listImages(work.facade)).reduce((sum, one) => sum + (isHere(one.path) ? one.sizeBytes : 0), 0);
   const sizeBytes = Math.ceil(
     ((await orderOn(work, work.here, "sizes", { disks })) + memoryBytes + libraryBytes + extraBytes) / USABLE_SHARE,
   );

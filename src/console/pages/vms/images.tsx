@@ -103,7 +103,7 @@ function Upload({ onClose }: { readonly onClose: () => void }) {
   return (
     <Dialog title="Upload an image" closeLabel="Cancel" actions={submit} onClose={close} onSubmit={() => void upload()}>
       <div class="field">
-        <label for="image-file">File</label>
+        <label htmlFor="image-file">File</label>
         <input
           id="image-file"
           type="file"
@@ -113,7 +113,7 @@ function Upload({ onClose }: { readonly onClose: () => void }) {
       </div>
       {volumes.length > 1 && (
         <div class="field">
-          <label for="image-volume">Volume</label>
+          <label htmlFor="image-volume">Volume</label>
           <select id="image-volume" value={volume} onChange={(event) => setVolume(event.currentTarget.value)}>
             {volumes.map(({ name }) => (
               <option key={name}>{name}</option>

@@ -1,0 +1,23 @@
+import { describeVolumes } from "../core/index.ts";
+import { MusterError } from "../model/errors.ts";
+import type { ImageView } from "../model/images.ts";
+import type { VmAnswer } from "../model/vm-requests.ts";
+import type { VolumeNodeView } from "../model/volumes.ts";
+import type { ServiceFacade } from "../service/facade.ts";
+
+/** The names of the volumes that this node can use now. */
+export function activeVolumes(facade: ServiceFacade): string[] {
+  const isActive = ({ node, state }: VolumeNodeView): boolean => node === facade.nodeName && state === "Active";
+  return describeVolumes(facade.state()).flatMap(({ name, nodes }) => (nodes.some(isActive) ? [name] : []));
+}
+
+/** The library of images, as far as it is on those volumes. @throws MusterError */
+export async function listImages(facade: ServiceFacade): Promise<readonly ImageView[]> {
+  const volumes = activeVolumes(facade);
+  if (volumes.length === 0) return [];
+  const order = { name: "listImages", order: { volumes } } as const;
+  const answer = (await facade.rpc.ask(facade.nodeName, "machineQuery", order)) as VmAnswer<"listImages"> | null;
+  if (answer !== null && "result" in answer) return answer.result;
+  const problem = `The images cannot be listed: ${answer?.problem ?? "a volume does not answer"}`;
+  throw new MusterError("MUSTER_MACHINE_REFUSED", { problem, next: "Next: muster volume list" });
+}
