@@ -17,7 +17,10 @@ export async function capacityOf(disk: VmDisk): Promise<number | null> {
   }
   // The machine's directory may be about to be created.
   const parent = dirname(disk.source);
-  const free = await productOf("--file-system", "--format=%a %S", (await exists(parent)) ? parent : dirname(parent));
+  const directory = (await exists(parent)) ? parent : dirname(parent);
+  // CephFS reports no size while Ceph has no manager.
+  if ((await productOf("--file-system", "--format=%b %S", directory)) === 0) return null;
+  const free = await productOf("--file-system", "--format=%a %S", directory);
   return free + (isThere ? await productOf("--format=%b %B", disk.source) : 0);
 }
 

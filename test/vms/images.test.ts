@@ -36,6 +36,12 @@ function helpers({ cluster, lab }: VmSite) {
   };
 }
 
+function digestOf({ shared }: VmSite): string {
+  return createHash("sha256")
+    .update(readFileSync(`${shared}/cloud.vmdk`))
+    .digest("hex");
+}
+
 async function library(site: VmSite): Promise<void> {
   const { cluster, lab, shared } = site;
   const { muster, refuses, run } = helpers(site);
@@ -49,10 +55,7 @@ async function library(site: VmSite): Promise<void> {
   await refuses(`image add ${shared}/noise --checksum ${"0".repeat(64)}`, /checksum does not match/);
   const server = lab.host("n1").spawn([process.execPath, "-e", SERVER, `${shared}/cloud.vmdk`], { stdio: "pipe" });
   await once(server.stdout!, "data");
-  const digest = createHash("sha256")
-    .update(readFileSync(`${shared}/cloud.vmdk`))
-    .digest("hex");
-  await muster(`image add http://127.0.0.1:8080/cloud.vmdk --checksum ${digest}`);
+  await muster(`image add http://127.0.0.1:8080/cloud.vmdk --checksum ${digestOf(site)}`);
   const images = await cluster.json<ImageView[]>("n3", "image", "list");
   assert.deepEqual(
     images.map(({ name, kind }) => `${name} ${kind}`),
@@ -77,6 +80,10 @@ async function inBrowser(site: VmSite): Promise<void> {
     await root.choose("Remove", "tr:has-text('noise') .actions");
     await root.confirm("Remove", `Delete ${LIBRARY}/noise`);
     await root.page.getByRole("cell", { name: "noise", exact: true }).waitFor({ state: "hidden" });
+    await root.click("button", "Add from URL");
+    await root.enter({ URL: "http://127.0.0.1:8080/again.vmdk", Checksum: digestOf(site) });
+    await root.confirm("Add from URL", `Store ${LIBRARY}/again.vmdk`);
+    await root.page.getByRole("cell", { name: "again.vmdk", exact: true }).waitFor();
     assert.deepEqual(root.complaints, []);
   });
 }
@@ -90,6 +97,9 @@ async function fromLibrary(site: VmSite): Promise<void> {
   await guest.untilReady();
   await refuses("image remove tools.iso", /muster vm set web --eject --disk iso/);
   await refuses(`vm create other --volume ${VOLUME} --image ${PATH}/web/disk0.qcow2`, /muster vm clone web other/);
+  // It is refused after its snapshot was taken.
+  await refuses("vm clone web other --path /run", /not the same directory/);
+  assert.deepEqual(await site.cluster.json("n1", "vm", "snapshot", "list", "web"), []);
   await muster("image remove cloud.vmdk");
 }
 

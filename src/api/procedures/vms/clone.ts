@@ -1,7 +1,7 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { dirname } from "node:path";
 import { describeResource } from "../../../core/index.ts";
-import { invalid } from "../../../model/errors.ts";
+import { invalid, MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
@@ -90,7 +90,8 @@ async function copy(work: Work, vm: ValidVm, input: Input, clone: Plan & { node:
   if (!order.isRunning && (await examineDisks(work, node, { ...order, snapshot: "" }))?.isSaved === true)
     work.warn("Its saved memory is not copied, so the copy boots as after a power failure.");
   const images = await imagesOf(work, input, clone);
-  if (pool !== undefined && !(await prepareForGuest(work, pool, { spec, images }))) {
+  const pooled = images.filter(({ disk }) => (disk.kind === "rbd") === (pool?.ceph !== undefined));
+  if (pool !== undefined && !(await prepareForGuest(work, pool, { spec, images: pooled }))) {
     for (const image of images) work.step(imageStep(image));
     return;
   }
@@ -132,7 +133,11 @@ async function takeSnapshot(work: Work, vm: ValidVm, node: string, order: VmOrde
   if (work.dryRun) return;
   const why = await orderOn(work, node, "frozenSnapshot", order);
   work.undo(
-    () => changeSnapshot(work, vm.name, "delete", order.name),
+    () =>
+      changeSnapshot(work, vm.name, "delete", order.name).catch((error: unknown) => {
+        // That means that it is gone already.
+        if (MusterError.from(error).code !== "MUSTER_INVALID_ARGUMENT") throw error;
+      }),
     `A snapshot may remain. To delete it: ${deletionOf(vm, order.name)}`,
   );
   if (why !== null)

@@ -104,21 +104,25 @@ function Upload({ onClose }: { readonly onClose: () => void }) {
     <Dialog title="Upload an image" closeLabel="Cancel" actions={submit} onClose={close} onSubmit={() => void upload()}>
       <div class="field">
         <label htmlFor="image-file">File</label>
-        <input
-          id="image-file"
-          type="file"
-          disabled={fraction !== null}
-          onChange={(event) => setFile(event.currentTarget.files?.[0])}
-        />
+        <div class="control">
+          <input
+            id="image-file"
+            type="file"
+            disabled={fraction !== null}
+            onChange={(event) => setFile(event.currentTarget.files?.[0])}
+          />
+        </div>
       </div>
       {volumes.length > 1 && (
         <div class="field">
           <label htmlFor="image-volume">Volume</label>
-          <select id="image-volume" value={volume} onChange={(event) => setVolume(event.currentTarget.value)}>
-            {volumes.map(({ name }) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
+          <div class="control">
+            <select id="image-volume" value={volume} onChange={(event) => setVolume(event.currentTarget.value)}>
+              {volumes.map(({ name }) => (
+                <option key={name}>{name}</option>
+              ))}
+            </select>
+          </div>
         </div>
       )}
       {fraction !== null && <Meter name="Uploaded" fraction={fraction} isProgress />}
