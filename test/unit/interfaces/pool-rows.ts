@@ -5,6 +5,7 @@ import type { Site } from "./site.ts";
 /** The rows of procedure-rows.ts for pools, and for the procedures that take a size from one. */
 
 const DEVICES = ["n1:/dev/sdd", "n2:/dev/sdd", "n3:/dev/sdd"];
+const IMAGE = { source: "https://images.example/a.iso", checksum: "0".repeat(128) };
 const withPool = ({ client }: Site) => client.procedure("pool create", { name: "main", devices: DEVICES });
 const withDisk = async (site: Site) => {
   await withPool(site);
@@ -145,6 +146,14 @@ export const poolRows: Rows = {
       line: "app --size 1G -- /srv/app",
       form: [null, { name: "app", template: "program", program: "/srv/app", size: "1G" }],
       input: { name: "app", program: ["/srv/app"], sizeBytes: GIB },
+    },
+  ],
+  "image add": [
+    {
+      before: withPool,
+      line: `${IMAGE.source} --checksum ${IMAGE.checksum}`,
+      form: [null, IMAGE],
+      input: IMAGE,
     },
   ],
   "vm create": [

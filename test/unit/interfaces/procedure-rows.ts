@@ -393,6 +393,10 @@ const imageRows: Rows = {
       error: /'web' has 'a.iso' as iso/,
     },
   ],
+  "vm move-disk": [
+    { before: withVm, line: "web --rbd q", form: ["web", { rbd: "q" }], input: { group: "web", rbdPool: "q" } },
+    { before: withVm, line: "web", form: ["web", {}], input: { group: "web" }, error: /give one of --pool/ },
+  ],
   "vm clone": [
     { ...cloneRow("copy"), warning: /keeps the host name/ },
     { ...cloneRow("web"), error: /'web'/ },
