@@ -49,7 +49,7 @@ async function library(site: VmSite): Promise<void> {
     head -c 9M /dev/urandom > noise; genisoimage -quiet -o tools.iso noise`);
   await muster(`image add ${shared}/tools.iso --dry-run`);
   assert.equal(await run(`ls -A ${PATH} | grep _images || :`), "");
-  await muster(`image add ${shared}/tools.iso`, "n2");
+  await muster(`image add ${shared}/tools.iso --connect https://10.77.0.2:3343`);
   await run(`cmp ${shared}/tools.iso ${LIBRARY}/tools.iso`);
   await refuses(`image add ${shared}/tools.iso`, /has 'tools.iso' already/);
   await refuses(`image add ${shared}/noise --checksum ${"0".repeat(64)}`, /checksum does not match/);
@@ -152,7 +152,7 @@ async function stateFiles(site: VmSite): Promise<void> {
 test("images and clones", { timeout: 1_500_000 }, (t) =>
   VmSite.with({ profile: "slow" }, async (site) => {
     await t.test("images are added from a file and a URL", () => library(site));
-    await t.test("an image is uploaded and removed in the console", () => inBrowser(site));
+    await t.test("an image is uploaded, removed and downloaded in the console", () => inBrowser(site));
     await t.test("a guest is created from the library, which keeps its medium", () => fromLibrary(site));
     await t.test("a running guest is cloned to RBD", () => cloneRunning(site, "web", "second", ` --rbd ${CEPH_POOL}`));
     await t.test("and from there to files", () => cloneRunning(site, "second", "third", ` --volume ${VOLUME}`));

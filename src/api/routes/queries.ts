@@ -124,8 +124,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "iscsi list": fromState(describeIscsiTargets),
   "vm list": fromState(describeVms),
   "vm show": fromState(describeVm),
-  "image list": (facade) =>
-    (listing ??= listImages(facade).finally(() => (listing = null))),
+  "image list": (facade) => (listing ??= listImages(facade).finally(() => (listing = null))),
   "volume list": fromState(describeVolumes),
   "operation list": (facade) => withProgress(facade, describeOperations(facade.state())),
   "operation show": async (facade, id) => (await withProgress(facade, [describeOperation(facade.state(), id)]))[0]!,

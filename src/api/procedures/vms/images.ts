@@ -78,7 +78,9 @@ async function requireSpace(work: Work, volume: string, path: string, sizeBytes:
 }
 
 async function findImage(work: Work, field: string, name: string, volume?: string): Promise<ImageView> {
-  const found = (await listImages(work.facade)).filter((one) => one.name === name && one.volume === (volume ?? one.volume));
+  const found = (await listImages(work.facade)).filter(
+    (one) => one.name === name && one.volume === (volume ?? one.volume),
+  );
   if (found.length === 1) return found[0]!;
   if (found.length === 0) throw invalid(field, `there is no image '${name}' in the library. See: muster image list`);
   throw invalid(field, `several volumes have '${name}': ${found.map(({ path }) => path).join(", ")}`);

@@ -107,7 +107,10 @@ export async function reserveForGuests(
   const isHere = (path: string | null): boolean => poolOfPath(work, path)?.name === pool!.name;
   const disks = guests.flatMap((one) => one.disks).filter(({ source }) => isHere(source));
   const memoryBytes = guests.reduce((sum, one) => sum + (isHere(one.stateDirectory) ? one.memoryMib * MIB : 0), 0);
-  const libraryBytes = (await listImages(work.facade)).reduce((sum, one) => sum + (isHere(one.path) ? one.sizeBytes : 0), 0);
+  const libraryBytes = (await listImages(work.facade)).reduce(
+    (sum, one) => sum + (isHere(one.path) ? one.sizeBytes : 0),
+    0,
+  );
   const sizeBytes = Math.ceil(
     ((await orderOn(work, work.here, "sizes", { disks })) + memoryBytes + libraryBytes + extraBytes) / USABLE_SHARE,
   );
