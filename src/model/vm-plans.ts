@@ -123,15 +123,15 @@ export function featuresOf(spec: { readonly [Feature in VmFeature]?: boolean }):
 }
 
 /** Those that are on, for people. */
-export function featureWords(spec: VmSpec): string[] {
-  const words = {
+export function featureTitles(spec: VmSpec): string[] {
+  const titles = {
     hasSecureBoot: "Secure Boot",
     hasTpm: "TPM 2.0",
     hasLocalClock: "local clock",
     hasHyperV: "Hyper-V enlightenments",
     hasHotPlug: "hot plug",
   };
-  return featuresOf(spec).map((feature) => words[feature]);
+  return featuresOf(spec).map((feature) => titles[feature]);
 }
 
 /** The same hardware with the features that `change` names turned on or off. */

@@ -207,9 +207,9 @@ function readDisk(property: string, { name, values: entry }: Entry): VmDisk {
   const kind = source === "" && entry["media"] === "cdrom" ? "empty" : kindOfSource(source);
   if (kind === "file" && !source.startsWith("/"))
     throw invalid(property, `the source of '${name}' must be an absolute path, rbd:POOL/IMAGE or an iscsi:// URL`);
-  const oneOf = <Word extends string>(key: string, words: readonly Word[], absent: Word): Word => {
-    const word = words.find((one) => one === (entry[key] || absent));
-    if (word === undefined) throw invalid(property, `the ${key} of '${name}' must be ${words.join(" or ")}`);
+  const oneOf = <Word extends string>(key: string, choices: readonly Word[], absent: Word): Word => {
+    const word = choices.find((one) => one === (entry[key] || absent));
+    if (word === undefined) throw invalid(property, `the ${key} of '${name}' must be ${choices.join(" or ")}`);
     return word;
   };
   // The format is never guessed: a guest could write a qcow2 header that names a file of the host.

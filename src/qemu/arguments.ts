@@ -56,7 +56,7 @@ export function qemuArguments(spec: VmSpec, launch: Launch): string[] {
   const options: Option[] = [
     ["-name", `guest=${escaped(launch.name)}`],
     ["-uuid", spec.uuid],
-    ["-machine", machineOf(spec)],
+    ["-machine", chipsetOf(spec)],
     ["-accel", launch.hasKvm ? "kvm" : "tcg"],
     // Otherwise QEMU drops the features that this node lacks, and a migration does not compare processors.
     ["-cpu", `${spec.cpuModel},enforce${isEnlightened ? `,${ENLIGHTENMENTS}` : ""}`],
@@ -128,7 +128,7 @@ function confinement({ version, user }: Pick<Launch, "version" | "user">): Optio
   ];
 }
 
-function machineOf({ machineType, firmware, hasSecureBoot }: VmSpec): string {
+function chipsetOf({ machineType, firmware, hasSecureBoot }: VmSpec): string {
   const flash = firmware === "uefi" ? ",pflash0=uefi.code,pflash1=uefi.variables" : "";
   return `${machineType}${flash}${hasSecureBoot === true ? ",smm=on" : ""}`;
 }

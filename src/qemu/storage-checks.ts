@@ -3,7 +3,8 @@ import type { VmOrder } from "../model/vm-requests.ts";
 import { rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { spaceOfPool } from "../storage/ceph/programs.ts";
-import { diskExists, exists, inDirectory, run, sizeOfDisk, sizeOfImage } from "./images.ts";
+import { sizeOfImage } from "./image-conversion.ts";
+import { diskExists, exists, inDirectory, run, sizeOfDisk } from "./images.ts";
 
 /** Questions about the storage of VMs. Every function throws an Error that is a clause. */
 
@@ -16,7 +17,10 @@ export async function capacityOf(disk: VmDisk): Promise<number | null> {
   }
   // The machine's directory may be about to be created.
   const parent = dirname(disk.source);
-  const free = await productOf("--file-system", "--format=%a %S", (await exists(parent)) ? parent : dirname(parent));
+  const directory = (await exists(parent)) ? parent : dirname(parent);
+  // CephFS reports no size while Ceph has no manager.
+  if ((await productOf("--file-system", "--format=%b %S", directory)) === 0) return null;
+  const free = await productOf("--file-system", "--format=%a %S", directory);
   return free + (isThere ? await productOf("--format=%b %B", disk.source) : 0);
 }
 

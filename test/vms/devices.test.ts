@@ -65,7 +65,8 @@ async function plugging(site: VmSite, place: string, name: string, address: stri
     POLLING,
   );
   await vm.untilGuest(
-    `ip address add ${second.address}/32 dev eth1; ip link set eth1 up; arping -q -c 1 -w 2 -I eth1 10.79.0.250 && echo answered`,
+    `ip address add ${second.address}/32 dev eth1; ip link set eth1 up
+    arping -q -c 1 -w 2 -I eth1 10.79.0.250 && echo answered`,
     "answered",
   );
 

@@ -86,7 +86,7 @@ test("a guest with the hardware for Windows keeps its TPM", { timeout: 2_400_000
     assert.equal(await vm.guest.run(SECURE_BOOT), "01");
 
     site.lab.host(await vm.owner()).kill(/^\S*swtpm /, "SIGKILL");
-    await until("status names the TPM", async () => (await vm.try("status")).text.includes("its TPM is gone"), POLLING);
+    await until("status names the TPM", async () => (await vm.try("status")).text.includes("TPM is gone"), POLLING);
     await vm.muster("vm stop office --turn-off");
     await vm.muster("vm delete office --delete-files");
     assert.equal(await sh(site.lab.host("n1"), `ls ${PATH}`), "");

@@ -24,7 +24,8 @@ function setting(path: string): string {
 export function whyNotIsolated(network: VmNetwork): string | null {
   const { bridge } = network;
   if (!hasVlans(network) || setting(`${bridge}/bridge/vlan_filtering`) === "1") return null;
-  return `the bridge ${bridge} is not VLAN-aware. Until the next boot: ip link set ${bridge} type bridge vlan_filtering 1`;
+  const command = `ip link set ${bridge} type bridge vlan_filtering 1`;
+  return `the bridge ${bridge} is not VLAN-aware. To change that until the next boot: ${command}`;
 }
 
 async function listVlans(): Promise<PortVlans[]> {
@@ -47,7 +48,8 @@ export async function whyNoUplink(network: VmNetwork): Promise<string | null> {
   // A trunk often lists more VLANs than exist.
   if ((vlan === undefined ? trunkIdsOf(network) : [vlan]).some((id) => carried.has(id))) return null;
   const ids = vlan ?? trunk!.split(",")[0];
-  return `no port of the bridge ${bridge} carries VLAN ${ids}. Until the next boot: bridge vlan add dev ${uplinks[0]} vid ${ids}`;
+  const command = `bridge vlan add dev ${uplinks[0]} vid ${ids}`;
+  return `no port of the bridge ${bridge} carries VLAN ${ids}. To add it until the next boot: ${command}`;
 }
 
 /** The adapters whose tap is down, or not in its bridge although that exists. @throws Error if a tap is gone */

@@ -213,7 +213,8 @@ async function createGuest(site: Site, options: string): Promise<void> {
   await sh(site.lab.client, `mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 ${image} 32M`);
   await site.muster(
     `vm create guest --rbd ${CEPH_POOL} --image ${image} --bridge ${BRIDGE} --memory ${GUEST_MEMORY}M ` +
-      `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${GUEST.address}/24`)}' --no-start ${options}`,
+      `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${GUEST.address}/24`)}' ` +
+      `--no-start ${options}`,
   );
   await site.muster("resource set 'guest machine' SleepStates=1");
   await site.muster("vm start guest");

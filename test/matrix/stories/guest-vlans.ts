@@ -47,8 +47,10 @@ async function createBridges(lab: Lab, directory: string): Promise<void> {
   // With /sys read-only, it does not wait for udev.
   await sh(
     lab.host("n2"),
-    `${adapters}; ip link delete bond0 || :; mkdir -p /run/systemd/network; install -m 644 ${directory}/*.net* /run/systemd/network
-    unshare --mount sh -c 'mount -o remount,bind,ro /sys; exec /lib/systemd/systemd-networkd' < /dev/null > /run/networkd.log 2>&1 &`,
+    `${adapters}; ip link delete bond0 || :; mkdir -p /run/systemd/network
+    install -m 644 ${directory}/*.net* /run/systemd/network
+    unshare --mount sh -c 'mount -o remount,bind,ro /sys; exec /lib/systemd/systemd-networkd' \\
+      < /dev/null > /run/networkd.log 2>&1 &`,
   );
   await until(
     "the nodes reach each other",
@@ -74,10 +76,11 @@ async function run(lab: Lab, directory: string): Promise<void> {
     const boot = `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${address}/24`)}'`;
     await muster(
       n1,
-      `vm create ${name} --bridge br0 --vlan ${vlan} --memory ${GUEST_MEMORY}M ${boot} --preferred-owners n1 --no-start`,
+      `vm create ${name} --bridge br0 --vlan ${vlan} --memory ${GUEST_MEMORY}M ${boot} ` +
+        "--preferred-owners n1 --no-start",
     );
     await muster(n1, `resource set '${name} machine' IsAlivePollInterval=10s`);
-    await muster(n1, `vm start ${name}`);
+    await muster(n1, `vm start ${name} --timeout 5m`);
   }
   const [red, blue] = [new GuestClient(tester, GUESTS.red.address), new GuestClient(tester, GUESTS.blue.address)];
   for (const guest of [red, blue])

@@ -1,20 +1,21 @@
 import { guestArguments, buildCached, testGuest } from "./guest.ts";
 
-/** The test guest as a stand-in for Windows Setup: on a CD, with Debian's signed loaders, and without virtio drivers. */
+/** The test guest in place of Windows Setup: on a CD, with Debian's signed loaders, and without virtio drivers. */
 
 export const SIGNED_GUEST = { address: "10.79.0.90", memory: "512M" } as const;
 
 const BUILD_SCRIPT = String.raw`
 depends() { apt-cache depends "$1" | awk -v name="$2" '$1 == "Depends:" && $2 ~ name { print $2; exit }'; }
 mkdir -p work/all work/root work/cd/boot/grub work/cd/.disk work/other; cd work
-apt-get -qq -o APT::Sandbox::User=root download $(depends linux-image-amd64 ^linux-image) shim-signed grub-efi-amd64-signed
+apt-get -qq -o APT::Sandbox::User=root download $(depends linux-image-amd64 ^linux-image) \
+  shim-signed grub-efi-amd64-signed
 for package in *.deb; do dpkg-deb --extract $package all; done
 (cd root; cpio --quiet --extract < "$1"; rm modules/*; echo 'sleep 1000' > bin/qemu-ga)
 version=$(ls all/lib/modules)
 depmod -b all $version
 number=100
-for module in $(modprobe -d all -S $version --show-depends -a ahci sd_mod sr_mod e1000e crc32c_generic ext4 evdev button \
-    efivarfs tpm_tis | awk '$1 == "insmod" && !seen[$2]++ { print $2 }'); do
+for module in $(modprobe -d all -S $version --show-depends -a ahci sd_mod sr_mod e1000e crc32c_generic \
+    ext4 evdev button efivarfs tpm_tis | awk '$1 == "insmod" && !seen[$2]++ { print $2 }'); do
   number=$((number + 1)); cp $module root/modules/$number-$(basename $module)
 done
 (cd root; find . | cpio --quiet --create --format newc) > cd/initrd

@@ -22,7 +22,8 @@ export async function untilFollowed(work: Work, vm: ValidVm): Promise<string | n
   const isOver = (): boolean => {
     const [now, { spec, memo }] = [describeVm(work.state, vm.name), describeRunningVm(work.state, vm.resource)];
     if (now.state !== "Online" || spec === null || memo?.endsWith(hardwareDigest(spec)) === true) return true;
-    problem = problemOf(now) === problemOf(vm) ? null : (problemOf(now) ?? null);
+    const sentence = problemOf(now) === problemOf(vm) ? undefined : problemOf(now);
+    problem = sentence?.replace(/^./, (letter) => letter.toLowerCase()).replace(/\.$/, "") ?? null;
     return problem !== null;
   };
   const isInTime = await pollUntil(isOver, { everyMs: POLL_MS, limitMs: FOLLOW_LIMIT_MS });

@@ -6,7 +6,7 @@ import { namedCommands } from "../../../model/commands/syntax.ts";
 import { pendingLines } from "../../../model/restart-pending.ts";
 import { writeSize } from "../../../model/sizes.ts";
 import { connectionText } from "../../../model/vlans.ts";
-import { featureWords } from "../../../model/vm-plans.ts";
+import { featureTitles } from "../../../model/vm-plans.ts";
 import type { VmView } from "../../../model/vm-requests.ts";
 import { waiting } from "../../common.ts";
 import type { ChangeOptions } from "../../common.ts";
@@ -15,6 +15,7 @@ import { runCommands } from "../../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../../list-show.ts";
 import { table } from "../../output.ts";
 import { procedureCommands } from "../../procedures.ts";
+import { imageNameAdaptation } from "../images.ts";
 import { consoleCommand } from "./console.ts";
 import { exportCommand, importAdaptation } from "./libvirt.ts";
 import { snapshotCommands } from "./snapshots.ts";
@@ -37,7 +38,11 @@ export function vmCommands(program: Program): void {
   });
   showCommand(vm, "vm", "a virtual machine, with its hardware", vmText);
   snapshotCommands(vm);
-  procedureCommands(vm, { "vm import": importAdaptation });
+  procedureCommands(vm, {
+    "vm create": imageNameAdaptation,
+    "vm import": importAdaptation,
+    "vm set": imageNameAdaptation,
+  });
   const several = (verb: string, text: string): Program =>
     waiting(vm.command(verb).argument("<name...>", "one or more names").description(text));
   several("start", "Start a machine, restore a saved one, or wake its guest").action(
@@ -77,10 +82,11 @@ function vmText(one: VmView): string {
   const head = headline(one, ` on ${one.ownerNode ?? "no node"}`);
   if (hardware === null) return `${head}\n\nIts properties are invalid. ${one.problem}`;
   const { kernel, disks, networks } = hardware;
+  const features = [hardware.firmware.toUpperCase(), ...featureTitles(hardware)];
   const facts = [
     `Memory: ${memoryOf(one)}`,
     `Processors: ${hardware.processors} × ${hardware.cpuModel}`,
-    `Machine type: ${hardware.machineType}, with ${[hardware.firmware.toUpperCase(), ...featureWords(hardware)].join(", ")}`,
+    `Machine type: ${hardware.machineType}, with ${features.join(", ")}`,
     ...(bootOrder.length > 1 ? [`Boot order: ${bootOrder.join(", ")}`] : []),
     ...(addresses.length > 0 ? [`Addresses: ${addresses.join(", ")}`] : []),
     `UUID: ${hardware.uuid}`,
