@@ -18,7 +18,9 @@ const FUNCTIONS = `shopt -s dotglob nullglob
 # Copies the owner, mode, ACLs and extended attributes of a directory.
 attributes() {
   local options=(--numeric-owner --acls --xattrs --xattrs-include='*')
-  tar --create "\${options[@]}" --no-recursion --directory="$1" . | tar --extract "\${options[@]}" --directory="$2"
+  # With 1, tar reports that the directory has changed. CephFS updates its size and times a while after a write.
+  { tar --create "\${options[@]}" --warning=no-file-changed --no-recursion --directory="$1" . || [ $? = 1 ]; } |
+    tar --extract "\${options[@]}" --directory="$2"
 }
 # Moves the contents of a directory, except the paths in $kept. $3 is its own relative path.
 move() {

@@ -338,7 +338,9 @@ async function fill(target: Target, { path }: Parts["fileSystem" | "memberDisk"]
   const { site } = target;
   await script(
     target,
-    `fallocate -l $(df --output=avail -B1 ${path} | tail -n 1) ${path}/filler || :; cat /dev/zero >> ${path}/filler || :
+    `fallocate -l $(df --output=avail -B1 ${path} | tail -n 1) ${path}/filler || :
+    # A program whose write fails may delete its unfinished file.
+    for pause in 0.2 0.2 0; do cat /dev/zero >> ${path}/filler || :; sleep $pause; done
     test $(df --output=avail -k ${path} | tail -n 1) -lt 64`,
   );
   // The disk may have moved.

@@ -33,14 +33,20 @@ export function rolesToRestore(
 
 /**
  * The saved configuration, once the roles with data are restored. Those keep their new storage, and the old pools and
- * disks are left out, because their devices are gone.
+ * disks are left out, because their devices are gone. So are the witness and the properties of the nodes: the fence
+ * agent of an old node would report another machine as off.
  */
 export function configurationAfterRoles(
   state: ClusterState,
   { pools: _gone, backups, ...saved }: ClusterBackup,
   withData: readonly string[],
 ): ClusterBackup {
-  const present = describeDocument(state, true).roles ?? {};
+  const { roles: present = {}, nodes: presentNodes } = describeDocument(state, true);
+  const { witness: _old, ...document } = saved.document;
+  const nodes = Object.entries(document.nodes ?? {}).map(([name, node]) => [
+    name,
+    { ...node, properties: presentNodes?.[name]?.properties ?? {} },
+  ]);
   const roles = Object.entries(saved.document.roles ?? {}).flatMap(([name, role]): [string, RoleDocument][] => {
     if (!withData.includes(name)) return name === AVAILABLE_STORAGE ? [] : [[name, role]];
     return present[name] === undefined ? [] : [[name, startedAs(present[name], role)]];
@@ -52,7 +58,7 @@ export function configurationAfterRoles(
   };
   return {
     ...saved,
-    document: { ...saved.document, roles: Object.fromEntries(roles) },
+    document: { ...document, nodes: Object.fromEntries(nodes), roles: Object.fromEntries(roles) },
     ...(backups && {
       backups: {
         targets: backups.targets.map((target) => ({ ...target, name: nameOf(target.name) })),

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { changesBackTo, describeBackup } from "../../../src/core/answers/backup.ts";
+import { configurationAfterRoles } from "../../../src/core/answers/cluster-restore.ts";
 import { expiredBackups } from "../../../src/core/backups/retention.ts";
 import * as core from "../../../src/core/index.ts";
+import type { ClusterBackup } from "../../../src/model/backup.ts";
 import { manifestTags, partTags, readCatalogue } from "../../../src/model/backups/catalogue.ts";
 import type { ResticSnapshot } from "../../../src/model/backups/catalogue.ts";
 import { DAY_MS, OVERDUE_AFTER_MS, SETBACKS_MAX, taskKey } from "../../../src/model/backups/records.ts";
@@ -381,4 +384,16 @@ test("a copy shares no file, identity or network with its original", () => {
     disks.map(({ source }) => source),
     ["/srv/old/old/a.qcow2", "rbd:rbd/old-b", "/iso/c"],
   );
+});
+
+test("a new cluster keeps its own witness and fence agents when the configuration is restored", () => {
+  const [old, fresh] = [new Rig(), new Rig()];
+  old.driver.do({ verb: "node.set", node: "node2", properties: { FenceAgent: "fence_ipmilan" } });
+  fresh.driver.do({ verb: "node.set", node: "node1", properties: { FenceAgent: "fence_redfish" } });
+  const kept = describeBackup(old.state);
+  const saved = { ...kept, document: { ...kept.document, witness: { kind: "server" } } } as ClusterBackup;
+  const { witness, nodes = {} } = configurationAfterRoles(fresh.state, saved, []).document;
+  assert.deepEqual([witness, nodes["node2"]?.properties ?? {}], [undefined, {}]);
+  const { commands } = changesBackTo(fresh.state, configurationAfterRoles(fresh.state, saved, []), { deletes: false });
+  assert.doesNotMatch(JSON.stringify(commands), /Fence|witness/);
 });

@@ -84,6 +84,11 @@ function isVolume({ manifest: { role } }: OpenBackup): boolean {
 
 /** @returns what could not be restored, as sentences */
 async function restoreConfiguration(work: Work, saved: ClusterBackup, withData: readonly string[]): Promise<string[]> {
+  if (
+    saved.document.witness !== undefined ||
+    Object.values(saved.document.nodes ?? {}).some(({ properties }) => properties)
+  )
+    work.warn("The witness and the properties of the nodes, such as fence agents, stay as they are in this cluster.");
   if (work.dryRun) return (work.step("Restore the other roles, the settings, the users and the backup jobs"), []);
   await work.refresh();
   const state = fork(work.state);
