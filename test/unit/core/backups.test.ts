@@ -391,7 +391,7 @@ test("a new cluster keeps its own witness and fence agents when the configuratio
   old.driver.do({ verb: "node.set", node: "node2", properties: { FenceAgent: "fence_ipmilan" } });
   fresh.driver.do({ verb: "node.set", node: "node1", properties: { FenceAgent: "fence_redfish" } });
   const kept = describeBackup(old.state);
-  const saved = { ...kept, document: { ...kept.document, witness: { kind: "server" } } } as ClusterBackup;
+  const saved = { ...kept, document: { ...kept.document, witness: { kind: "daemon" } } } as ClusterBackup;
   const { witness, nodes = {} } = configurationAfterRoles(fresh.state, saved, []).document;
   assert.deepEqual([witness, nodes["node2"]?.properties ?? {}], [undefined, {}]);
   const { commands } = changesBackTo(fresh.state, configurationAfterRoles(fresh.state, saved, []), { deletes: false });
