@@ -109,11 +109,11 @@ export function nextBackupTask(
     (other.work.kind === "backup"
       ? one.work.kind === "cleanup" && isUrgent(one) && !claimed.some(isVerification)
       : one.work.kind === "backup" && !isUrgent(other));
-  const isInTheWay = (one: BackupTask, task: BackupTask): boolean =>
+  const blocks = (one: BackupTask, task: BackupTask): boolean =>
     areExclusive(state, one.work, task.work) ||
     (one.claim!.node === self.name && isVerification(one) === isVerification(task));
   const mayBegin = (task: BackupTask): boolean =>
-    !claimed.some((one) => isInTheWay(one, task)) && !busy.some((one) => goesFirst(one, task));
+    !claimed.some((one) => blocks(one, task)) && !busy.some((one) => goesFirst(one, task));
   const own = ready.flatMap(({ task, node }) => (node === self.name ? task : []));
   const rank = ({ work }: BackupTask): number => PRIORITY.indexOf(work.kind);
   own.sort((one, other) => rank(one) - rank(other) || one.dueSinceWallMs! - other.dueSinceWallMs!);
