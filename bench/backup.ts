@@ -66,7 +66,8 @@ await VmSite.with({ hasCeph: false }, async (site) => {
     const beforeMib = await sizeMib();
     const block = `$((n * ${Math.floor((DATA_MIB * 256) / CHANGES)}))`;
     await vm.guest.run(
-      `for n in $(seq 0 ${CHANGES - 1}); do dd if=/dev/urandom of=/data/large bs=4096 count=1 seek=${block} conv=notrunc; done`,
+      `for n in $(seq 0 ${CHANGES - 1}); do
+        dd if=/dev/urandom of=/data/large bs=4096 count=1 seek=${block} conv=notrunc; done`,
     );
     figures["write"]!.push(await backUp("second"));
     figures["growth"]!.push((await sizeMib()) - beforeMib);

@@ -125,7 +125,7 @@ export async function pipe(producer: Program, consumer: Program, signal: AbortSi
   const either = AbortSignal.any([signal, failed.signal]);
   const second = start(consumer, commands[1], ["pipe", "pipe", "pipe"], either);
   const first = start(producer, commands[0], ["ignore", second.input, "pipe"], either);
-  // The stream is closed only after the producer has succeeded, so a consumer is stopped before it can store a short one.
+  // The stream is closed only after the producer has succeeded, so that no consumer can store a short one.
   const produced = first.result.then(() => second.input.destroy());
   await Promise.all([produced, second.result].map((one) => one.catch((error: unknown) => failed.abort(error))));
   second.input.destroy();

@@ -64,7 +64,8 @@ const KINDS: Readonly<Record<string, Kind>> = {
 
 /** Inserts numbers from 1 on, and repeats one until it is acknowledged. */
 function startWriter(host: LabHost, { remote }: Kind) {
-  const loop = `n=1; while [ ! -e /run/stop ]; do ${remote} "insert into orders values ($n)" > /dev/null && echo $n && n=$((n + 1)); sleep 0.05; done`;
+  const loop = `n=1; while [ ! -e /run/stop ]; do
+    ${remote} "insert into orders values ($n)" > /dev/null && echo $n && n=$((n + 1)); sleep 0.05; done`;
   const child = host.spawn(["sh", "-c", loop], { stdio: ["ignore", "pipe", "ignore"] });
   const writer = {
     count: 0,

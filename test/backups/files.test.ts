@@ -39,7 +39,8 @@ test("files return with their owners, ACLs and attributes: in place, as a copy, 
     const owner = site.cluster.host("n1");
     await backups.setUp(`--all --before 'echo before $MUSTER_ROLE >> /run/hooks' --after 'echo after >> /run/hooks'`);
     const before = await sh(owner, describe(PLACE));
-    const churn = `mkdir ${PLACE}/busy; while [ ! -e /run/stop ]; do seq 50 | split -l 1 - ${PLACE}/busy/; rm ${PLACE}/busy/*; sleep 0.1; done`;
+    const churn = `mkdir ${PLACE}/busy; while [ ! -e /run/stop ]; do
+      seq 50 | split -l 1 - ${PLACE}/busy/; rm ${PLACE}/busy/*; sleep 0.1; done`;
     const writing = sh(owner, churn, { limitMs: 300_000 });
     assert.match(await backups.muster("backup run"), /read without a snapshot: it is not in a pool/);
     await sh(owner, "touch /run/stop");
@@ -122,7 +123,8 @@ test(
       const { id: clusterId } = (await cluster.view("n3"))!;
       await sh(
         cluster.host("n3"),
-        `echo half | ${backups.resticCommand} backup --stdin --tag muster,backup=0000aaaa,cluster=${clusterId},role=files,part=0`,
+        `echo half | ${backups.resticCommand} backup --stdin \\
+        --tag muster,backup=0000aaaa,cluster=${clusterId},role=files,part=0`,
       );
       await sh(cluster.host("n3"), `echo own | ${backups.resticCommand} backup --stdin --tag foreign`);
       assert.equal((await backups.idsOf("files")).length, 2);

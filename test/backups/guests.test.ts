@@ -121,7 +121,7 @@ test(
   },
 );
 
-test("a guest thaws when the service or its agent dies, and a backup without its snapshot or its agent reports that", () =>
+test("a guest thaws when the service or its agent dies, and a lost snapshot or agent is reported", () =>
   VmSite.with({ hasCeph: false }, async (site) => {
     const backups = await backupsOf(site);
     const vm = await site.createVm("web", {

@@ -125,7 +125,7 @@ export interface BackupOrders {
     readonly replacements: readonly Replacement[];
     readonly token: string;
   }): null;
-  /** Restores a file or directory, and replaces nothing. @returns its path in `directory`; null = the backup lacks it */
+  /** Restores a file or directory, and replaces nothing. @returns its path in `directory`; null = there is none */
   extract(order: {
     readonly backup: BackupReference;
     readonly part: number;

@@ -8,7 +8,7 @@ import { cable, clusterDaemons, daemon, node } from "../victims.ts";
 import type { Victim } from "../victims.ts";
 import { COMMON, createRole, WRITING } from "./postgresql.ts";
 
-/** Each fault comes in the middle of a backup. Afterwards a backup must succeed, and all that are listed must be whole. */
+/** Each fault comes during a backup. Afterwards a backup must succeed, and all that are listed must be whole. */
 
 const TARGET = "/var/lib/target";
 const RESTIC = `restic --no-cache --no-lock --repo ${TARGET}/repository --password-file /run/password`;

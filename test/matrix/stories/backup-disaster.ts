@@ -22,10 +22,12 @@ import { createPool, diskNamed, GIB, report, untilPool, withPoolSite } from "./p
 const NODES = ["n1", "n2"];
 const KERNEL = { disks: [6 * GIB], memoryMb: 2_048 };
 const [FILES, SHARED] = ["/srv/files", "/ClusterStorage/shared"];
-const FILL = `mkdir -p hr; echo plan > hr/plan; chown -R 70001:70000 hr; setfacl -m u:70002:r hr/plan; setfacl -d -m g:70003:rx hr`;
+const FILL = `mkdir -p hr; echo plan > hr/plan; chown -R 70001:70000 hr
+  setfacl -m u:70002:r hr/plan; setfacl -d -m g:70003:rx hr`;
 const DESCRIBE = "getfacl -Rn hr; cat hr/plan";
 /** At any instant, `first` is equal to `last` or one ahead. restic reads `large` between them. */
-const COUNT = `n=0; while n=$((n + 1)); do for name in first last; do echo $n > next; mv next $name; done; sleep 0.1; done`;
+const COUNT = `n=0; while n=$((n + 1)); do
+  for name in first last; do echo $n > next; mv next $name; done; sleep 0.1; done`;
 const REPLICATED = "cd /; runuser -u postgres -- psql -XAt -h /run/muster-postgresql/5433/socket -p 5433 -c";
 
 async function on(site: Site, role: string, script: string): Promise<string> {
@@ -58,7 +60,8 @@ async function createRoles(site: Site): Promise<void> {
   await site.muster("kv set greeting hello");
   await sh(
     site.lab.host("n1"),
-    `echo secret > /run/password; echo notes > ${SHARED}/notes; qemu-io -f qcow2 -c 'write -P 7 1M 1M' ${await imageOf(site)}`,
+    `echo secret > /run/password; echo notes > ${SHARED}/notes
+    qemu-io -f qcow2 -c 'write -P 7 1M 1M' ${await imageOf(site)}`,
   );
   await site.muster("share user add ann --password-file /run/password");
   await site.muster("vm start guest");
