@@ -19,6 +19,8 @@ export interface VmView extends WithConditions {
   readonly restartPending: readonly PendingChange[];
   /** As configured; null = its properties are invalid. */
   readonly hardware: VmSpec | null;
+  /** The hardware that it has until a restart; absent = no change is pending. */
+  readonly runningHardware?: VmSpec;
   /** Its disks and drives in the order in which it boots from them. */
   readonly bootOrder: readonly string[];
   /** The IP addresses of its adapters, as its agent reports them; empty = not known. */
@@ -61,6 +63,8 @@ export interface NewImage {
 export interface VmSupport {
   readonly hasKvm: boolean;
   readonly machineTypes: readonly string[];
+  /** Those that a later QEMU will remove. Absent in the answer of release 0.4.0. */
+  readonly deprecatedMachineTypes?: readonly string[];
   /** Models whose features are all available. */
   readonly cpuModels: readonly string[];
 }
@@ -84,6 +88,13 @@ export interface DiskContents {
   /** The names of the disks that do not exist. */
   readonly missing: readonly string[];
   readonly snapshots: readonly VmSnapshot[];
+}
+
+/** The UEFI variables of a libvirt domain, or the state of its TPM. */
+export interface ImportedFile {
+  readonly path: string;
+  /** In the StateDirectory. */
+  readonly name: string;
 }
 
 /** The RPCs about machines, and their results. Each fails with a clause that explains why. */
@@ -120,9 +131,9 @@ export interface VmOrders {
   resize(order: VmDisks & VmFiles & { readonly sizeBytes: number; readonly dryRun: boolean }): null;
   /** Fails if libvirt runs the domain. @returns the steps that keep libvirt from starting it */
   leaveLibvirt(order: { readonly domain: string; readonly dryRun: boolean }): readonly string[];
-  /** Why this file cannot hold the UEFI variables of a VM, as a clause; null = it can. */
-  checkVariables(order: { readonly path: string }): string | null;
-  copyVariables(order: { readonly path: string; readonly directory: string }): null;
+  /** Why a VM cannot use this file, as a clause; null = it can. */
+  checkState(order: ImportedFile): string | null;
+  copyState(order: ImportedFile & { readonly directory: string }): null;
 }
 
 export type VmOrderName = keyof VmOrders;

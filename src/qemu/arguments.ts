@@ -19,7 +19,7 @@ const SECURE_BOOT = {
 } as const;
 export const VHOST_DEVICE = "/dev/vhost-net";
 /** Those that every processor with KVM has, and that allow a migration (QEMU's docs/system/i386/hyperv.rst). */
-const ENLIGHTENMENTS =
+export const ENLIGHTENMENTS =
   "hv-relaxed=on,hv-vapic=on,hv-spinlocks=0x1fff,hv-vpindex=on,hv-runtime=on,hv-time=on,hv-synic=on,hv-stimer=on," +
   "hv-tlbflush=on,hv-ipi=on";
 /** The id of the guest agent's character device. */

@@ -15,6 +15,8 @@ export interface QemuCapabilities {
   readonly hasKvm: boolean;
   /** Without aliases such as q35; the newest version of each family comes first. */
   readonly machineTypes: string[];
+  /** Those that a later QEMU will remove. */
+  readonly deprecatedMachineTypes: string[];
   /** A model can run here if it misses no feature. */
   readonly cpuModels: { name: string; missingFeatures: string[] }[];
   /** The features that can be added to a model here. */
@@ -79,7 +81,7 @@ async function ask(path: string, accelerator: "kvm" | "tcg"): Promise<QemuCapabi
 
 async function query(qmp: Qmp): Promise<Omit<QemuCapabilities, "hasKvm">> {
   const { qemu } = await qmp.execute<{ qemu: Record<"major" | "minor" | "micro", number> }>("query-version");
-  const vms = await qmp.execute<{ name: string }[]>("query-machines");
+  const vms = await qmp.execute<{ name: string; deprecated?: boolean }[]>("query-machines");
   const models = await qmp.execute<{ name: string; "unavailable-features"?: string[] }[]>("query-cpu-definitions");
   const { model } = await qmp.execute<{ model: { props: Record<string, unknown> } }>("query-cpu-model-expansion", {
     type: "full",
@@ -89,6 +91,7 @@ async function query(qmp: Qmp): Promise<Omit<QemuCapabilities, "hasKvm">> {
     blockDrivers: await loadableDrivers(qmp),
     version: `${qemu.major}.${qemu.minor}.${qemu.micro}`,
     machineTypes: vms.map(({ name }) => name).sort((a, b) => b.localeCompare(a, "en", { numeric: true })),
+    deprecatedMachineTypes: vms.filter(({ deprecated }) => deprecated).map(({ name }) => name),
     cpuModels: models.map((one) => ({ name: one.name, missingFeatures: one["unavailable-features"] ?? [] })),
     cpuFeatures: Object.keys(model.props).filter((name) => model.props[name] === true),
   };

@@ -1,14 +1,30 @@
 import { existsSync, lstatSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { quoteWord } from "../model/quote.ts";
 import { isInstalled, runTool } from "../platform/run.ts";
+import { readXml } from "../providers/xml/reader.ts";
+import { childOf } from "./libvirt-losses.ts";
 
-/** Keeps this node's libvirt from starting a domain. It works on libvirt's files, because its daemon may be stopped. */
+/** This node's libvirt. These functions work on its files, because its daemon may be stopped. */
 
 const VIRSH_MS = 20_000;
 
 function isRunning(pidFile: string): boolean {
   const pid = existsSync(pidFile) ? Number.parseInt(readFileSync(pidFile, "utf8"), 10) : 0;
   return pid > 0 && existsSync(`/proc/${pid}`);
+}
+
+/**
+ * The host's bridge that a network of libvirt stands for.
+ *
+ * @returns undefined if there is no such network, or it is more than that: NAT, a VLAN, isolated ports
+ */
+export function bridgeOfNetwork(name: string, directory = "/etc/libvirt/qemu/networks"): string | undefined {
+  const path = `${directory}/${name}.xml`;
+  if (name.includes("/") || !existsSync(path)) return undefined;
+  const network = readXml(readFileSync(path, "utf8"));
+  const isPlain = ["vlan", "portgroup", "virtualport", "port"].every((one) => childOf(network, one) === undefined);
+  const isBridge = isPlain && childOf(network, "forward")?.attributes.get("mode") === "bridge";
+  return isBridge ? childOf(network, "bridge")?.attributes.get("name") : undefined;
 }
 
 /**

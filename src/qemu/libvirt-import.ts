@@ -1,16 +1,17 @@
 import { invalid } from "../model/errors.ts";
-import { portalOf } from "../model/iscsi.ts";
 import { quoteWord } from "../model/quote.ts";
-import { RBD_PREFIX } from "../model/rbd.ts";
 import { printable } from "../model/untrusted.ts";
-import { withDisk, withNetwork } from "../model/vm-plans.ts";
-import type { ImportLossKind } from "../model/vm-requests.ts";
-import { DEVICE_SLOTS, DISK_FORMATS, ISCSI_PREFIX, vmValue } from "../model/vms.ts";
+import { withFeatures } from "../model/vm-plans.ts";
+import { vmValue } from "../model/vms.ts";
 import type { VmSpec } from "../model/vms.ts";
 import { readXml } from "../providers/xml/reader.ts";
 import type { XmlElement } from "../providers/xml/reader.ts";
-import { bootOrderLoss, childOf, consequenceOf, isEmptyDrive } from "./libvirt-losses.ts";
+import { readDevices } from "./libvirt-devices.ts";
+import type { AdapterChoices } from "./libvirt-devices.ts";
+import { HYPER_V_FEATURES } from "./libvirt-export.ts";
+import { bootOrderLoss, childOf, TPM_LOSS } from "./libvirt-losses.ts";
 import type { ImportLoss } from "./libvirt-losses.ts";
+import { Reader } from "./libvirt-reader.ts";
 
 /**
  * Reads libvirt's domain XML. Whatever is not read here, or not known to be the same in Muster, is named in the
@@ -23,116 +24,25 @@ export interface ImportedDomain {
   readonly spec: VmSpec;
   /** The file with its UEFI variables; null = it names none. */
   readonly variables: string | null;
+  /** The file with the state of its TPM; null = there is none that Muster could use. */
+  readonly tpmState: string | null;
+  /** The value of the property BootOrder. */
+  readonly bootOrder: readonly string[];
   /** What is dropped or changed, and harms the guest. */
   readonly losses: readonly ImportLoss[];
   /** Every other element or attribute that is dropped or changed, in a few words each. */
   readonly changes: readonly string[];
 }
 
-export interface ImportChoices {
+export interface ImportChoices extends AdapterChoices {
   /** For a domain that has none. */
   readonly uuid: string;
-  readonly newMac: () => string;
 }
 
-/** Elements that describe what every VM has, with the attribute values for which that is true. */
-const IMPLIED: Readonly<Record<string, Readonly<Record<string, RegExp>>>> = {
-  "features/acpi": {},
-  "features/apic": {},
-  "features/pae": {},
-  clock: { offset: /^utc$/ },
-  // The order is judged as a whole.
-  "os/boot": {},
-  "devices/emulator": {},
-  "devices/controller": { type: /^(pci|usb|sata|ide|virtio-serial|scsi)$/ },
-  "devices/input": { type: /^(mouse|keyboard|tablet)$/ },
-  "devices/audio": { type: /^none$/ },
-  "devices/memballoon": { model: /^none$/ },
-  "devices/rng": { model: /^virtio/ },
-  "devices/panic": { model: /^isa$/ },
-};
 const UNIT_POWERS = "bkmgt";
 /** A real domain loses some dozen parts. */
 const NOTES_MAX = 200;
 const NOTE_LENGTH_MAX = 1_000;
-/** A disk's name is repeated in the note about each element below it. */
-const LABEL_LENGTH_MAX = 32;
-
-/** Remembers what has been read. */
-class Reader {
-  readonly losses: ImportLoss[] = [];
-  readonly changes: string[] = [];
-  readonly #read = new Map<XmlElement, Set<string> | "whole">();
-
-  lose(kind: ImportLossKind, text: string): void {
-    this.losses.push({ kind, text });
-  }
-
-  all(parent: XmlElement | undefined, name: string): XmlElement[] {
-    return parent?.children.filter((one) => one.name === name) ?? [];
-  }
-
-  /** The first child with the name, marked as read. */
-  child(parent: XmlElement | undefined, name: string): XmlElement | undefined {
-    const [found] = this.all(parent, name);
-    this.attribute(found, "");
-    return found;
-  }
-
-  text(parent: XmlElement | undefined, name: string): string {
-    return this.child(parent, name)?.text.trim() ?? "";
-  }
-
-  /** "" if it is absent. */
-  attribute(element: XmlElement | undefined, name: string): string {
-    const read = element && (this.#read.get(element) ?? new Set<string>());
-    if (read instanceof Set) this.#read.set(element!, read.add(name));
-    return element?.attributes.get(name) ?? "";
-  }
-
-  /** Marks the attribute as read only if it has this value. */
-  implied(element: XmlElement | undefined, name: string, value: RegExp): void {
-    if (value.test(element?.attributes.get(name) ?? "")) this.attribute(element, name);
-  }
-
-  /** Marks it as read, with all that it contains. */
-  whole(element: XmlElement | undefined): void {
-    if (element !== undefined) this.#read.set(element, "whole");
-  }
-
-  /** Notes everything below the element that was not read. @param key its path without the names of disks */
-  noteRest(element: XmlElement, path: string, key: string): void {
-    const read = this.#read.get(element);
-    if (read === "whole") return;
-    const left = [...element.attributes].filter(([name]) => read?.has(name) !== true);
-    const shown = left.map(([name, value]) => ` ${name}='${value}'`).join("");
-    const implied = Object.hasOwn(IMPLIED, key) ? Object.entries(IMPLIED[key]!) : null;
-    const isImplied = implied?.every(([name, value]) => value.test(element.attributes.get(name) ?? "")) === true;
-    if (read === undefined && !isImplied) {
-      const loss = consequenceOf(key, element);
-      if (loss === null) this.changes.push(`<${path}>`);
-      else this.lose(loss[0], `<${path}${shown}> is dropped: ${loss[1]}.`);
-      return;
-    }
-    if (isImplied && key !== "clock") return;
-    if (!isImplied && left.length > 0) this.changes.push(`${shown.trim()} of <${path || "domain"}>`);
-    const counts = new Map<string, number>();
-    for (const one of element.children) {
-      // Equal devices are numbered, so that each has a line of its own.
-      const count = counts.set(one.name, (counts.get(one.name) ?? 0) + 1).get(one.name)!;
-      const label =
-        childOf(one, "mac")?.attributes.get("address") ??
-        childOf(one, "target")?.attributes.get("dev") ??
-        (count > 1 ? String(count) : undefined);
-      const step = `${path === "" ? "" : "/"}${one.name}`;
-      this.noteRest(
-        one,
-        `${path}${step}${label === undefined ? "" : `[${label.slice(0, LABEL_LENGTH_MAX)}]`}`,
-        key + step,
-      );
-    }
-  }
-}
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT if it is no domain, or one that would not run without a dropped part */
 export function readDomain(xml: string, choices: ImportChoices): ImportedDomain {
@@ -156,7 +66,6 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
   const memoryMib = mibOf(reader, reader.child(domain, "memory")) ?? Number(vmValue({}, "Memory"));
   const [current] = reader.all(domain, "currentMemory");
   if (mibOf(new Reader(), current) === memoryMib) reader.whole(current);
-  reader.child(domain, "features");
   const bare: VmSpec = {
     uuid: reader.text(domain, "uuid").toLowerCase() || choices.uuid,
     memoryMib,
@@ -164,14 +73,19 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
     cpuModel: cpuModelOf(reader, domain),
     ...readBoot(reader, reader.child(domain, "os")),
     stateDirectory: null,
+    ...(isSleepless(reader, childOf(domain, "pm")) && { isSleepless: true }),
     disks: [],
     networks: [],
   };
   const [os, devices] = [childOf(domain, "os"), reader.child(domain, "devices")];
-  const spec = readDevices(reader, devices, bare, choices);
+  const { spec, bootOrder } = readDevices(reader, domain, bare, choices);
+  readFixedDevices(reader, devices);
+  const { hasTpm, tpmState } = readTpm(reader, childOf(devices, "tpm"), spec.uuid);
   const nvram = bare.firmware === "uefi" ? childOf(os, "nvram") : undefined;
   reader.whole(nvram);
   const variables = nvram && (childOf(nvram, "source")?.attributes.get("file") ?? nvram.text.trim());
+  const hasSecureBoot = readSecureBoot(reader, os, spec, Boolean(variables));
+  const features = { hasTpm, hasSecureBoot, ...readClockAndHyperV(reader, domain) };
   const order = bootOrderLoss(os, devices);
   if (order !== null) reader.losses.push(order);
   reader.noteRest(domain, "", "");
@@ -182,8 +96,10 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
     );
   return {
     name,
-    spec,
+    spec: withFeatures(spec, features),
     variables: variables || null,
+    tpmState,
+    bootOrder,
     losses: reader.losses.map(({ kind, text }) => ({ kind, text: printable(text, NOTE_LENGTH_MAX) })),
     changes: reader.changes.map((text) => printable(text, NOTE_LENGTH_MAX)),
   };
@@ -225,58 +141,64 @@ function readBoot(reader: Reader, os: XmlElement | undefined): Pick<VmSpec, "mac
   const [loader] = reader.all(os, "loader");
   const isUefi = reader.attribute(os, "firmware") === "efi" || loader?.attributes.get("type") === "pflash";
   if (isUefi) reader.whole(loader);
-  const hasSecureBoot = reader
-    .all(childOf(os, "firmware"), "feature")
-    .some(({ attributes }) => attributes.get("name") === "secure-boot" && attributes.get("enabled") === "yes");
-  if (hasSecureBoot || loader?.attributes.get("secure") === "yes")
-    reader.lose("keys", "Secure Boot is dropped: the firmware no longer checks what it boots.");
   const path = reader.text(os, "kernel");
   const kernel =
     path === "" ? null : { path, initrd: reader.text(os, "initrd"), arguments: reader.text(os, "cmdline") };
   return { machineType, firmware: isUefi ? "uefi" : "bios", kernel };
 }
 
-function readDevices(reader: Reader, devices: XmlElement | undefined, bare: VmSpec, { newMac }: ImportChoices) {
-  let spec = bare;
-  const orderOf = (disk: XmlElement): number =>
-    Number(reader.attribute(reader.child(disk, "boot"), "order")) ||
-    (disk.attributes.get("device") === "cdrom" ? 2e6 : 1e6);
-  const disks = reader
-    .all(devices, "disk")
-    .filter((disk) => childOf(disk, "source") && !isEmptyDrive(disk) && disk.attributes.get("device") !== "floppy");
-  const addresses = new Map<string, XmlElement | undefined>();
-  const sorted = disks.map((one) => ({ one, order: orderOf(one) })).sort((a, b) => a.order - b.order);
-  const namesOf = (all: readonly XmlElement[]): string =>
-    all
-      .filter((one) => one.attributes.get("device") !== "cdrom")
-      .map((one) => printable(childOf(one, "target")?.attributes.get("dev") ?? "?"))
-      .join(", ");
-  const booted = namesOf(sorted.map(({ one }) => one));
-  if (booted !== namesOf(disks))
-    reader.changes.push(`the guest sees its disks in boot order (${booted}), so their device names can change`);
-  for (const disk of sorted) {
-    spec = withDisk(spec, readDisk(reader, disk.one));
-    addresses.set(spec.disks.at(-1)!.name, reader.child(disk.one, "address"));
+/** @param hasVariables they decide which keys the firmware has */
+function readSecureBoot(reader: Reader, os: XmlElement | undefined, spec: VmSpec, hasVariables: boolean): boolean {
+  const [firmware, loader] = [childOf(os, "firmware"), childOf(os, "loader")];
+  reader.whole(firmware);
+  const setting = (name: string): string | undefined =>
+    firmware?.children.find(({ attributes }) => attributes.get("name") === name)?.attributes.get("enabled");
+  const isAsked = [setting("secure-boot"), loader?.attributes.get("secure")].includes("yes");
+  if (!isAsked && !/\.(secboot|ms)\./.test(loader?.text ?? "")) return false;
+  if (spec.firmware !== "uefi" || !spec.machineType.includes("q35")) {
+    reader.lose("keys", "Secure Boot is dropped, because it needs q35: the firmware no longer checks what it boots.");
+    return false;
   }
-  for (const adapter of reader.all(devices, "interface")) {
-    const bridge = reader.all(adapter, "source")[0]?.attributes.get("bridge");
-    if (adapter.attributes.get("type") !== "bridge" || bridge === undefined) continue;
-    reader.attribute(adapter, "type");
-    reader.attribute(reader.child(adapter, "source"), "bridge");
-    spec = withNetwork(
-      spec,
-      bridge,
-      reader.attribute(reader.child(adapter, "mac"), "address").toLowerCase() || newMac(),
-    );
-    const { name } = spec.networks.at(-1)!;
-    const model = reader.attribute(reader.child(adapter, "model"), "type");
-    if (!model.startsWith("virtio"))
-      reader.lose(
-        "devices",
-        `<devices/interface> ${name} becomes virtio instead of ${model || "rtl8139"}: the guest needs its driver.`,
-      );
-    addresses.set(name, reader.child(adapter, "address"));
-  }
+  if (setting("enrolled-keys") !== "no") return true;
+  if (hasVariables) reader.changes.push("Secure Boot is enforced only if the guest has enrolled keys");
+  return hasVariables;
+}
+
+function readClockAndHyperV(reader: Reader, domain: XmlElement) {
+  const [clock, hyperV] = [childOf(domain, "clock"), reader.child(reader.child(domain, "features"), "hyperv")];
+  const on = hyperV?.children.filter(({ attributes }) => attributes.get("state") === "on") ?? [];
+  const hasHyperV = on.length > 0 || hyperV?.attributes.get("mode") === "passthrough";
+  reader.implied(hyperV, "mode", /^custom$/);
+  for (const one of on) if (HYPER_V_FEATURES.includes(one.name)) reader.whole(one);
+  if (hasHyperV) reader.whole(clock?.children.find(({ attributes }) => attributes.get("name") === "hypervclock"));
+  return { hasHyperV, hasLocalClock: clock?.attributes.get("offset") === "localtime" };
+}
+
+function isSleepless(reader: Reader, pm: XmlElement | undefined): boolean {
+  const isOff = (name: string): boolean => childOf(pm, name)?.attributes.get("enabled") === "no";
+  if (!isOff("suspend-to-mem") || !isOff("suspend-to-disk")) return false;
+  reader.whole(pm);
+  return true;
+}
+
+/** The TPM of the host, and one of version 1.2, stay unread. */
+function readTpm(reader: Reader, tpm: XmlElement | undefined, uuid: string) {
+  const backend = childOf(tpm, "backend");
+  if (backend?.attributes.get("type") !== "emulator" || backend.attributes.get("version") === "1.2")
+    return { hasTpm: false, tpmState: null };
+  reader.whole(tpm);
+  if (tpm!.attributes.get("model") === "tpm-crb") reader.changes.push("the TPM's interface becomes TIS instead of CRB");
+  const source = childOf(backend, "source")?.attributes;
+  if (childOf(backend, "encryption") === undefined && source?.get("type") !== "file")
+    return {
+      hasTpm: true,
+      tpmState: `${source?.get("path") ?? `/var/lib/libvirt/swtpm/${uuid}/tpm2`}/tpm2-00.permall`,
+    };
+  reader.lose("keys", `The state of the TPM is encrypted, or not in a directory: ${TPM_LOSS}.`);
+  return { hasTpm: true, tpmState: null };
+}
+
+function readFixedDevices(reader: Reader, devices: XmlElement | undefined): void {
   for (const name of ["serial", "console"]) {
     const [first] = reader.all(devices, name);
     if (first?.attributes.get("type") === "pty" && reader.all(first, "target")[0]?.attributes.get("type") !== "virtio")
@@ -285,7 +207,6 @@ function readDevices(reader: Reader, devices: XmlElement | undefined, bare: VmSp
   for (const channel of reader.all(devices, "channel"))
     if (reader.all(channel, "target")[0]?.attributes.get("name") === "org.qemu.guest_agent.0") reader.whole(channel);
   for (const watchdog of reader.all(devices, "watchdog")) readWatchdog(reader, watchdog);
-  return withSlots(reader, spec, addresses);
 }
 
 /** Muster's watchdog fails the role, which restarts the guest. */
@@ -298,82 +219,4 @@ function readWatchdog(reader: Reader, watchdog: XmlElement): void {
       `<devices/watchdog action='${action}'> becomes Muster's watchdog, which restarts the guest.`,
     );
   else if (model !== "i6300esb") reader.changes.push(`the watchdog ${model} becomes an i6300esb`);
-}
-
-/** The slots are kept if all of them can be. */
-function withSlots(reader: Reader, spec: VmSpec, addresses: ReadonlyMap<string, XmlElement | undefined>): VmSpec {
-  const slots = new Map<string, number>();
-  for (const [name, address] of addresses) {
-    reader.whole(address);
-    const number = (key: string): number => Number(address?.attributes.get(key) ?? 0);
-    const slot = number("slot");
-    const isUsable = Number.isInteger(slot) && slot >= DEVICE_SLOTS.first && slot <= DEVICE_SLOTS.last;
-    if (number("bus") + number("function") === 0 && isUsable) slots.set(name, slot);
-  }
-  const onPci = [...addresses].filter(([, address]) => address?.attributes.get("type") === "pci").map(([name]) => name);
-  if (onPci.some((name) => !slots.has(name))) {
-    const adapters = spec.networks.map(({ name }) => name).filter((name) => onPci.includes(name));
-    const effect = "a guest that names adapters by their slot gives them new names, and has no network";
-    if (adapters.length > 0) reader.lose("devices", `<address> of ${adapters.join(", ")} changes: ${effect}.`);
-    else reader.changes.push(`<address> of ${onPci.join(", ")}`);
-    return spec;
-  }
-  let free: number = DEVICE_SLOTS.first;
-  const placed = <Device extends { readonly name: string }>(device: Device): Device => {
-    while ([...slots.values()].includes(free)) free++;
-    return { ...device, slot: slots.get(device.name) ?? free++ };
-  };
-  return { ...spec, disks: spec.disks.map(placed), networks: spec.networks.map(placed) };
-}
-
-function readDisk(reader: Reader, disk: XmlElement): Parameters<typeof withDisk>[1] {
-  const [target, driver, source] = ["target", "driver", "source"].map((name) => reader.child(disk, name));
-  const label = `the disk ${printable(reader.attribute(target, "dev"), LABEL_LENGTH_MAX)}`;
-  const refuse = (why: string) => invalid("xml", `${label} ${why}. Change it or remove it first`);
-  const device = reader.attribute(disk, "device") || "disk";
-  const media = device === "cdrom" ? "cdrom" : "disk";
-  const has = (name: string): boolean => [disk, source].some((parent) => reader.all(parent, name).length > 0);
-  if (has("encryption")) throw refuse("is encrypted");
-  if (reader.all(disk, "backingStore").some(({ children }) => children.length > 0))
-    throw refuse("has a backing file, which qemu-img convert can merge");
-  reader.whole(reader.all(disk, "backingStore")[0]);
-  const format = DISK_FORMATS.find((one) => one === (reader.attribute(driver, "type") || "raw"));
-  if (format === undefined) throw refuse("has a format other than qcow2 and raw");
-  reader.implied(driver, "name", /^qemu$/);
-  reader.implied(driver, "cache", /^none$/);
-  reader.implied(driver, "discard", /^unmap$/);
-  const [type, protocol, bus] = [
-    reader.attribute(disk, "type"),
-    reader.attribute(source, "protocol"),
-    reader.attribute(target, "bus"),
-  ];
-  if (protocol === "iscsi") {
-    const host = reader.child(source, "host");
-    const [address, port] = [reader.attribute(host, "name"), reader.attribute(host, "port") || "3260"];
-    const path = reader.attribute(source, "name");
-    reader.child(disk, "shareable");
-    return {
-      source: `${ISCSI_PREFIX}${portalOf(address, Number(port))}/${path}${path.includes("/") ? "" : "/0"}`,
-    };
-  }
-  if (media === "cdrom") {
-    reader.child(disk, "readonly");
-    if (bus !== "scsi") reader.changes.push(`${label} becomes a CD drive on virtio-scsi instead of ${bus}`);
-  } else if (["readonly", "shareable", "transient"].some(has))
-    throw refuse("is read-only, shareable or transient, and Muster would write to it");
-  else if (bus !== "virtio")
-    reader.lose(
-      "boot",
-      `<devices/disk> ${label} becomes virtio instead of ${bus}: the guest needs its driver to boot.`,
-    );
-  if (protocol === "rbd") {
-    if (has("snapshot")) throw refuse("is a snapshot");
-    const user = reader.attribute(reader.child(disk, "auth") ?? reader.child(source, "auth"), "username");
-    const conf = reader.attribute(reader.child(source, "config"), "file");
-    const settings = { ...(user !== "" && { user }), ...(conf !== "" && { conf }) };
-    return { source: RBD_PREFIX + reader.attribute(source, "name"), format, media, settings };
-  }
-  if (type !== "file" && type !== "block")
-    throw refuse(`is of the type ${printable(protocol || type)}, not a file, a device, RBD or iSCSI`);
-  return { source: reader.attribute(source, type === "file" ? "file" : "dev"), format, media };
 }

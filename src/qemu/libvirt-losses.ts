@@ -11,20 +11,19 @@ export interface ImportLoss {
 
 type Consequence = readonly [kind: ImportLossKind, clause: string];
 
+export const TPM_LOSS = "the guest loses the keys in its TPM. BitLocker asks for its recovery key";
+
 /** By the path of the element. */
 const CONSEQUENCES: ReadonlyMap<string, Consequence> = new Map([
-  [
-    "devices/interface/vlan",
-    ["isolation", "the guest is connected to the untagged network. Use the VLAN's own bridge"],
-  ],
   ["devices/interface/filterref", ["isolation", "its rules no longer apply. Muster only filters forged addresses"]],
   ["devices/interface/virtualport", ["isolation", "the switch no longer applies the port's profile"]],
   ["devices/interface/port", ["isolation", "the guest can reach the other guests on its bridge"]],
   ["devices/interface/link", ["isolation", "the adapter is connected"]],
   ["devices/interface/script", ["isolation", "what the script sets up for the adapter is missing"]],
-  ["devices/tpm", ["keys", "the guest loses the keys in its TPM. BitLocker asks for its recovery key"]],
+  ["devices/tpm", ["keys", TPM_LOSS]],
   ["launchSecurity", ["keys", "the guest's memory is no longer encrypted"]],
   ["os/loader", ["boot", "the guest boots with QEMU's own BIOS"]],
+  ["commandline", ["devices", "the guest no longer has what these options of QEMU add"]],
   ["devices/hostdev", ["devices", "the guest no longer has this device of the host"]],
   ["devices/filesystem", ["devices", "the guest can no longer mount this directory of the host"]],
 ]);
@@ -62,7 +61,7 @@ function isInteractive(type = ""): boolean {
   return /^(pty|null|vc|file|spicevmc|spiceport|qemu-vdagent)$/.test(type);
 }
 
-/** Muster boots from the disks, then from the CD drives. @returns the loss if the domain tries something else first */
+/** Muster boots from disks and CD drives. @returns the loss if the domain tries something else first */
 export function bootOrderLoss(os: XmlElement | undefined, devices: XmlElement | undefined): ImportLoss | null {
   const bootable = (devices?.children ?? []).filter((one) => one.name !== "disk" || !isEmptyDrive(one));
   const kindOf = ({ name, attributes }: XmlElement): string => {
@@ -78,9 +77,8 @@ export function bootOrderLoss(os: XmlElement | undefined, devices: XmlElement | 
       .map(kindOf),
     ...(os?.children ?? []).flatMap(({ name, attributes }) => (name === "boot" ? (attributes.get("dev") ?? []) : [])),
   ].filter((kind) => present.includes(kind));
-  const own = present.includes("hd") ? "hd" : "cdrom";
-  if (first === undefined || first === own || childOf(os, "kernel") !== undefined) return null;
-  return { kind: "boot", text: `<boot> changes: the guest boots from '${own}' instead of '${first}'.` };
+  if (first === undefined || first === "hd" || first === "cdrom" || childOf(os, "kernel") !== undefined) return null;
+  return { kind: "boot", text: `<boot> changes: the guest boots from its disks and drives instead of '${first}'.` };
 }
 
 /** The names that `<os/boot dev>` has for devices. */

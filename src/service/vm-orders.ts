@@ -6,8 +6,8 @@ import { qemuCapabilities } from "../qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../qemu/disk-changes.ts";
 import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
+import { copyState, whyStateUnusable } from "../qemu/libvirt-state.ts";
 import { capacityOf, handleToken, sumOfSizes } from "../qemu/storage-checks.ts";
-import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
 type Monitor = Pick<MonitorHost, "examine">;
@@ -21,9 +21,9 @@ type Handlers = {
 
 const handlers: Handlers = {
   async support() {
-    const { hasKvm, machineTypes, cpuModels } = await qemuCapabilities();
+    const { hasKvm, machineTypes, deprecatedMachineTypes, cpuModels } = await qemuCapabilities();
     const usable = cpuModels.filter(({ missingFeatures }) => missingFeatures.length === 0);
-    return { hasKvm, machineTypes, cpuModels: usable.map(({ name }) => name) };
+    return { hasKvm, machineTypes, deprecatedMachineTypes, cpuModels: usable.map(({ name }) => name) };
   },
   examine: ({ values, following }, monitor) =>
     monitor.examine({ type: VIRTUAL_MACHINE, privateProperties: values, following }),
@@ -39,8 +39,8 @@ const handlers: Handlers = {
   snapshot: (order, _monitor, control) => changeSnapshot(order, control),
   resize: resizeDisk,
   leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
-  checkVariables: ({ path }) => whyVariablesUnusable(path),
-  copyVariables: ({ path, directory }) => copyVariables(path, directory),
+  checkState: whyStateUnusable,
+  copyState: (order) => copyState(order, order.directory),
 };
 
 /** Does this node's part of a `muster vm` command. Never throws: a failure is the answer's `problem`. */

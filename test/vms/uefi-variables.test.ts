@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
+import type { VmView } from "../../src/model/vm-requests.ts";
 import { STATE_FILES } from "../../src/model/vms.ts";
 import { UEFI_CODE } from "../../src/qemu/arguments.ts";
 import { Launcher } from "../endtoend/support/launcher.ts";
@@ -12,7 +14,7 @@ const WITH_KEYS = "/usr/share/OVMF/OVMF_VARS_4M.snakeoil.fd";
 const sandbox = new Sandbox(ADDRESS);
 after(() => sandbox.dispose());
 
-test("an import copies UEFI variables that fit, and is refused without them until that is accepted", async () => {
+test("an import copies UEFI variables that fit and the state of a TPM, and is refused without them until that is accepted", async () => {
   const launcher = await Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", "18582"] });
   const [file, parent] = [sandbox.path("domain.xml"), sandbox.path("vms")];
   mkdirSync(parent);
@@ -36,4 +38,33 @@ test("an import copies UEFI variables that fit, and is refused without them unti
   const accepted = await importing("other", UEFI_CODE, ...refused.stderr.trim().split(" ").slice(-2));
   assert.equal(accepted.exitCode, 0, accepted.stderr);
   assert.match(accepted.stderr, /Loss of boot/);
+
+  const tpm = sandbox.path("tpm2");
+  const [loader, medium] = ["<loader type='pflash' secure='yes'/>", sandbox.path("disk.raw")];
+  writeFileSync(medium, Buffer.alloc(1024 ** 2));
+  writeFileSync(
+    file,
+    `<domain type='kvm'><name>pc</name><memory>262144</memory>
+      <os><type machine='q35'>hvm</type>${loader}<nvram>${WITH_KEYS}</nvram><boot dev='cdrom'/></os>
+      <devices>
+        <disk type='file'><source file='${medium}'/><target dev='sda' bus='sata'/></disk>
+        <disk type='file' device='cdrom'><target dev='sdb' bus='sata'/></disk>
+        <tpm><backend type='emulator' version='2.0'><source type='dir' path='${tpm}'/></backend></tpm>
+      </devices></domain>`,
+  );
+  const importPc = (...more: readonly string[]) => launcher.muster("vm", "import", file, "--path", parent, ...more);
+  assert.match((await importPc()).stderr, /Loss of keys: The state of the TPM cannot be copied/);
+  assert.match((await importPc("--network", "lan=br0")).stderr, /has no adapter on 'lan'/);
+  mkdirSync(tpm);
+  const start = ["--flags", "not-need-init,startup-clear", "--fd", "0"];
+  execFileSync("swtpm", ["chardev", "--tpm2", "--tpmstate", `dir=${tpm}`, ...start], { input: "", timeout: 60_000 });
+  const withTpm = await importPc();
+  assert.equal(withTpm.exitCode, 0, withTpm.stderr);
+  const stored = (name: string): Buffer => readFileSync(`${parent}/pc.state/${name}`);
+  assert.ok(stored(STATE_FILES.tpm).equals(readFileSync(`${tpm}/tpm2-00.permall`)));
+  assert.ok(stored(STATE_FILES.secureBootVariables).equals(readFileSync(WITH_KEYS)));
+  assert.deepEqual((await launcher.get<VmView>("/v1/machines/pc")).bootOrder, ["iso", "disk0"]);
+  const started = await launcher.muster("vm", "start", "pc");
+  assert.equal(started.exitCode, 0, started.stderr);
+  await launcher.muster("vm", "stop", "pc", "--turn-off");
 });

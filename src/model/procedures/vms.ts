@@ -88,6 +88,14 @@ export const vmProcedures = {
       name: optional(line("default: the domain's name")),
       path: optional(path("a directory on shared storage for its saved memory; default: the volume of its disks")),
       cpuModel: optional(as("cpu", shownAs("model", line("a named model of QEMU, instead of the domain's")))),
+      networks: optional(
+        as(
+          "network",
+          repeated(
+            shownAs("name=bridge", line("connect the adapters on a network of libvirt to a bridge, as in default=br0")),
+          ),
+        ),
+      ),
       acceptedLosses: optional(
         as("accept-loss", repeated(choice("import it although it loses this", IMPORT_LOSS_KINDS))),
       ),

@@ -15,6 +15,7 @@ test("a processor model can run if every feature that it keeps or adds is there"
     cpuModels: [{ name: "Haswell", missingFeatures: ["hle", "rtm"] }],
     cpuFeatures: ["aes"],
     blockDrivers: [],
+    deprecatedMachineTypes: [],
   };
   const why = (cpuModel: string): string | null => whyCannotRun(qemu, { machineType: "pc-q35-7.2", cpuModel });
   assert.match(why("Haswell,-hle,+sgx")!, /lacks rtm, sgx,/);

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { planChange } from "../../../src/model/vm-edits.ts";
 import { hardwareValues, planVm } from "../../../src/model/vm-plans.ts";
+import type { VmNetwork, VmSpec } from "../../../src/model/vms.ts";
 import { writeDomain } from "../../../src/qemu/libvirt-export.ts";
+import { bridgeOfNetwork } from "../../../src/qemu/libvirt-host.ts";
 import { readDomain } from "../../../src/qemu/libvirt-import.ts";
 import type { ImportedDomain } from "../../../src/qemu/libvirt-import.ts";
 
@@ -27,12 +30,18 @@ const small = (devices: string, os = ""): ImportedDomain =>
 
 test("what harms the guest is a loss of its kind, with a line for each device", () => {
   const card = "<hostdev mode='subsystem' type='pci'/>";
-  const cdFirst = "<boot dev='cdrom'/><boot dev='hd'/>";
   for (const [kinds, pattern, devices, os] of [
-    ["isolation", /untagged network/, adapter("<vlan><tag id='22'/></vlan>")],
+    ["isolation", /untagged frames/, adapter("<vlan trunk='yes'><tag id='22' nativeMode='tagged'/></vlan>")],
     ["isolation", /rules no longer apply/, adapter("<filterref filter='web-only'/>")],
     ["isolation", /is connected/, adapter("<link state='down'/>")],
-    ["keys", /recovery key/, "<tpm model='tpm-crb'/>"],
+    ["keys", /recovery key/, "<tpm><backend type='passthrough'/></tpm>"],
+    ["keys", /recovery key/, "<tpm><backend type='emulator' version='1.2'/></tpm>"],
+    ["keys", /is encrypted/, "<tpm><backend type='emulator'><encryption secret='a'/></backend></tpm>"],
+    ["devices", /e1000e instead of vmxnet3/, adapter("").replace("virtio", "vmxnet3")],
+    ["", /e1000e instead of rtl8139/, adapter("").replace("virtio", "rtl8139")],
+    ["devices", /--network lan=BRIDGE/, "<interface type='network'><source network='lan'/></interface>"],
+    ["boot", /virtio instead of scsi/, DISK.replace("/a", "/b").replace("virtio", "scsi")],
+    ["", /SATA instead of ide/, DISK.replace("/a", "/b").replace("virtio", "ide")],
     ["keys", /Secure Boot/, "", "<loader type='pflash' secure='yes'>/code</loader>"],
     ["devices devices devices devices", /hostdev\[4\]/, card.repeat(4)],
     [
@@ -42,16 +51,7 @@ test("what harms the guest is a loss of its kind, with a line for each device", 
     ],
     ["devices", /new names/, adapter("<address type='pci' bus='0x01' slot='0x00'/>")],
     ["devices", /restarts the guest/, "<watchdog model='i6300esb' action='none'/>"],
-    ["boot", /from 'hd' instead of 'cdrom'/, cd("/live.iso"), cdFirst],
-    ["boot", /instead of 'cdrom'/, cd("/live.iso", "<boot order='1'/>")],
     ["boot", /instead of 'network'/, adapter(""), "<boot dev='network'/><boot dev='hd'/>"],
-    ["", /CD drive on virtio-scsi instead of sata/, cd("/tools.iso"), "<boot dev='hd'/><boot dev='cdrom'/>"],
-    [
-      "",
-      /disks in boot order \(vdb, /,
-      "<disk type='file'><source file='/b'/><target dev='vdb' bus='virtio'/><boot order='1'/></disk>",
-    ],
-    ["", /disk\[sda\]/, cd(""), cdFirst],
     ["", /sound/, `<sound/><graphics/><watchdog model='itco' action='reset'/>${adapter("<link state='up'/>")}`],
   ] as const) {
     const domain = small(devices, os);
@@ -61,13 +61,58 @@ test("what harms the guest is a loss of its kind, with a line for each device", 
   }
 });
 
+test("options of QEMU are a loss, because they may add devices", () => {
+  const options = "<q:commandline xmlns:q='urn:q'><q:arg value='-nic'/></q:commandline>";
+  assert.ok(readWith("<devices>", `${options}<devices>`).losses.some(({ text }) => text.includes("options of QEMU")));
+});
+
+test("the boot order is kept, and stored only if it is not the default", () => {
+  const cdFirst = "<boot dev='cdrom'/><boot dev='hd'/>";
+  assert.deepEqual(small(cd("/live.iso"), cdFirst).bootOrder, ["iso", "disk0"]);
+  assert.deepEqual(small(cd(""), cdFirst).bootOrder, ["iso", "disk0"]);
+  assert.deepEqual(small(cd("/a.iso") + cd("/b.iso", "<boot order='1'/>")).bootOrder, ["iso2"]);
+  assert.deepEqual(small(cd("/tools.iso"), "<boot dev='hd'/><boot dev='cdrom'/>").bootOrder, []);
+});
+
+test("VLAN tags and trunks are kept, and an invalid id is refused", () => {
+  const vlansOf = (vlan: string) => {
+    const [{ vlan: id, trunk }] = small(adapter(vlan)).spec.networks as [VmNetwork];
+    return [id, trunk];
+  };
+  assert.deepEqual(vlansOf("<vlan><tag id='22'/></vlan>"), [22, undefined]);
+  assert.deepEqual(vlansOf("<vlan trunk='yes'><tag id='22'/></vlan>"), [undefined, "22"]);
+  const tags = "<tag id='9'/><tag id='5' nativeMode='untagged'/><tag id='8'/><tag id='2'/>";
+  assert.deepEqual(vlansOf(`<vlan>${tags}</vlan>`), [5, "2,8-9"]);
+  for (const tag of ["<tag id='4095'/>", "<tag/>"])
+    assert.throws(() => vlansOf(`<vlan>${tag}</vlan>`), /not a VLAN id/);
+});
+
+test("a network of libvirt stands for a bridge only if it is nothing more", (context) => {
+  const directory = mkdtempSync(`${tmpdir()}/networks-`);
+  context.after(() => rmSync(directory, { recursive: true }));
+  const bridgeOf = (content: string): string | undefined => {
+    writeFileSync(`${directory}/lan.xml`, `<network>${content}<bridge name='br7'/></network>`);
+    return bridgeOfNetwork("lan", directory);
+  };
+  assert.equal(bridgeOf("<forward mode='bridge'/>"), "br7");
+  assert.equal(bridgeOf("<forward mode='nat'/>"), undefined);
+  assert.equal(bridgeOf("<forward mode='bridge'/><vlan><tag id='2'/></vlan>"), undefined);
+  assert.equal(bridgeOfNetwork("other", directory), undefined);
+});
+
+test("a machine gets hot plug unless that would move a device whose address it can keep", () => {
+  const at = (bus: number): VmSpec => small(adapter(`<address type='pci' bus='${bus}' slot='0x0c'/>`)).spec;
+  assert.deepEqual([at(0).hasHotPlug, at(0).networks[0]!.slot], [undefined, 12]);
+  assert.equal(at(1).hasHotPlug, true);
+});
+
 test("the file with the UEFI variables is found in both spellings", () => {
   for (const nvram of ["<nvram>/v.fd</nvram>", "<nvram type='file'><source file='/v.fd'/></nvram>"])
     assert.equal(small("", `<loader type='pflash'>/code</loader>${nvram}`).variables, "/v.fd");
 });
 
-test("a domain keeps its identity, and its disks in boot order", () => {
-  const { name, spec } = readDomain(XML, { ...CHOICES, uuid: "" });
+test("a domain keeps its identity, and its disks in their order", () => {
+  const { name, spec, bootOrder } = readDomain(XML, { ...CHOICES, uuid: "" });
   const values = hardwareValues({ ...spec, machineType: "pc-q35-7.2", stateDirectory: "/srv" });
   assert.deepEqual(
     [name, spec.machineType, spec.memoryMib, spec.processors, spec.cpuModel, spec.firmware],
@@ -75,23 +120,23 @@ test("a domain keeps its identity, and its disks in boot order", () => {
   );
   assert.ok(XML.includes(`<uuid>${spec.uuid}<`) && XML.includes(`address='${spec.networks[0]!.mac}'`));
   assert.deepEqual(values["Disks"], [
-    "disk0 source=rbd:pool/shop-data format=raw slot=8 user=libvirt",
-    "disk1 source=/ClusterStorage/vms/shop.qcow2 format=qcow2 slot=9",
+    "disk0 source=/ClusterStorage/vms/shop.qcow2 format=qcow2 slot=8",
+    "iso format=raw media=cdrom slot=9 bus=sata",
+    "disk1 source=rbd:pool/shop-data format=raw slot=10 user=libvirt bus=sata",
   ]);
+  assert.deepEqual(bootOrder, ["disk1", "disk0"]);
 });
 
 test("everything that is dropped or changed is named, also elements that Muster has never heard of", () => {
   const notes = notesOf(readWith("<devices>", "<devices><constructor kind='new'/>")).join("\n");
-  const lost = [
-    "sdb becomes virtio",
-    "<description",
-    "<currentMemory",
-    "/vmport",
-    "/topology",
-    "/timer",
-    "[vda]/iotune",
+  const lost = ["<description", "<currentMemory", "/vmport", "/topology", "/timer", "[vda]/iotune"];
+  const devices = [
+    "cache='writeback'",
+    "--network default=",
+    "/sound",
+    "/hostdev",
+    "/constructor kind='new'> is dropped",
   ];
-  const devices = ["cache='writeback'", "type='network'", "/sound", "/hostdev", "/constructor kind='new'> is dropped"];
   for (const part of [...lost, ...devices]) assert.ok(notes.includes(part), part);
   assert.doesNotMatch(notes, /acpi|controller|serial|channel|rng|uuid/);
 });
@@ -125,6 +170,29 @@ test("an exported machine is imported with the same hardware", () => {
     CHOICES.newMac,
   );
   assert.deepEqual(readDomain(writeDomain("web", spec), CHOICES).spec, { ...spec, stateDirectory: null });
+});
+
+test("a machine for Windows keeps its devices, their addresses and its boot order in a round trip", () => {
+  const input = {
+    name: "pc",
+    os: "windows",
+    sizeBytes: 2 ** 30,
+    iso2: "/b.iso",
+    sshKeys: ["k"],
+    bridges: ["br0"],
+    vlan: 5,
+  } as const;
+  const chosen = { ...CHOICES, machineType: "pc-q35-7.2", cpuModel: "Nehalem", stateDirectory: "/srv/pc" };
+  const more = { addDiskBytes: 2 ** 30, diskBus: "virtio", addNetwork: "br1", vlan: 7, trunk: "2,10-200" } as const;
+  for (const extras of [{}, { hasHotPlug: true, isSleepless: true }] as const) {
+    const { spec } = planChange("pc", planVm(input, { ...chosen, ...extras }).spec, more, CHOICES.newMac);
+    const read = readDomain(writeDomain("pc", spec, ["iso2"]), CHOICES);
+    assert.deepEqual(read.spec, { ...spec, stateDirectory: null });
+    assert.deepEqual(read.bootOrder, ["iso2", "disk0", "disk1", "iso", "seed"]);
+    assert.deepEqual(read.losses, []);
+    assert.equal(read.variables, "/srv/pc/uefi-variables-secure-boot.fd");
+    assert.equal(read.tpmState, `/var/lib/libvirt/swtpm/${spec.uuid}/tpm2/tpm2-00.permall`);
+  }
 });
 
 test("numbers are whole, advice is quoted, and the notes are few and printable", () => {

@@ -5,15 +5,20 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { printable } from "../../../model/untrusted.ts";
 import { checkVmName, commonCpuModel, commonMachineType } from "../../../model/vm-plans.ts";
-import type { ImportLossKind } from "../../../model/vm-requests.ts";
+import type { ImportedFile, ImportLossKind } from "../../../model/vm-requests.ts";
+import { STATE_FILES, stateFilesOf, variablesNameOf } from "../../../model/vms.ts";
+import type { VmSpec } from "../../../model/vms.ts";
 import { volumePath, volumesNamedIn } from "../../../model/volumes.ts";
 import { writeDomain } from "../../../qemu/libvirt-export.ts";
+import { bridgeOfNetwork } from "../../../qemu/libvirt-host.ts";
 import { readDomain } from "../../../qemu/libvirt-import.ts";
 import type { ImportedDomain } from "../../../qemu/libvirt-import.ts";
+import { TPM_LOSS } from "../../../qemu/libvirt-losses.ts";
 import type { ImportLoss } from "../../../qemu/libvirt-losses.ts";
 import type { Work } from "../work.ts";
 import { supportOfNodes } from "./checks.ts";
 import { build, directoryIn } from "./create.ts";
+import { hasRecords, requireRecords } from "./files.ts";
 import { findVm, newMac, orderOn } from "./nodes.ts";
 
 /**
@@ -24,8 +29,10 @@ import { findVm, newMac, orderOn } from "./nodes.ts";
  */
 export async function importVm(work: Work, input: InputOf<"vm import">): Promise<ProcedureOutcome> {
   await work.refresh();
-  const imported = readDomain(input.xml, { uuid: randomUUID(), newMac: () => newMac(work) });
-  const { name: domain, spec: read, changes } = imported;
+  const imported = readWithBridges(work, input);
+  const { name: domain, changes, bootOrder } = imported;
+  const read = hasRecords(work) ? imported.spec : forEarlierNodes(imported.spec);
+  if (bootOrder.length > 0) requireRecords(work, "Its boot order");
   const name = checkVmName(input.name ?? domain);
   const leave = (node: string, dryRun: boolean) => orderOn(work, node, "leaveLibvirt", { domain, dryRun });
   await Promise.all(work.nodes.map((node) => leave(node, true)));
@@ -37,34 +44,77 @@ export async function importVm(work: Work, input: InputOf<"vm import">): Promise
     cpuModel: input.cpuModel ?? (read.cpuModel || commonCpuModel(support)),
     stateDirectory: directoryIn(input.path ?? (volume && volumePath(volume)), `${name}.state`),
   };
-  if (spec.firmware === "uefi" && spec.stateDirectory === null)
-    throw invalid("path", "the UEFI variables need a directory on shared storage: add --path DIRECTORY");
-  const { variables, losses } = await checkVariables(work, imported);
+  if (stateFilesOf(spec).length > 0 && spec.stateDirectory === null)
+    throw invalid("path", "UEFI variables and a TPM need a directory on shared storage: add --path DIRECTORY");
+  const { files, losses } = await checkState(work, imported);
   requireAccepted(losses, input.acceptedLosses ?? []);
   for (const loss of losses) work.warn(lossLine(loss));
   if (changes.length > 0) work.warn(`Dropped or changed, with little effect: ${changes.join(", ")}.`);
+  if (files.some((file) => file.name === STATE_FILES.tpm))
+    work.warn("The TPM keeps its keys, but measures other hardware. Have BitLocker's recovery key at hand.");
   await build(work, { name, spec, images: [], force: input.force }, async () => {
-    if (variables !== null) {
-      work.step(`Copy the UEFI variables from ${variables} on ${work.here}`);
-      const order = { path: variables, directory: spec.stateDirectory! };
-      if (!work.dryRun) await orderOn(work, work.here, "copyVariables", order);
+    for (const file of files) {
+      work.step(`Copy ${file.path} on ${work.here} to ${spec.stateDirectory}/${file.name}`);
+      if (!work.dryRun) await orderOn(work, work.here, "copyState", { ...file, directory: spec.stateDirectory! });
     }
     for (const node of work.nodes) for (const step of await leave(node, work.dryRun)) work.step(`${step} on ${node}`);
   });
+  if (bootOrder.length > 0) await setBootOrder(work, name, bootOrder);
   work.warn(
     `Do not start it with libvirt again. On each node that has it: virsh undefine --keep-nvram ${quoteWord(domain)}`,
   );
   return work.outcome(name, { next: work.dryRun ? [] : [`To start it: muster vm start ${name}`] });
 }
 
-/** Variables that cannot be copied are one more loss. Only this node is asked: others may have older ones. */
-async function checkVariables(work: Work, { variables: path, losses }: ImportedDomain) {
-  const why = path === null ? null : await orderOn(work, work.here, "checkVariables", { path });
-  if (why === null) return { variables: path, losses };
-  const text =
-    `The UEFI variables cannot be copied on ${work.here}: ${printable(why, 1_000)}. ` +
-    "They start empty, so the guest boots only if it has the loader EFI/BOOT/BOOTX64.EFI.";
-  return { variables: null, losses: [...losses, { kind: "boot", text } as const] };
+function readWithBridges(work: Work, { xml, networks = [] }: InputOf<"vm import">): ImportedDomain {
+  const bridges = new Map(
+    networks.map((text) => {
+      const [, from, bridge] = /^(.+)=([^=]+)$/.exec(text) ?? [];
+      if (from === undefined) throw invalid("network", `write '${text}' as NAME=BRIDGE, such as default=br0`);
+      return [from, bridge];
+    }),
+  );
+  const unused = new Set(bridges.keys());
+  const bridgeFor = (from: string, isNetwork: boolean): string | undefined => {
+    unused.delete(from);
+    return bridges.get(from) ?? (isNetwork ? bridgeOfNetwork(from) : undefined);
+  };
+  const imported = readDomain(xml, { uuid: randomUUID(), newMac: () => newMac(work), bridgeFor });
+  if (unused.size > 0) throw invalid("network", `the domain has no adapter on '${[...unused].join("', '")}'`);
+  return imported;
+}
+
+/** Without what no guest needs, and nodes of the previous release do not know. */
+function forEarlierNodes({ hasHotPlug: _hotPlug, isSleepless: _sleepless, ...spec }: VmSpec): VmSpec {
+  return { ...spec, disks: spec.disks.filter(({ kind }) => kind !== "empty") };
+}
+
+async function setBootOrder(work: Work, name: string, BootOrder: readonly string[]): Promise<void> {
+  work.step(`Boot from ${BootOrder.join(", ")} first`);
+  if (work.dryRun) return;
+  work.remains(`It was imported without its boot order: muster vm set ${name} --boot-order ${BootOrder.join()}`);
+  const { resource } = await findVm(work, name);
+  await work.command({ verb: "resource.set", resource, privateProperties: { BootOrder } });
+}
+
+/** A file that cannot be copied is one more loss. Only this node is asked: others may have older ones. */
+async function checkState(work: Work, { spec, variables, tpmState, losses: known }: ImportedDomain) {
+  const loader = `the loader EFI/BOOT/BOOTX64.EFI${spec.hasSecureBoot ? ", signed by Microsoft" : ""}`;
+  const [files, losses]: [ImportedFile[], ImportLoss[]] = [[], [...known]];
+  for (const [path, name, kind, what, effect] of [
+    [variables, variablesNameOf(spec), "boot", "UEFI variables", `the guest boots only if it has ${loader}`],
+    [tpmState, STATE_FILES.tpm, "keys", "state of the TPM", TPM_LOSS],
+  ] as const) {
+    if (path === null) continue;
+    const why = await orderOn(work, work.here, "checkState", { path, name });
+    if (why === null) files.push({ path, name });
+    else
+      losses.push({
+        kind,
+        text: `The ${what} cannot be copied on ${work.here}: ${printable(why, 1_000)}. So ${effect}.`,
+      });
+  }
+  return { files, losses };
 }
 
 /** @throws MusterError MUSTER_MACHINE_REFUSED with every loss that is not accepted */
@@ -85,5 +135,5 @@ function lossLine({ kind, text }: ImportLoss): string {
 /** The VM's hardware as libvirt's domain XML. @throws MusterError */
 export async function exportVm(work: Work, name: string): Promise<string> {
   const vm = await findVm(work, name);
-  return writeDomain(vm.name, vm.hardware);
+  return writeDomain(vm.name, vm.hardware, vm.bootOrder);
 }
