@@ -7,13 +7,14 @@ import {
   describeNodes,
 } from "../core/index.ts";
 import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
-import { backupRisks, describeUnfilteredVms, levelOf } from "../core/index.ts";
+import { backupRisks, describeUnfilteredVms, describeVms, levelOf } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
 import { PORT_FIRST } from "../engine/corosync/configuration.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { FenceTest } from "../model/fence-test.ts";
 import type { CheckResult, ValidationReport, ValidationRequest } from "../model/validation.ts";
+import type { VmAnswer } from "../model/vm-requests.ts";
 import { FILTER_LEVEL } from "../model/vms.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { Examiner } from "../validation/examiner.ts";
@@ -118,6 +119,7 @@ export class ClusterValidation {
       READINESS_LIMIT_MS,
     );
     const reservedDisks = await this.#testSpareDisks();
+    const ofVms = await this.#machineTypes();
     await service.read(READ_LIMIT_MS);
     const risks = await this.#awaitRisks();
     const state = service.state();
@@ -134,6 +136,7 @@ export class ClusterValidation {
         .filter((role) => role.properties["AcceptedRisk"] === 1)
         .map(({ name }) => name),
       unfilteredMachines: describeUnfilteredVms(state),
+      ...ofVms,
       canFilter: levelOf(state) >= FILTER_LEVEL,
       reservedDisks,
       hasNvmeDisks: describeDisks(state).some(({ driver }) => driver === "nvme"),
@@ -143,6 +146,24 @@ export class ClusterValidation {
         hypervisor: String(properties["Hypervisor"]),
       })),
       tokenMs: state.failoverWaits?.tokenMs ?? null,
+    };
+  }
+
+  async #machineTypes(): Promise<Pick<ClusterFacts, "machineTypes" | "deprecations">> {
+    const state = this.#service.state();
+    const machineTypes = describeVms(state).flatMap(({ name, hardware }) =>
+      hardware === null ? [] : { role: name, type: hardware.machineType },
+    );
+    const ask = async ({ name: node }: { readonly name: string }) => {
+      const order = { name: "support", order: {} } as const;
+      const answer = (await this.#service.rpc.ask(node, "machineQuery", order)) as VmAnswer<"support"> | null;
+      // A node without a working QEMU is a finding of the check of roles, if it is a possible owner.
+      const value = answer !== null && "problem" in answer ? [] : answer?.result.deprecatedMachineTypes;
+      return { node, types: value === undefined ? { problem: "it is down, or runs an older release" } : { value } };
+    };
+    return {
+      machineTypes,
+      deprecations: machineTypes.length === 0 ? [] : await Promise.all(describeNodes(state).map(ask)),
     };
   }
 

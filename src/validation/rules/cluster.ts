@@ -85,6 +85,28 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
       }
     },
   },
+  "machine-types": {
+    title: "No virtual machine has a machine type that QEMU deprecates",
+    why: "A later QEMU removes the type, and the guest then cannot start on an updated node.",
+    needs: "cluster",
+    *judge({ cluster }) {
+      const { machineTypes, deprecations } = cluster!;
+      if (machineTypes.length === 0) return yield notApplicable("There are no virtual machines.");
+      for (const { node, types } of deprecations)
+        if ("problem" in types) yield notChecked(`${node}: ${types.problem}.`);
+      for (const { role, type } of machineTypes) {
+        const nodes = deprecations.filter(({ types }) => "value" in types && types.value.includes(type));
+        if (nodes.length > 0)
+          yield warning({
+            subject: role,
+            text:
+              `'${role}' has the machine type ${type}, which QEMU deprecates on ${listed(nodes.map(({ node }) => node))}. ` +
+              "A new type takes effect at its next start.",
+            command: `muster vm set ${quoteWord(role)} --machine-type newest`,
+          });
+      }
+    },
+  },
   "virtual-nodes": {
     title: "The detection time allows for pauses of virtual nodes",
     why: "A hypervisor pauses a machine for snapshots and migrations. Its roles then fail over, and can run twice.",

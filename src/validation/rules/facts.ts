@@ -124,6 +124,10 @@ export interface ClusterFacts {
   /** Roles with AcceptedRisk=1. */
   readonly acceptedRoles: readonly string[];
   readonly unfilteredMachines: readonly UnfilteredVm[];
+  /** Of each virtual machine. */
+  readonly machineTypes: readonly { readonly role: string; readonly type: string }[];
+  /** The machine types that the QEMU of each node deprecates. Empty without virtual machines. */
+  readonly deprecations: readonly { readonly node: string; readonly types: Fact<readonly string[]> }[];
   /** False = the functional level is too low for filters. */
   readonly canFilter: boolean;
   /** Cluster disks that are fenced by reservations. Only spare ones have a `test`. */

@@ -83,6 +83,14 @@ describe("the judge", () => {
       "guest-filters warning",
     ],
     [
+      "a node that cannot be asked about machine types",
+      withCluster({
+        machineTypes: [{ role: "vm", type: "pc-q35-7.2" }],
+        deprecations: [{ node: "n3", types: { problem: "it is down" } }],
+      }),
+      "machine-types notChecked",
+    ],
+    [
       "a role with data and no backup",
       withCluster({
         backupRisks: [{ text: "No job backs up the data of role 'db'.", command: "muster backup status" }],

@@ -58,6 +58,8 @@ export const CLUSTER: ClusterFacts = {
   backupRisks: [],
   acceptedRoles: [],
   unfilteredMachines: [],
+  machineTypes: [],
+  deprecations: [],
   canFilter: true,
   reservedDisks: [],
   hasNvmeDisks: false,
