@@ -116,11 +116,15 @@ async function browser({ lab, cluster }: VmSite, node: string, name: string): Pr
     return (await lab.host(node).run(args, { timeoutMs: 60_000 })).stdout.trim();
   };
   const authorization = `Bearer ${(await sh(lab.host(node), "cat /var/lib/muster/token")).trim()}`;
-  await cluster.muster(node, "user", "create", "operator", "--access", "operate");
-  const { token } = await cluster.json<{ token: string }>(node, "user", "token", "operator");
+  const asUser = async (access: string): Promise<string> => {
+    await cluster.muster(node, "user", "create", access, "--access", access);
+    const { token } = await cluster.json<{ token: string }>(node, "user", "token", access);
+    return open({ authorization: `Bearer ${token}` });
+  };
   assert.equal(await open({ authorization }), "RFB 003.008");
   assert.equal(await open({}), "refused");
-  assert.equal(await open({ authorization: `Bearer ${token}` }), "refused");
+  assert.equal(await asUser("operate"), "RFB 003.008");
+  assert.equal(await asUser("read"), "refused");
   assert.equal(await open({ authorization, origin: "https://elsewhere.example" }), "refused");
 }
 

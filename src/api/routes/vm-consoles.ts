@@ -31,6 +31,8 @@ import { NameSchema } from "../schemas/common.ts";
 /** The consoles of virtual machines. QEMU has them on Unix sockets that only root can open, and on no port. */
 
 const CONSOLES_MAX = 64;
+/** The operator of one role must not take the consoles of all others. */
+const OF_ONE_MACHINE_MAX = 8;
 const CHECK_MS = 2_000;
 
 /** @param token the root token, with which this node relays a console from the VM's node */
@@ -40,8 +42,8 @@ export function vmConsoleRoutes(server: ApiServer, facade: ServiceFacade, token:
   server.get(
     "/machines/:group/console/:kind",
     {
-      // A user with the keyboard of a guest can become its root.
-      config: { needs: "Full" },
+      // The rights for the role in the path are checked, and again while the console is open.
+      config: { needs: "Operate" },
       schema: {
         operationId: "vmConsole",
         tags: ["vm"],
@@ -94,8 +96,8 @@ function handshakeOf({ raw, headers }: FastifyRequest): string {
 class Consoles {
   readonly #facade: ServiceFacade;
   readonly #token: () => string;
-  /** With the path of a local socket. */
-  readonly #open = new Map<Duplex, string | null>();
+  /** With the name of the machine, and the path of a local socket. */
+  readonly #open = new Map<Duplex, { readonly name: string; readonly path: string | null }>();
 
   constructor(facade: ServiceFacade, token: () => string) {
     this.#facade = facade;
@@ -107,17 +109,16 @@ class Consoles {
     const { name, resource, state, ownerNode, hardware } = describeVm(this.#facade.state(), group);
     if (state === "Offline" || state === "Failed" || ownerNode === null || hardware === null)
       throw refused(`'${name}' is not running`, `muster vm start ${quoteWord(name)}`);
-    if (this.#open.size >= CONSOLES_MAX)
-      throw new MusterError("MUSTER_BUSY", { what: "The list of consoles", limit: CONSOLES_MAX });
+    this.#requireRoom(name);
     if (ownerNode !== this.#facade.nodeName) {
       if (isRelayed) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: resource });
-      return this.#keep(await this.#relay(ownerNode, consolePath(name, kind)), null);
+      return this.#keep(await this.#relay(ownerNode, consolePath(name, kind)), name, null);
     }
     const path = vmSockets(hardware.uuid)[kind];
     // QEMU would accept a second client of the serial port, and never answer it.
-    if (kind === "serial" && [...this.#open.values()].includes(path))
+    if (kind === "serial" && [...this.#open.values()].some((one) => one.path === path))
       throw refused(`The serial console of '${name}' is in use`, `muster events --role ${quoteWord(name)}`);
-    const socket = this.#keep(createConnection(path), path);
+    const socket = this.#keep(createConnection(path), name, path);
     await once(socket, "connect").catch(() => {
       throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: resource });
     });
@@ -128,8 +129,15 @@ class Consoles {
     for (const stream of this.#open.keys()) stream.destroy();
   }
 
-  #keep(stream: Duplex, path: string | null): Duplex {
-    this.#open.set(stream, path);
+  #requireRoom(name: string): void {
+    if (this.#open.size >= CONSOLES_MAX)
+      throw new MusterError("MUSTER_BUSY", { what: "The list of consoles", limit: CONSOLES_MAX });
+    if ([...this.#open.values()].filter((one) => one.name === name).length >= OF_ONE_MACHINE_MAX)
+      throw new MusterError("MUSTER_BUSY", { what: `The list of consoles of '${name}'`, limit: OF_ONE_MACHINE_MAX });
+  }
+
+  #keep(stream: Duplex, name: string, path: string | null): Duplex {
+    this.#open.set(stream, { name, path });
     return stream.on("error", () => stream.destroy()).on("close", () => this.#open.delete(stream));
   }
 

@@ -15,6 +15,7 @@ const OPERATIONS = new Set([
   "roleRestart",
   "roleReload",
   "vmWake",
+  "vmConsole",
   "roleMove",
   "roleCancel",
   "roleHold",
