@@ -49,7 +49,7 @@ const CPU_MODELS = [
 /** The CD drives for installation media. */
 export const DRIVES = ["iso", "iso2"] as const;
 /** What Windows 11 and Server 2025 require, and have drivers for. */
-const WINDOWS = {
+export const WINDOWS = {
   memoryMib: 4_096,
   processors: 2,
   uefi: true,

@@ -62,6 +62,11 @@ export function inwardAdapters(adapters: readonly AdapterDescription[]): string[
   return adapters.filter((one) => !leadsOut(one)).map((one) => one.name);
 }
 
+/** The names of this machine's bridges. */
+export function bridgeNames(): string[] {
+  return namesIn(CLASS).filter((name) => existsSync(join(CLASS, name, "bridge")));
+}
+
 /** Reads the carriers of these bridges. A tap is not an uplink: it has a carrier whenever its guest runs. */
 export function bridgeCarriers(bridges: readonly string[], directory = CLASS): Uplinks {
   // An adapter that is set down has no readable carrier.

@@ -4,6 +4,7 @@ import type { NodeId } from "../model/identifiers.ts";
 import { build, version } from "../model/version.ts";
 import type { NodeInformation } from "../model/views.ts";
 import { outdatedCode } from "../monitor/processes/outdated-code.ts";
+import { bridgeNames } from "../network/outward-adapters.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import type { LinkView } from "./facade.ts";
@@ -31,6 +32,7 @@ export function informationOf(
     readinessAgeMs: subsystems.readiness.ageMs,
     watchdog: lease?.watchdog ?? null,
     realTimeProblem: subsystems.findings().find(({ code }) => code === "realTime")?.text ?? null,
+    bridges: bridgeNames(),
     outdated: outdatedRoles(clusterId, stateMachine.state),
     memoryBytes: process.memoryUsage.rss(),
   };

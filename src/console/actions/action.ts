@@ -45,6 +45,12 @@ export interface Choice {
   readonly values?: Values;
   /** Instead of that of the action. */
   readonly label?: string;
+  /** Instead of the label and the subjects. */
+  readonly title?: string;
+  /** Instead of that of the action; "" = none. */
+  readonly about?: string;
+  /** A short form: only the inputs with these names, in this order, and what differs about each. */
+  readonly fields?: Readonly<Record<string, Partial<Input>>>;
 }
 
 export interface CallOptions {
@@ -141,6 +147,11 @@ export interface Input {
 /** A parameter of an agent can have the name of an option, so properties have keys of their own. */
 export function keyOf({ name, written }: Pick<Input, "name" | "written">): string {
   return written === "property" ? `${name}=` : name;
+}
+
+/** The tab that replaces the form of an action for which {@link isSettings} holds. */
+export function settingsTabOf(name: string): string {
+  return name === "vm set" ? "hardware" : "settings";
 }
 
 /** Whether the action with this name edits present values. Where its object has a page, it is the Settings tab. */

@@ -3,7 +3,7 @@ import { cliName } from "../../model/commands/nouns.ts";
 import { readList, writeList } from "../../model/property-lists.ts";
 import { isFlag } from "../../model/property-text.ts";
 import { keyOf } from "./action.ts";
-import type { Action, Filled, Input, Values } from "./action.ts";
+import type { Action, Choice, Filled, Input, Values } from "./action.ts";
 
 /** From what stands in a form to what is sent, and to the command line that does the same. */
 
@@ -17,6 +17,12 @@ export function textOf(input: Input, values: Values): string {
 /** Whether its value is sent. */
 export function isGiven(input: Input, values: Values): boolean {
   return textOf(input, values) !== (input.current ?? "");
+}
+
+/** The inputs of a short form; all of them if it is none. */
+export function chosenOf(inputs: readonly Input[], fields: Choice["fields"]): readonly Input[] {
+  if (fields === undefined) return inputs;
+  return Object.entries(fields).map(([name, own]) => ({ ...inputs.find((one) => one.name === name)!, ...own }));
 }
 
 /** The required fields that are still empty. */

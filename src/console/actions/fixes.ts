@@ -1,7 +1,7 @@
 import { parseCommandLine } from "../../model/command-line.ts";
 import { apiName } from "../../model/commands/nouns.ts";
 import { isPair } from "../../model/commands/syntax.ts";
-import { isSettings } from "./action.ts";
+import { isSettings, settingsTabOf } from "./action.ts";
 import type { Choice } from "./action.ts";
 import { actions } from "./index.ts";
 import { hasPage, kinds, pathOf } from "./kinds.ts";
@@ -35,7 +35,7 @@ function choiceOf(name: string, args: readonly string[]): Choice | null {
 function settingsOf({ name, subjects: [subject] = [], values = {} }: Choice): Fix | null {
   const { kind } = actions.get(name)!;
   if (!isSettings(name) || !hasPage(kind) || subject === undefined || Object.keys(values).length > 0) return null;
-  return { href: pathOf(kind, subject, "settings"), label: `Open the settings of ${subject}` };
+  return { href: pathOf(kind, subject, settingsTabOf(name)), label: `Open the settings of ${subject}` };
 }
 
 const LISTS: Readonly<Record<string, Kind>> = { interface: "network", quorum: "witness" };

@@ -49,7 +49,13 @@ const LABELS: Readonly<Record<string, string>> = {
   chapSecret: "CHAP secret",
   cpuModel: "Processor model",
   iso: "ISO image",
+  iso2: "Second ISO image",
   uefi: "UEFI",
+  os: "Guest system",
+  vlan: "VLAN",
+  hasSecureBoot: "Secure Boot",
+  hasTpm: "TPM",
+  hasHyperV: "Hyper-V",
   copies: "Copies",
 };
 

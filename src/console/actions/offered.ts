@@ -101,9 +101,12 @@ type Who = Pick<SessionView, "access" | "roles" | "isOnOneMachine">;
 /** Whether the cluster would let the user do it. @param role the one that it concerns */
 export function mayRun(who: Who, { name, isOperation }: Action, role?: string): boolean {
   if (who.isOnOneMachine === true && NEED_HOSTS.includes(name)) return false;
-  if (who.access === "Full") return true;
-  const isOwn = who.roles === null || role === undefined || who.roles.includes(role);
-  return who.access === "Operate" && isOperation === true && isOwn;
+  return who.access === "Full" || (isOperation === true && mayOperate(who, role));
+}
+
+/** Whether the user may start, stop and move the role, and open the screen of its guest. */
+export function mayOperate({ access, roles }: Who, role?: string): boolean {
+  return access === "Full" || (access === "Operate" && (roles === null || role === undefined || roles.includes(role)));
 }
 
 function makesSense({ name }: Action, of: Condition): boolean {

@@ -1,7 +1,7 @@
 import { cliName } from "../../model/commands/nouns.ts";
 import { shownState } from "../../model/conditions.ts";
 import type { SessionView } from "../../model/session.ts";
-import { isSettings } from "../actions/action.ts";
+import { isSettings, settingsTabOf } from "../actions/action.ts";
 import type { Choice, Values } from "../actions/action.ts";
 import { hasPage, kinds, pathOf } from "../actions/kinds.ts";
 import type { Kind } from "../actions/kinds.ts";
@@ -76,7 +76,7 @@ function* entriesOf(who: SessionView, things: readonly Thing[], terms: readonly 
         if (!matches(label, action.name, thing.name)) continue;
         const isTab = hasPage(kind) && isSettings(action.name);
         const choice = { name: action.name, subjects: [thing.name], values: thing.values, label };
-        const target = isTab ? { href: hrefTo(thing, "settings") } : { choice };
+        const target = isTab ? { href: hrefTo(thing, settingsTabOf(action.name)) } : { choice };
         yield { title: `${label} ${thing.name}`, note: `muster ${cliName(action.name)}`, target };
       }
   }

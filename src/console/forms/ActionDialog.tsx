@@ -32,7 +32,8 @@ function Opened({ choice }: { readonly choice: Choice }) {
   });
   const { action, inputs, step } = form;
   const label = choice.label ?? action.label;
-  const title = `${label} ${subjects.length > NAMED_MAX ? `${subjects.length} objects` : subjects.join(", ")}`.trim();
+  const named = subjects.length > NAMED_MAX ? `${subjects.length} objects` : subjects.join(", ");
+  const { title = `${label} ${named}`.trim(), about = action.about } = choice;
   if (step.kind === "done")
     return (
       <Dialog title={title} onClose={close} closeLabel="Close">
@@ -59,7 +60,7 @@ function Opened({ choice }: { readonly choice: Choice }) {
       actions={<Submit form={form} label={label.startsWith("Edit") ? "Save" : label} />}
       isLoaded={inputs !== null}
     >
-      <p class="quiet">{action.about}.</p>
+      {about !== "" && <p class="quiet">{about}.</p>}
       <fieldset disabled={step.kind === "running"}>
         <Fields form={form} inputs={groups.get("") ?? []} />
         {[...groups].map(

@@ -4,7 +4,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import { isSettings, keyOf } from "../actions/action.ts";
 import type { Action, Api, Choice, Filled, Input, Outcome, Values } from "../actions/action.ts";
-import { asSeen, givenOf, isGiven, lineOf, missingOf } from "../actions/filling.ts";
+import { asSeen, chosenOf, givenOf, isGiven, lineOf, missingOf } from "../actions/filling.ts";
 import { actions } from "../actions/index.ts";
 import { kinds, pathOf } from "../actions/kinds.ts";
 import type { Kind } from "../actions/kinds.ts";
@@ -162,7 +162,7 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
   const [values, setValues] = useState(choice.values ?? {});
   const { inputs, isCurrent, error: loadError } = useInputs(action, subjects, values);
   const seen = useRef(new Map<string, string | undefined>()).current;
-  const all = asSeen(inputs ?? [], seen);
+  const all = asSeen(inputs === null ? [] : chosenOf(inputs, choice.fields), seen);
   const { step, perform } = useSteps(choice, values, givenOf(all, values), onDone);
   const hasTyped = useRef(false);
   const missing = missingOf(all, values);

@@ -74,7 +74,8 @@ function viewOf(state: ClusterState, record: ResourceRecord): VmView {
   try {
     const hardware = vmSpecOf(record.privateProperties);
     const bootOrder = bootOrderOf(hardware, vmValue(record.privateProperties, "BootOrder") as readonly string[]);
-    return { ...view, hardware, bootOrder, problem: null };
+    const runningHardware = view.restartPending.length > 0 && runningSpecOf(state, record);
+    return { ...view, hardware, ...(runningHardware && { runningHardware }), bootOrder, problem: null };
   } catch (error) {
     return { ...view, hardware: null, bootOrder: [], problem: MusterError.from(error).message };
   }

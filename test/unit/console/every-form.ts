@@ -23,6 +23,7 @@ const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
   })),
   "disk create": [{ storage: "rbd" }, { storage: "drbd" }],
   "vm create": [{ storage: "volume" }, { storage: "path" }, { storage: "cluster-disk" }],
+  "vm move-disk": [{ storage: "volume" }, { storage: "path" }, { storage: "rbd" }],
   "share add": [{ protocol: "nfs" }],
   "share set": [{ protocol: "nfs" }],
   validate: [{ destructive: "n1" }],

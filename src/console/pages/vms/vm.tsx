@@ -1,6 +1,8 @@
 import { vmPath } from "../../../client/vms.ts";
+import { connectionText } from "../../../model/vlans.ts";
 import type { VmSnapshot, VmView } from "../../../model/vm-requests.ts";
 import { pathOf } from "../../actions/kinds.ts";
+import { mayOperate } from "../../actions/offered.ts";
 import { lazily } from "../../app/lazily.tsx";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer, useFresh } from "../../data/answers.ts";
@@ -9,7 +11,6 @@ import { roles } from "../../data/live.ts";
 import { session } from "../../data/session.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
 import { Card, Facts } from "../../parts/Card.tsx";
-import type { Fact } from "../../parts/Card.tsx";
 import { RecentEvents } from "../../parts/Events.tsx";
 import { Link } from "../../parts/links.tsx";
 import { RoleLog } from "../../parts/LogViewer.tsx";
@@ -24,30 +25,38 @@ import { Usage } from "../../parts/Usage.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
 import { BackupsOfRole } from "../backups/tasks.tsx";
 import { Placement, Status, useWhy, Where } from "../roles/Placement.tsx";
-import { vmSubject, memoryOf } from "./list.tsx";
+import { Hardware } from "./Hardware.tsx";
+import { ADDRESSES_MS, vmSubject, memoryOf } from "./list.tsx";
 
 const Screen = lazily<{ readonly vm: VmView }>(() => import("./Screen.tsx"));
 
 export function One({ params: { name = "", tab } }: PageProps) {
-  const answer = useAnswer("vm show", name, { on: ["role", "resource"] });
+  const answer = useAnswer("vm show", name, { on: ["role", "resource"], everyMs: ADDRESSES_MS });
   const vm = answer.value;
   if (vm === null) return <Missing kind="vm" name={name} of={answer} />;
   const live = roles.value.find((role) => role.name === vm.name);
   const pending = <RestartPending changes={vm.restartPending} role={vm.name} />;
   const parts = [
-    { title: "Hardware", action: "vm set", subject: vm.name },
     { title: "Machine", action: "resource set", subject: vm.resource },
     { title: "Role", action: "role set", subject: vm.name },
   ];
-  // The keyboard of a guest gives root access to it.
-  const forFull = { Screen: <Screen vm={vm} />, Snapshots: <Snapshots vm={vm.name} /> };
+  const more = {
+    Hardware: (
+      <>
+        {pending}
+        <Hardware vm={vm} />
+      </>
+    ),
+    ...(mayOperate(session.value!, vm.name) && { Screen: <Screen vm={vm} /> }),
+    ...(session.value!.access === "Full" && { Snapshots: <Snapshots vm={vm.name} /> }),
+  };
   return (
     <ObjectPage
       kind="vm"
       subject={vmSubject(vm)}
       tab={tab}
       where={live && <Where role={live} />}
-      more={session.value?.access === "Full" ? forFull : {}}
+      more={more}
       settings={
         <>
           {pending}
@@ -66,23 +75,21 @@ export function One({ params: { name = "", tab } }: PageProps) {
 function Overview({ vm }: { readonly vm: VmView }) {
   const { name, resource, hardware, problem } = vm;
   const why = useWhy(name);
-  const devices: Fact[] = [
-    ...(hardware?.disks ?? []).map((one): Fact => [one.name, <code key={one.name}>{one.source || "(empty)"}</code>]),
-    ...(hardware?.networks ?? []).map((one): Fact => [one.name, `${one.mac} on ${one.bridge}`]),
-  ];
   return (
     <>
       <Status why={why} />
       {problem !== null && <Notice variant="bad">Its properties are invalid. {problem}</Notice>}
       <div class="columns">
-        <Card title="Hardware" tools={<a href={pathOf("vm", name, "settings")}>All settings</a>}>
+        <Card title="Hardware" tools={<a href={pathOf("vm", name, "hardware")}>All devices</a>}>
           <Facts
             of={[
               ["Memory", memoryOf(vm)],
               ["Processors", hardware && `${hardware.processors} × ${hardware.cpuModel}`],
               ["Machine type", hardware && `${hardware.machineType}, ${hardware.firmware.toUpperCase()}`],
               ["Kernel", hardware?.kernel && <code key="kernel">{hardware.kernel.path}</code>],
-              ...devices,
+              ["Disks", hardware?.disks.map((one) => one.name).join(", ")],
+              ["Networks", hardware?.networks.map(connectionText).join("; ")],
+              ["Addresses", vm.addresses.join(", ")],
               ["Role", <Link key="role" kind="role" name={name} />],
             ]}
           />
