@@ -14,7 +14,7 @@ const TPM_BYTES_MAX = 1024 ** 2;
 const pin = (pins: Pins, { path, name }: ImportedFile) => pins.file(path, { mayBeLink: name !== STATE_FILES.tpm });
 
 /** @returns why Muster cannot use the file, as a clause; null = it can */
-export async function whyStateUnusable(file: ImportedFile): Promise<string | null> {
+export async function whyFileUnusable(file: ImportedFile): Promise<string | null> {
   const isTpm = file.name === STATE_FILES.tpm;
   if (!isTpm && !existsSync(UEFI_VARIABLES_TEMPLATE)) return `there is no ${UEFI_VARIABLES_TEMPLATE}`;
   return withPins((pins) => pin(pins, file)).then(
@@ -29,7 +29,7 @@ export async function whyStateUnusable(file: ImportedFile): Promise<string | nul
 }
 
 /** @param directory the new StateDirectory @throws Error, as a clause */
-export async function copyState(file: ImportedFile, directory: string): Promise<void> {
+export async function copyImportedFile(file: ImportedFile, directory: string): Promise<void> {
   await withPins(async (pins) => {
     const [source, target] = [await pin(pins, file), await pins.directory(directory)];
     const script = 'umask 077; dd conv=excl,fsync status=none if="$1" of="$2"; sync "$3"';

@@ -1,4 +1,5 @@
 import { vmPath } from "../../client/vms.ts";
+import type { ImageView } from "../../model/images.ts";
 import { writeList } from "../../model/property-lists.ts";
 import { writeSize } from "../../model/sizes.ts";
 import { WINDOWS } from "../../model/vm-plans.ts";
@@ -57,8 +58,8 @@ async function bridgeOptions(api: Api): Promise<Option[]> {
 }
 
 /** A path can be entered too, so the form works without the list. */
-async function imageOptions(api: Api, wanted: "iso" | "disk"): Promise<Option[]> {
-  const all = await api.call<readonly Record<"name" | "kind" | "path", string>[]>("GET", "/images").catch(() => []);
+async function imageOptions(api: Api, wanted: ImageView["kind"]): Promise<Option[]> {
+  const all = await api.ask("image list").catch(() => []);
   return all.filter(({ kind }) => kind === wanted).map(({ name, path }) => ({ value: path, label: name }));
 }
 

@@ -46,7 +46,7 @@ export async function importVm(work: Work, input: InputOf<"vm import">): Promise
   };
   if (stateFilesOf(spec).length > 0 && spec.stateDirectory === null)
     throw invalid("path", "UEFI variables and a TPM need a directory on shared storage: add --path DIRECTORY");
-  const { files, losses } = await checkState(work, imported);
+  const { files, losses } = await checkFiles(work, imported);
   requireAccepted(losses, input.acceptedLosses ?? []);
   for (const loss of losses) work.warn(lossLine(loss));
   if (changes.length > 0) work.warn(`Dropped or changed, with little effect: ${changes.join(", ")}.`);
@@ -55,7 +55,8 @@ export async function importVm(work: Work, input: InputOf<"vm import">): Promise
   await build(work, { name, spec, images: [], force: input.force }, async () => {
     for (const file of files) {
       work.step(`Copy ${file.path} on ${work.here} to ${spec.stateDirectory}/${file.name}`);
-      if (!work.dryRun) await orderOn(work, work.here, "copyState", { ...file, directory: spec.stateDirectory! });
+      if (!work.dryRun)
+        await orderOn(work, work.here, "copyImportedFile", { ...file, directory: spec.stateDirectory! });
     }
     for (const node of work.nodes) for (const step of await leave(node, work.dryRun)) work.step(`${step} on ${node}`);
   });
@@ -98,7 +99,7 @@ async function setBootOrder(work: Work, name: string, BootOrder: readonly string
 }
 
 /** A file that cannot be copied is one more loss. Only this node is asked: others may have older ones. */
-async function checkState(work: Work, { spec, variables, tpmState, losses: known }: ImportedDomain) {
+async function checkFiles(work: Work, { spec, variables, tpmState, losses: known }: ImportedDomain) {
   const loader = `the loader EFI/BOOT/BOOTX64.EFI${spec.hasSecureBoot ? ", signed by Microsoft" : ""}`;
   const [files, losses]: [ImportedFile[], ImportLoss[]] = [[], [...known]];
   for (const [path, name, kind, what, effect] of [
@@ -106,7 +107,7 @@ async function checkState(work: Work, { spec, variables, tpmState, losses: known
     [tpmState, STATE_FILES.tpm, "keys", "state of the TPM", TPM_LOSS],
   ] as const) {
     if (path === null) continue;
-    const why = await orderOn(work, work.here, "checkState", { path, name });
+    const why = await orderOn(work, work.here, "checkImportedFile", { path, name });
     if (why === null) files.push({ path, name });
     else
       losses.push({
