@@ -37,10 +37,12 @@ async function creates({ root }: Seat): Promise<void> {
   await root.reads("--os windows");
   await root.enter({ Storage: "path", Directory: DIRECTORY, Memory: "256M", "Disk size": "16M" });
   await root.click("button", "br0");
+  await root.page.locator("summary", { hasText: "Hardware" }).click();
+  await root.enter({ TPM: "no" });
   await root.confirm("Create virtual machine", /256 MiB, 2 ×/);
   await root.seesState("Online");
   await root.tab("Hardware");
-  await inRow(root, "Firmware", "UEFI, Secure Boot, TPM 2.0");
+  await inRow(root, "Firmware", "UEFI, Secure Boot, local clock");
   await inRow(root, "disk0", "disk0.qcow2 (SATA)");
 }
 
@@ -73,9 +75,9 @@ async function changes(seat: Seat): Promise<void> {
   await root.enter({ "New size": "32M" });
   await root.confirm("Grow", "32M");
   await root.choose("Move disk", row("disk0"));
-  await root.enter({ Storage: "path", Directory: `${DIRECTORY}/other` });
+  await root.enter({ Storage: "path", Directory: `${DIRECTORY}/archive` });
   await root.confirm("Move disk", /Copy .*disk0.qcow2 to/);
-  await inRow(root, "disk0", `${DIRECTORY}/other/`);
+  await inRow(root, "disk0", `${DIRECTORY}/archive/`);
   assert.deepEqual((await show(seat)).restartPending, []);
 }
 
@@ -121,7 +123,10 @@ async function operates({ cluster, root, visit }: Seat): Promise<void> {
   assert.equal(await ada.page.getByRole("link", { name: "Screen" }).count(), 0);
   await ada.goto("/machines/office/screen");
   await ada.reads("Connected");
-  assert.match(await cluster.muster("n1", "events", "--role", "office"), /ada .*muster vm console office --vnc/);
+  assert.match(
+    await cluster.muster("n1", "events", "--role", "office", "--level", "audit"),
+    /ada .*muster vm console office --vnc/,
+  );
   await cluster.muster("n1", "user", "set", "ada", "--roles", "other");
   await ada.page.getByText("Connected").waitFor({ state: "hidden" });
 }
@@ -145,7 +150,7 @@ test("the hardware of a virtual machine in the console", (context) =>
     withDesk(lab, async (visit) => {
       const host = lab.host("n1");
       installUnit(host);
-      await sh(host, `mount -t tmpfs tmpfs /srv; mkdir -p ${DIRECTORY}/other; truncate -s 1M ${MEDIUM}`);
+      await sh(host, `mount -t tmpfs tmpfs /srv; mkdir -p ${DIRECTORY}/archive; truncate -s 1M ${MEDIUM}`);
       await sh(host, "mkdir -p /dev/net; test -e /dev/net/tun || mknod /dev/net/tun c 10 200");
       await sh(host, "for name in br0 br1; do ip link add $name up type bridge; done");
       const cluster = new LabCluster(lab);

@@ -56,8 +56,9 @@ test("an import copies UEFI variables that fit and the state of a TPM, and is re
   assert.match((await importPc()).stderr, /Loss of keys: The state of the TPM cannot be copied/);
   assert.match((await importPc("--network", "lan=br0")).stderr, /has no adapter on 'lan'/);
   mkdirSync(tpm);
-  const start = ["--flags", "not-need-init,startup-clear", "--fd", "0"];
-  execFileSync("swtpm", ["chardev", "--tpm2", "--tpmstate", `dir=${tpm}`, ...start], { input: "", timeout: 60_000 });
+  // It writes its state at the start, and exits at the end of its input.
+  const swtpm = 'true | swtpm chardev --tpm2 --tpmstate dir="$0" --flags not-need-init,startup-clear --fd 3 3<&0';
+  execFileSync("sh", ["-c", swtpm, tpm], { timeout: 60_000 });
   const withTpm = await importPc();
   assert.equal(withTpm.exitCode, 0, withTpm.stderr);
   const stored = (name: string): Buffer => readFileSync(`${parent}/pc.state/${name}`);

@@ -117,7 +117,10 @@ class Consoles {
     const path = vmSockets(hardware.uuid)[kind];
     // QEMU would accept a second client of the serial port, and never answer it.
     if (kind === "serial" && [...this.#open.values()].some((one) => one.path === path))
-      throw refused(`The serial console of '${name}' is in use`, `muster events --role ${quoteWord(name)}`);
+      throw refused(
+        `The serial console of '${name}' is in use`,
+        `muster events --role ${quoteWord(name)} --level audit`,
+      );
     const socket = this.#keep(createConnection(path), name, path);
     await once(socket, "connect").catch(() => {
       throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: resource });

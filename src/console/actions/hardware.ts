@@ -87,7 +87,7 @@ function rowsOf(spec: VmSpec): Device[] {
     partRow("Processors", `${spec.processors} × ${spec.cpuModel}`, "processors", "cpu"),
     partRow("Firmware", firmware, "secure-boot", "tpm", "local-clock", "hyper-v"),
     partRow("Machine type", spec.machineType, "machine-type"),
-    ...spec.disks.map(diskRow),
+    ...spec.disks.toSorted((a, b) => Number(a.media === "cdrom") - Number(b.media === "cdrom")).map(diskRow),
     ...spec.networks.map(adapterRow),
   ];
 }

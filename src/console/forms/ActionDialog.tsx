@@ -60,7 +60,7 @@ function Opened({ choice }: { readonly choice: Choice }) {
       actions={<Submit form={form} label={label.startsWith("Edit") ? "Save" : label} />}
       isLoaded={inputs !== null}
     >
-      {about !== "" && <p class="quiet">{about}.</p>}
+      <p class="quiet">{about && `${about}.`}</p>
       <fieldset disabled={step.kind === "running"}>
         <Fields form={form} inputs={groups.get("") ?? []} />
         {[...groups].map(
