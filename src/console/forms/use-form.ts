@@ -177,7 +177,9 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
     const timer = setTimeout(() => void perform(true), hasTyped.current ? PREVIEW_AFTER_MS : 0);
     return () => clearTimeout(timer);
   }, [isAutomatic, values]);
-  const mayPreview = isComplete && (step.kind === "editing" || step.kind === "refused");
+  // Otherwise "Preview" could be pressed just as it turns into the button that runs the action.
+  const isBeginning = isAutomatic && action.isSlow === true;
+  const mayPreview = isComplete && !isBeginning && (step.kind === "editing" || step.kind === "refused");
   const next = step.kind === "previewed" ? "run" : mayPreview ? "preview" : null;
   const error = step.kind === "refused" ? step.error : loadError;
   return {
@@ -186,7 +188,7 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
     values,
     changed,
     missing,
-    step,
+    step: isBeginning ? { kind: "previewing" } : step,
     next,
     line: lineOf(action, subjects, all, values),
     problem: error === undefined ? null : problemOf(error, all),
