@@ -14,7 +14,7 @@ const WITH_KEYS = "/usr/share/OVMF/OVMF_VARS_4M.snakeoil.fd";
 const sandbox = new Sandbox(ADDRESS);
 after(() => sandbox.dispose());
 
-test("an import copies UEFI variables that fit and the state of a TPM, and is refused without them until that is accepted", async () => {
+test("an import copies UEFI variables and the state of a TPM, or is refused until their loss is accepted", async () => {
   const launcher = await Launcher.start(sandbox, { options: ["--address", ADDRESS, "--port", "18582"] });
   const [file, parent] = [sandbox.path("domain.xml"), sandbox.path("vms")];
   mkdirSync(parent);

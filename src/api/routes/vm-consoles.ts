@@ -32,7 +32,7 @@ import { NameSchema } from "../schemas/common.ts";
 
 const CONSOLES_MAX = 64;
 /** The operator of one role must not take the consoles of all others. */
-const OF_ONE_MACHINE_MAX = 8;
+const OF_ONE_VM_MAX = 8;
 const CHECK_MS = 2_000;
 
 /** @param token the root token, with which this node relays a console from the VM's node */
@@ -135,8 +135,8 @@ class Consoles {
   #requireRoom(name: string): void {
     if (this.#open.size >= CONSOLES_MAX)
       throw new MusterError("MUSTER_BUSY", { what: "The list of consoles", limit: CONSOLES_MAX });
-    if ([...this.#open.values()].filter((one) => one.name === name).length >= OF_ONE_MACHINE_MAX)
-      throw new MusterError("MUSTER_BUSY", { what: `The list of consoles of '${name}'`, limit: OF_ONE_MACHINE_MAX });
+    if ([...this.#open.values()].filter((one) => one.name === name).length >= OF_ONE_VM_MAX)
+      throw new MusterError("MUSTER_BUSY", { what: `The list of consoles of '${name}'`, limit: OF_ONE_VM_MAX });
   }
 
   #keep(stream: Duplex, name: string, path: string | null): Duplex {

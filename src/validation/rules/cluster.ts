@@ -96,11 +96,12 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
         if ("problem" in types) yield notChecked(`${node}: ${types.problem}.`);
       for (const { role, type } of machineTypes) {
         const nodes = deprecations.filter(({ types }) => "value" in types && types.value.includes(type));
+        const where = listed(nodes.map(({ node }) => node));
         if (nodes.length > 0)
           yield warning({
             subject: role,
             text:
-              `'${role}' has the machine type ${type}, which QEMU deprecates on ${listed(nodes.map(({ node }) => node))}. ` +
+              `'${role}' has the machine type ${type}, which QEMU deprecates on ${where}. ` +
               "A new type takes effect at its next start.",
             command: `muster vm set ${quoteWord(role)} --machine-type newest`,
           });

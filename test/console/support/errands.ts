@@ -165,8 +165,9 @@ async function migrate(desk: Desk): Promise<void> {
 }
 
 async function insertMedium({ site, root }: Desk): Promise<void> {
-  await sh(site.cluster.lab.host("n1"), "genisoimage -quiet -o /run/rescue.iso /etc/hostname");
-  await site.cluster.muster("n1", "image", "add", "/run/rescue.iso");
+  // This Ceph reports no free space, so `image add` would refuse.
+  const library = "/ClusterStorage/machines/_images";
+  await sh(site.cluster.lab.host("n1"), `mkdir ${library} && truncate -s 1M ${library}/rescue.iso`);
   await root.tab("Hardware");
   await root.choose("Add CD drive", ".card-head");
   await root.click("button", "rescue.iso");
