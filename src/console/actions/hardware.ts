@@ -26,7 +26,6 @@ const BUS = { label: "Bus", hint: "Virtio is faster, but Windows needs a driver 
 const MODEL = { label: "Model", hint: BUS.hint };
 const NEW_BUS = { "disk-bus": { ...BUS, hint: `Default: that of its first disk. ${BUS.hint}` } };
 
-export const memoryText = ({ memoryMib }: VmSpec): string => roundedSize(memoryMib * 1024 ** 2);
 export const titleOf = ({ kind, name }: Pick<Device, "kind" | "name">): string => `${kind} ${name}`.trim();
 
 function change(label: string, title: string, fields: Fields, more: Partial<Choice> = {}): Choice {
@@ -83,7 +82,7 @@ function partRow(kind: string, text: string, ...options: readonly string[]): Dev
 function rowsOf(spec: VmSpec): Device[] {
   const firmware = [spec.firmware.toUpperCase(), ...featureWords({ ...spec, hasHotPlug: undefined })].join(", ");
   return [
-    partRow("Memory", memoryText(spec), "memory"),
+    partRow("Memory", roundedSize(spec.memoryMib * 1024 ** 2), "memory"),
     partRow("Processors", `${spec.processors} × ${spec.cpuModel}`, "processors", "cpu"),
     partRow("Firmware", firmware, "secure-boot", "tpm", "local-clock", "hyper-v"),
     partRow("Machine type", spec.machineType, "machine-type"),

@@ -28,15 +28,12 @@ import { paramsOf } from "../app/router.ts";
 import type { Query } from "../app/router.ts";
 import * as users from "./access/users.tsx";
 import * as audit from "./audit/view.tsx";
-import * as backups from "./backups/view.tsx";
 import * as balancing from "./balancing/view.tsx";
-import * as backup from "./cluster/backup.tsx";
-import * as database from "./cluster/database.tsx";
-import * as domain from "./cluster/domain.tsx";
 import * as cluster from "./cluster/settings.tsx";
 import * as alerts from "./events/alerts.tsx";
 import * as events from "./events/view.tsx";
 import * as failover from "./failover/view.tsx";
+import type * as Later from "./later.ts";
 import * as map from "./map/view.tsx";
 import * as networks from "./networks/view.tsx";
 import * as nodes from "./nodes/list.tsx";
@@ -51,25 +48,17 @@ import * as resources from "./roles/resources.tsx";
 import * as role from "./roles/role.tsx";
 import * as rules from "./roles/rules.tsx";
 import * as types from "./roles/types.tsx";
-import * as openFiles from "./shares/open-files.tsx";
-import * as shares from "./shares/shares.tsx";
-import * as shareUsers from "./shares/users.tsx";
-import * as disks from "./storage/disks.tsx";
-import * as iscsi from "./storage/iscsi.tsx";
-import * as pools from "./storage/pools.tsx";
-import * as volumes from "./storage/volumes.tsx";
 import * as failovers from "./timeline/failovers.tsx";
 import * as updateSettings from "./updates/settings.tsx";
 import * as updates from "./updates/view.tsx";
-import * as validation from "./validation/view.tsx";
-import * as images from "./vms/images.tsx";
 import * as hosts from "./vms/list.tsx";
-import * as host from "./vms/vm.tsx";
 
 /** The navigation: every section with its pages. */
 
 /** It is loaded on its own, to keep the first page small. */
 const Timeline = lazily<PageProps>(() => import("./timeline/view.tsx"));
+const later = (name: keyof typeof Later): Page["View"] =>
+  lazily<PageProps>(async () => ({ View: (await import("./later.ts"))[name] }));
 
 const page = (path: string, title: string, View: Page["View"]): Page => ({ path, title, View });
 const list = (kind: Kind, title: string, View: Page["View"]): Page => page(kinds[kind].list, title, View);
@@ -101,18 +90,18 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section(
       "Virtual machines",
       Monitor,
-      [list("vm", "Virtual machines", hosts.List), list("image", "Images", images.List)],
-      [one("vm", host.One)],
+      [list("vm", "Virtual machines", hosts.List), list("image", "Images", later("ImagesList"))],
+      [one("vm", later("VmOne"))],
     ),
     section(
       "Shares",
       FolderOpen,
       [
-        list("share", "Shares", shares.List),
-        page("/open-files", "Open files", openFiles.View),
-        list("share user", "Share users", shareUsers.List),
+        list("share", "Shares", later("SharesList")),
+        page("/open-files", "Open files", later("OpenFilesView")),
+        list("share user", "Share users", later("ShareUsersList")),
       ],
-      [one("share", shares.One)],
+      [one("share", later("SharesOne"))],
     ),
     section("Load balancing", Split, [list("nlb", "Load balancing", balancing.View)]),
   ],
@@ -127,14 +116,14 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       "Storage",
       HardDrive,
       [
-        list("disk", "Disks", disks.List),
-        list("pool", "Pools", pools.List),
-        list("volume", "Shared volumes", volumes.List),
-        list("iscsi target", "iSCSI targets", iscsi.List),
+        list("disk", "Disks", later("DisksList")),
+        list("pool", "Pools", later("PoolsList")),
+        list("volume", "Shared volumes", later("VolumesList")),
+        list("iscsi target", "iSCSI targets", later("IscsiList")),
       ],
-      [one("disk", disks.One), one("pool", pools.One), one("volume", volumes.One)],
+      [one("disk", later("DisksOne")), one("pool", later("PoolsOne")), one("volume", later("VolumesOne"))],
     ),
-    section("Backups", Archive, [list("backup", "Backups", backups.View)]),
+    section("Backups", Archive, [list("backup", "Backups", later("BackupsView"))]),
     section("Networks", Network, [list("network", "Networks", networks.List)], [one("network", networks.One)]),
     section("Quorum", Vote, [list("witness", "Quorum", quorum.View)]),
   ],
@@ -155,7 +144,10 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section("Audit log", ScrollText, [page("/audit", "Audit log", audit.View)]),
   ],
   Administration: [
-    { ...section("Validation", ClipboardCheck, [list("validation", "Validation", validation.List)]), isForFull: true },
+    {
+      ...section("Validation", ClipboardCheck, [list("validation", "Validation", later("ValidationList"))]),
+      isForFull: true,
+    },
     section("Updates", RefreshCw, [
       list("update", "Update runs", updates.List),
       page("/update-settings", "Options and schedule", updateSettings.View),
@@ -163,9 +155,9 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section("Access", KeyRound, [list("user", "Users", users.List)], [one("user", users.One)]),
     section("Cluster settings", Settings, [
       list("cluster", "Properties", cluster.List),
-      list("configuration", "Backup", backup.List),
-      list("domain", "Active Directory", domain.List),
-      list("database", "Database", database.List),
+      list("configuration", "Backup", later("BackupList")),
+      list("domain", "Active Directory", later("DomainList")),
+      list("database", "Database", later("DatabaseList")),
     ]),
   ],
 };

@@ -1,7 +1,7 @@
 import { Monitor } from "lucide-preact";
 import { shownState } from "../../../model/conditions.ts";
+import { roundedSize } from "../../../model/sizes.ts";
 import type { VmView } from "../../../model/vm-requests.ts";
-import { memoryText } from "../../actions/hardware.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { roles } from "../../data/live.ts";
 import { Toolbar } from "../../parts/Actions.tsx";
@@ -19,7 +19,8 @@ export function vmSubject({ name, state, ownerNode, movingTo, conditions }: VmVi
   return { name, state, conditions, node: ownerNode, movingTo, role: name, isOnHold };
 }
 
-export const memoryOf = ({ hardware }: VmView): string => (hardware === null ? "" : memoryText(hardware));
+export const memoryOf = ({ hardware }: VmView): string =>
+  hardware === null ? "" : roundedSize(hardware.memoryMib * 1024 ** 2);
 
 const addressesOf = ({ addresses: [first = "", ...others] }: VmView): string =>
   others.length === 0 ? first : `${first} and ${others.length} more`;
