@@ -51,7 +51,7 @@ const WITHOUT_ACPI_HOT_PLUG = /^pc-q35-([2-5]\.|6\.0$)/;
 /** The CD drives for installation media. */
 export const DRIVES = ["iso", "iso2"] as const;
 /** What Windows 11 and Server 2025 require, and have drivers for. */
-const WINDOWS = {
+export const WINDOWS = {
   memoryMib: 4_096,
   processors: 2,
   uefi: true,

@@ -9,9 +9,9 @@ import { listImages, storeImage } from "../qemu/image-library.ts";
 import { sizeOfDownload } from "../qemu/image-sources.ts";
 import { checkDisks, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
+import { copyImportedFile, whyFileUnusable } from "../qemu/libvirt-state.ts";
 import { createFiles } from "../qemu/new-disks.ts";
 import { capacityOf, handleToken, sumOfSizes } from "../qemu/storage-checks.ts";
-import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
 type Monitor = Pick<MonitorHost, "examine">;
@@ -25,9 +25,9 @@ type Handlers = {
 
 const handlers: Handlers = {
   async support() {
-    const { hasKvm, machineTypes, cpuModels } = await qemuCapabilities();
+    const { hasKvm, machineTypes, deprecatedMachineTypes, cpuModels } = await qemuCapabilities();
     const usable = cpuModels.filter(({ missingFeatures }) => missingFeatures.length === 0);
-    return { hasKvm, machineTypes, cpuModels: usable.map(({ name }) => name) };
+    return { hasKvm, machineTypes, deprecatedMachineTypes, cpuModels: usable.map(({ name }) => name) };
   },
   examine: ({ values, following }, monitor) =>
     monitor.examine({ type: VIRTUAL_MACHINE, privateProperties: values, following }),
@@ -49,8 +49,8 @@ const handlers: Handlers = {
   sizeOfDownload: ({ url }) => sizeOfDownload(url),
   storeImage: (order, _monitor, control) => storeImage(order, control),
   leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
-  checkVariables: ({ path }) => whyVariablesUnusable(path),
-  copyVariables: ({ path, directory }) => copyVariables(path, directory),
+  checkImportedFile: whyFileUnusable,
+  copyImportedFile: (order) => copyImportedFile(order, order.directory),
 };
 
 /** Does this node's part of a `muster vm` command. Never throws: a failure is the answer's `problem`. */

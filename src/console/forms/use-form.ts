@@ -4,7 +4,7 @@ import { MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import { isSettings, keyOf } from "../actions/action.ts";
 import type { Action, Api, Choice, Filled, Input, Outcome, Values } from "../actions/action.ts";
-import { asSeen, givenOf, isGiven, lineOf, missingOf } from "../actions/filling.ts";
+import { asSeen, chosenOf, givenOf, isGiven, lineOf, missingOf } from "../actions/filling.ts";
 import { actions } from "../actions/index.ts";
 import { kinds, pathOf } from "../actions/kinds.ts";
 import type { Kind } from "../actions/kinds.ts";
@@ -162,7 +162,7 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
   const [values, setValues] = useState(choice.values ?? {});
   const { inputs, isCurrent, error: loadError } = useInputs(action, subjects, values);
   const seen = useRef(new Map<string, string | undefined>()).current;
-  const all = asSeen(inputs ?? [], seen);
+  const all = asSeen(inputs === null ? [] : chosenOf(inputs, choice.fields), seen);
   const { step, perform } = useSteps(choice, values, givenOf(all, values), onDone);
   const hasTyped = useRef(false);
   const missing = missingOf(all, values);
@@ -177,7 +177,9 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
     const timer = setTimeout(() => void perform(true), hasTyped.current ? PREVIEW_AFTER_MS : 0);
     return () => clearTimeout(timer);
   }, [isAutomatic, values]);
-  const mayPreview = isComplete && (step.kind === "editing" || step.kind === "refused");
+  // Otherwise "Preview" could be pressed just as it turns into the button that runs the action.
+  const isBeginning = isAutomatic && action.isSlow === true;
+  const mayPreview = isComplete && !isBeginning && (step.kind === "editing" || step.kind === "refused");
   const next = step.kind === "previewed" ? "run" : mayPreview ? "preview" : null;
   const error = step.kind === "refused" ? step.error : loadError;
   return {
@@ -186,7 +188,7 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
     values,
     changed,
     missing,
-    step,
+    step: isBeginning ? { kind: "previewing" } : step,
     next,
     line: lineOf(action, subjects, all, values),
     problem: error === undefined ? null : problemOf(error, all),

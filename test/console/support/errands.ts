@@ -164,6 +164,17 @@ async function migrate(desk: Desk): Promise<void> {
   assert.equal((await show()).ownerNode, target);
 }
 
+async function insertMedium({ site, root }: Desk): Promise<void> {
+  // This Ceph reports no free space, so `image add` would refuse.
+  const library = "/ClusterStorage/machines/_images";
+  await sh(site.cluster.lab.host("n1"), `mkdir ${library} && truncate -s 1M ${library}/rescue.iso`);
+  await root.tab("Hardware");
+  await root.choose("Add CD drive", ".card-head");
+  await root.click("button", "rescue.iso");
+  await root.confirm("Add CD drive", /Add iso .*rescue.iso/);
+  await root.page.getByRole("table", { name: "Devices" }).getByText("rescue.iso").waitFor();
+}
+
 async function validate({ root }: Desk): Promise<void> {
   await root.navigate("Validation");
   await root.click("button", "Validate");
@@ -197,6 +208,7 @@ export const ERRANDS: readonly (readonly [name: string, run: (desk: Desk) => Pro
   ["add a share, and see who has a file open", addShare],
   ["create a virtual machine on a shared volume, and see its screen", createVm],
   ["migrate it while its screen is open", migrate],
+  ["give it a CD drive with an image of the library", insertMedium],
   ["validate", validate],
   ["add a user, who logs in", addUser],
 ];
