@@ -1,4 +1,5 @@
 import type { Uplinks } from "./bridges.ts";
+import type { GuestMounts } from "./guest-mounts.ts";
 import type { ResourceId } from "./identifiers.ts";
 
 /** Readiness: whether a node could start a resource now, as far as that can be seen without starting it. */
@@ -30,6 +31,8 @@ export interface ReadinessReport {
   readonly problems: readonly ReadinessProblem[];
   /** Of the bridges that virtual machines use; absent = none. Since functional level 6. */
   readonly bridges?: Uplinks;
+  /** Those with files of virtual machines that Muster cannot fence; absent = none. Since functional level 6. */
+  readonly mounts?: GuestMounts;
 }
 
 /** The readiness of one node, for people. */

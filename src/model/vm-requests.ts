@@ -114,6 +114,8 @@ export interface VmOrders {
     readonly name: string;
     readonly directories: readonly string[];
   }): readonly string[];
+  /** Why the mounts of these paths keep a guest from migrating live, as a clause; null = they do not. */
+  mounts(order: { readonly paths: readonly string[] }): string | null;
   wake(order: { readonly uuid: string }): null;
   snapshots(order: VmDisks): readonly VmSnapshot[];
   snapshot(order: VmDisks & VmFiles & { readonly action: SnapshotAction; readonly name: string }): null;

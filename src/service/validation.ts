@@ -7,7 +7,7 @@ import {
   describeNodes,
 } from "../core/index.ts";
 import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
-import { backupRisks, describeUnfilteredVms, levelOf } from "../core/index.ts";
+import { backupRisks, describeUnfilteredVms, describeUnfitMounts, levelOf } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
 import { PORT_FIRST } from "../engine/corosync/configuration.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
@@ -134,6 +134,7 @@ export class ClusterValidation {
         .filter((role) => role.properties["AcceptedRisk"] === 1)
         .map(({ name }) => name),
       unfilteredMachines: describeUnfilteredVms(state),
+      unfitMounts: describeUnfitMounts(state),
       canFilter: levelOf(state) >= FILTER_LEVEL,
       reservedDisks,
       hasNvmeDisks: describeDisks(state).some(({ driver }) => driver === "nvme"),

@@ -8,6 +8,7 @@ import { checkDisks, createFiles, removeFiles } from "../qemu/images.ts";
 import { leaveLibvirt } from "../qemu/libvirt-host.ts";
 import { capacityOf, handleToken, sumOfSizes } from "../qemu/storage-checks.ts";
 import { copyVariables, whyVariablesUnusable } from "../qemu/uefi-variables.ts";
+import { whyUnfit } from "../storage/file-servers.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
 type Monitor = Pick<MonitorHost, "examine">;
@@ -34,6 +35,7 @@ const handlers: Handlers = {
   capacity: ({ disk }) => capacityOf(disk),
   sizes: sumOfSizes,
   token: handleToken,
+  mounts: async ({ paths }) => whyUnfit(paths),
   wake: ({ uuid }) => wakeGuest(uuid),
   snapshots: listSnapshots,
   snapshot: (order, _monitor, control) => changeSnapshot(order, control),

@@ -164,7 +164,11 @@ export class SimulatedCluster {
     coverage.count("machine: outlives its service");
     const reporter = random.pick(slots);
     const { member } = reporter;
-    const report = (): void => this.nodes.get(reporter.node)!.onReleased({ ...released, keepsMachines: true });
+    const report = (): void => {
+      // The report proves that all other guests have exited, which they do only when their writes have completed.
+      if (this.orphans.get(released.node) === monitor) this.host.disks.unmountAll(released.node);
+      this.nodes.get(reporter.node)!.onReleased({ ...released, keepsMachines: true });
+    };
     if (member !== null) scheduler.after(random.next() * 50, () => this.#world.run(reporter, member, report));
     return true;
   }

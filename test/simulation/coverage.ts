@@ -109,6 +109,7 @@ const ISOLATION_EVENTS = ["NodeIsolated", "NodeLeftIsolation", "GroupUnmonitored
 const EXPECTED_OF_VMS: readonly string[] = [
   ...[
     "migrated",
+    "migrated on a file server",
     "taken back",
     "cancelled when it was complete",
     "only the target knows that it is the owner",

@@ -1,11 +1,20 @@
 import type { SendingStatus } from "../../src/model/migrations.ts";
+import type { ResourceRecord } from "../../src/model/objects.ts";
 import type { MigrateOrder } from "../../src/monitor/contract.ts";
 import { MigrationSource } from "../../src/monitor/migration-source.ts";
 import { BrokenInvariant } from "./checker.ts";
 import type { Started } from "./disk-start.ts";
+import type { SharedDisks } from "./shared-disks.ts";
 import type { World } from "./world.ts";
 
 /** QEMU in the simulator, with the behaviour that docs/safety.md, "Live migration", assumes. */
+
+/** Where all nodes have mounted a file server, which Muster cannot fence. */
+export const FILE_SERVER = "/mnt/nas";
+
+export function isOnFileServer({ privateProperties }: ResourceRecord): boolean {
+  return String(privateProperties["Disks"]).includes(FILE_SERVER);
+}
 
 /** One QEMU process. */
 export interface Guest {
@@ -29,6 +38,7 @@ export class Guests {
   /** Called at the worst moments of a migration. */
   onMoment: (moment: "copying" | "sent" | "resumed", source: number, target: number) => void = () => undefined;
   readonly #world: World;
+  readonly #disks: SharedDisks;
   readonly #guests = new Map<Started, Guest>();
   /** By machine: how often a copy has begun to run. Memory from an earlier run does not match the disks. */
   readonly #runs = new Map<string, number>();
@@ -36,8 +46,9 @@ export class Guests {
   readonly #cameFrom = new Map<Guest, number>();
   #count = 0;
 
-  constructor(world: World) {
+  constructor(world: World, disks: SharedDisks) {
     this.#world = world;
+    this.#disks = disks;
   }
 
   /** A paused process that waits for a migration. @returns its ticket */
@@ -63,10 +74,14 @@ export class Guests {
       throw new BrokenInvariant(`${name} runs on n${copy.owner.node} and on n${other.copy.owner.node}`);
     if (guest.memory !== runs)
       throw new BrokenInvariant(`${name} resumes on n${copy.owner.node} with memory that is older than its disks`);
+    if (isOnFileServer(copy.resource)) this.#disks.mountWithoutFence(copy);
     this.#runs.set(id, (guest.memory = runs + 1));
     guest.isRunning = true;
     const source = this.#cameFrom.get(guest);
-    if (source !== undefined && this.#cameFrom.delete(guest)) this.onMoment("resumed", source, copy.owner.node);
+    if (source === undefined) return;
+    this.#cameFrom.delete(guest);
+    if (isOnFileServer(copy.resource)) this.#world.coverage.count("machine: migrated on a file server");
+    this.onMoment("resumed", source, copy.owner.node);
   }
 
   end(copy: Started): void {
@@ -103,6 +118,7 @@ export class Guests {
       this.all().find((one) => one.ticket === ticket && !network.isCut(node, one.copy.owner.node));
     const lastPhase = (target: Guest): void => {
       guest.isRunning = false;
+      this.#disks.release(guest.copy);
       target.memory = guest.memory;
       this.#cameFrom.set(target, node);
       later(30, () => {
@@ -134,6 +150,8 @@ export class Guests {
       resume: (done) =>
         later(5, () => {
           if (!isCancelled) coverage.count("machine: taken back");
+          if (!isCancelled && isOnFileServer(guest.copy.resource))
+            coverage.count("machine: taken back on a file server");
           resume();
           done();
         }),

@@ -3,6 +3,7 @@ import type { ClusterState } from "../../src/core/index.ts";
 import type { Member, NodeId } from "../../src/model/identifiers.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import type { ReadinessReport } from "../../src/model/readiness.ts";
+import { FILE_SERVER, isOnFileServer } from "./guests.ts";
 import type { World } from "./world.ts";
 
 /** Programs that disappear from nodes and come back, and what the readiness checks of the nodes make of that. */
@@ -49,6 +50,9 @@ export class Installations {
       row?.incarnation === incarnation &&
       row.checked === state.readinessDigest &&
       String(Object.keys(row.problems)) === String(problems.map(({ resource }) => resource));
-    return isShown ? null : { checked: state.readinessDigest, problems };
+    const hasMount = resources.keys().some((id) => isOnFileServer(resources.get(id)!));
+    return isShown
+      ? null
+      : { checked: state.readinessDigest, problems, ...(hasMount && { mounts: { [FILE_SERVER]: "" } }) };
   }
 }

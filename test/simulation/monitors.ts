@@ -67,7 +67,7 @@ export class SimulatedHost {
     this.#world = world;
     this.installations = installations;
     this.disks = new SharedDisks(world);
-    this.guests = new Guests(world);
+    this.guests = new Guests(world, this.disks);
   }
 
   running(): readonly { readonly resource: string; readonly node: number; readonly generation: number }[] {

@@ -52,7 +52,7 @@ export class SharedDisks {
   acquire(started: Started, options: DriverOptions, done: (refusal: string | null) => void): void {
     const driver = driverOf(started.resource);
     if (driver === null) return done(null);
-    if (driver === "plain") return done(this.#mountWithoutFence(started));
+    if (driver === "plain") return done(this.mountWithoutFence(started));
     if (driver === "scsi" || driver === "nvme")
       return done(this.withoutPaths.has(started.owner.node) ? "it has no path" : this.#preempt(started));
     options.ledger({ kind: "take", generation: started.startGeneration }, (answer) => {
@@ -94,7 +94,8 @@ export class SharedDisks {
     return (this.replicated = new ReplicatedDisk(this.#world));
   }
 
-  #mountWithoutFence(started: Started): null {
+  /** Also for a guest that begins to write to a file server. */
+  mountWithoutFence(started: Started): null {
     const { coverage, scheduler } = this.#world;
     const { resource, owner } = started;
     this.#mounts = this.#mounts.filter(({ lateUntilMs }) => lateUntilMs === null || lateUntilMs > scheduler.nowMs);
@@ -155,7 +156,7 @@ export class SharedDisks {
 }
 
 function idOf({ resource }: Started): unknown {
-  return resource.privateProperties["DiskId"];
+  return resource.privateProperties["DiskId"] ?? resource.id;
 }
 
 /** The simulator's own copy of the rule: which resources need not wait for the lease of a lost node. */

@@ -6,6 +6,7 @@ import { volumePath } from "../../src/model/volumes.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { askAnyNode, replaceSwitch, shutDown } from "./cluster-hooks.ts";
 import type { SimulatedCluster } from "./cluster-process.ts";
+import { FILE_SERVER } from "./guests.ts";
 import { IsolationChecks } from "./isolation.ts";
 import type { RunHooks } from "./run.ts";
 import { mustServe } from "./settled.ts";
@@ -15,13 +16,16 @@ import type { Slot, World } from "./world.ts";
 /** Whole clusters with virtual machines that migrate, and faults that are aimed at the phases of a migration. */
 
 const [VOLUME] = VOLUMES;
-/** By name: the source of its disk, and whether it can be saved. */
+/** By name: the source of its disk, and its StateDirectory. */
 const VMS = {
-  web: ["rbd:vms/web", false],
-  mail: ["rbd:vms/mail", false],
-  files: [`${volumePath(VOLUME)}/files/disk0.raw`, true],
+  web: ["rbd:vms/web", ""],
+  mail: ["rbd:vms/mail", ""],
+  files: [`${volumePath(VOLUME)}/files/disk0.raw`, `${volumePath(VOLUME)}/files`],
+  erp: [`${FILE_SERVER}/erp/disk0.raw`, `${FILE_SERVER}/erp`],
 } as const;
 const ROLES = Object.keys(VMS);
+/** The claim of the machine on the file server adds steps to each of its migrations. */
+const OFTEN = [...ROLES, "erp", "erp"];
 const GROUPS = [`${VOLUME} volume`, ...ROLES];
 const ADD_VOLUME: readonly Command[] = [
   { verb: "disk.add", name: VOLUME, id: VOLUME, driver: "scsi" },
@@ -32,12 +36,12 @@ function firstCommands({ random }: World): Command[] {
   return [
     { verb: "cluster.set", properties: { QuarantineThreshold: 0, MaximumParallelMigrations: random.pick([1, 2]) } },
     ...ADD_VOLUME,
-    ...Object.entries(VMS).flatMap(([name, [source, canBeSaved]], at) => {
+    ...Object.entries(VMS).flatMap(([name, [source, StateDirectory]], at) => {
       const privateProperties = {
         Uuid: `00000000-0000-0000-0000-00000000000${at}`,
         MachineType: "pc-q35-7.2",
         Disks: [`disk0 source=${source} slot=8`],
-        ...(canBeSaved ? { StateDirectory: `${volumePath(VOLUME)}/${name}` } : {}),
+        StateDirectory,
       };
       const part = { word: "resource", type: VIRTUAL_MACHINE, privateProperties } as const;
       return newRole({ name, address: null, part, port: null, preferredOwners: [] });
@@ -51,7 +55,7 @@ function firstCommands({ random }: World): Command[] {
 
 /** A command, and one that follows a little later. */
 function anAct({ random, slots }: World): readonly [Command, Command?] {
-  const [group, node] = [random.pick(ROLES), `n${random.pick(slots).node}`];
+  const [group, node] = [random.pick(OFTEN), `n${random.pick(slots).node}`];
   const move = { verb: "group.move", group, node } as const;
   const resource = `${group} resource`;
   const interruption = random.pick<Command>([
@@ -116,6 +120,11 @@ function aimAtMigrations(world: World, cluster: SimulatedCluster): void {
         isolate(target, "both");
         for (const other of slots) if (other.node !== source && other.node !== target) restart(world, other, 20);
       });
+    }
+    if (moment === "sent" && random.chance(0.1)) {
+      // It overtakes the target's claim, or just follows it.
+      const cancels = ROLES.map((group): Command => ({ verb: "group.cancel", group }));
+      scheduler.after(random.next() * 5, () => askAnyNode(world, cluster, cancels));
     }
     if (!random.chance(moment === "sent" ? 0.35 : 0.12)) return;
     if (moment === "sent" && random.chance(0.4)) {

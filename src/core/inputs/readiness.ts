@@ -21,7 +21,7 @@ import { touchWaitingGroups } from "./view.ts";
 const EVENTS_MAX = 20;
 
 export function reactToReadiness(context: StepContext, input: ReadinessInput): void {
-  const { from, checked, problems: found, bridges } = input;
+  const { from, checked, problems: found, bridges, mounts } = input;
   const { readiness, resources, nodes } = context.state.tables;
   const { node, incarnation } = from;
   if (!isCurrent(context, from) || !nodes.has(String(node))) return;
@@ -33,7 +33,13 @@ export function reactToReadiness(context: StepContext, input: ReadinessInput): v
     const sinceMs = before?.problems[resource]?.sinceMs ?? context.now;
     problems[resource] = { ...rest, text: text.slice(0, READINESS_TEXT_MAX), sinceMs };
   }
-  readiness.put(String(node), { incarnation, checked, problems, ...(bridges && { bridges }) });
+  readiness.put(String(node), {
+    incarnation,
+    checked,
+    problems,
+    ...(bridges && { bridges }),
+    ...(mounts && { mounts }),
+  });
   if (before?.isFailbackDue === true && before.incarnation === incarnation) failBackWhenChecked(context, node);
 
   const had = blocked(context, before?.problems ?? {});

@@ -2,6 +2,7 @@ import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { diskMoveOf, isVm, vmValue } from "../../model/vms.ts";
 import type { StepContext } from "../context/context.ts";
 import { vmOf } from "../state/vms.ts";
+import { claimForDiskMove } from "../storage/claims.ts";
 
 /** Decides which file a guest's disk has after a move (docs/safety.md, "Moving a disk"). */
 
@@ -24,7 +25,12 @@ export function settleDiskMove(context: StepContext, group: GroupRecord): void {
   if (state !== "Online" || id === "")
     context.requests.push({ ...request, action: "abort", reason: "the guest has stopped" });
   else if (status?.phase === "failed") context.requests.push({ ...request, action: "abort", reason: status.text });
-  else if (status?.phase === "switched") context.requests.push({ ...request, action: "commit" });
-  else return;
+  else {
+    // Asking during the copy keeps the claim out of the guest's pause.
+    const claim = status !== undefined && claimForDiskMove(context, group, vm);
+    if (typeof claim === "string") context.requests.push({ ...request, action: "abort", reason: claim });
+    else if (claim && status?.phase === "switched") context.requests.push({ ...request, action: "commit" });
+    else return;
+  }
   context.setGroup(group.id, { lookAtMs: context.now + ASK_AGAIN_MS });
 }

@@ -4,11 +4,12 @@ import type { ResourceRecord } from "../../model/objects.ts";
 import { isMigrationProblem } from "../../model/readiness.ts";
 import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import { canReceiveMigrations, migrationNetworkOf } from "../networks/migration-path.ts";
+import { whyMountsForbid } from "../state/guest-mounts.ts";
 import { readinessProblem } from "../state/readiness.ts";
 import { requiresFencing } from "../state/role-claims.ts";
 import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
-import { runningSpecOf, unfencedPathOf } from "../state/vms.ts";
+import { runningSpecOf } from "../state/vms.ts";
 
 /** Why a running VM cannot move to the node in this way, as a clause; null = it can. */
 export function whyNotMigrated(
@@ -33,8 +34,8 @@ export function whyNotMigrated(
   const single = others.find(({ id, type }) => id !== vm.id && type !== VOLUME_ACCESS);
   if (single !== undefined) return `'${single.name}' can be online on one node only`;
   if (others.some(({ checkpoints }) => checkpoints !== undefined)) return "it has checkpointed files";
-  const path = unfencedPathOf(state, vm);
-  if (path !== null) return `${path} is on storage that Muster cannot fence`;
+  const unfit = whyMountsForbid(state, vm, target);
+  if (unfit !== null) return unfit;
   // The guest would run on the target before the claim of its role has moved there.
   if (requiresFencing(state.tables.groups.get(vm.group))) return "its role has RequireFencing=1";
   const node = state.tables.nodes.get(String(target));

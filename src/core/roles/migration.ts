@@ -18,6 +18,7 @@ import { isClusterStopped } from "../state/shutdown.ts";
 import { asRunning } from "../state/started-values.ts";
 import { vmOf } from "../state/vms.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
+import { passClaim } from "../storage/claims.ts";
 import { failResource } from "./failure.ts";
 import { endCopy, leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { whyNotMigrated } from "./migration-obstacles.ts";
@@ -246,6 +247,7 @@ function prepare(context: StepContext, group: GroupRecord, row: MigrationRow): v
 
 /** The one step in which the owner changes: the source has reported that it stays paused. */
 function switchOwner(context: StepContext, group: GroupRecord, row: MigrationRow): void {
+  if (!passClaim(context, row.machine.id, row.target, row.attempt)) return;
   const about = { group: group.id, groupName: group.name };
   const before = row.copies.map(({ resource }) => context.resource(resource.id));
   const where = context.nodeName(row.target);
@@ -324,6 +326,7 @@ function awaitSource(context: StepContext, group: GroupRecord, row: MigrationRow
     return finish(context, group.id, row, "failed", `${sentence(why)} The guest boots again.`);
   }
   if (leftoverOf(context, row.machine.id) !== undefined) return;
+  if (!passClaim(context, row.machine.id, row.source, row.generation)) return;
   const next = { ...row, isTakenBack: true };
   context.state.tables.migrations.put(group.id, next);
   context.order({ group: group.id, groupName: group.name, ...sourceOrder(next)! });

@@ -3,6 +3,7 @@ import type { Uplinks } from "../../model/bridges.ts";
 import type { Condition } from "../../model/conditions.ts";
 import type { Refusal } from "../../model/errors.ts";
 import type { NodeFinding } from "../../model/findings.ts";
+import type { GuestMounts } from "../../model/guest-mounts.ts";
 import type { EffectId, EventId, Generation, GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ConnectivityInput, Effect, MoveFlags, Score } from "../../model/inputs.ts";
 import type { DiskMoveStatus, MigrationKind, SendingStatus, StopMode } from "../../model/migrations.ts";
@@ -443,6 +444,7 @@ export interface ReadinessRow {
   /** By resource. */
   readonly problems: Readonly<Record<ResourceId, Omit<ReadinessProblem, "resource"> & { readonly sinceMs: number }>>;
   readonly bridges?: Uplinks;
+  readonly mounts?: GuestMounts;
   /** The node has joined, and roles fail back to it once it has checked them. */
   readonly isFailbackDue?: true;
 }

@@ -1,11 +1,11 @@
 import { addressText, parseAddress } from "../../model/addresses.ts";
 import { mountPointOf } from "../../model/disks.ts";
+import { mountPointFor, pathsOffVolumes } from "../../model/guest-mounts.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { isVm, vmSpecOf } from "../../model/vms.ts";
 import type { VmSpec } from "../../model/vms.ts";
-import { isOnVolume } from "../../model/volumes.ts";
 import { allProviders } from "./dependency.ts";
 import { asRunning } from "./started-values.ts";
 import type { ClusterState } from "./state.ts";
@@ -32,19 +32,24 @@ export function runningSpecOf(state: ClusterState, vm: ResourceRecord): VmSpec |
 }
 
 /**
- * A file or directory that the VM writes to, and that is neither on a shared volume nor on one of its cluster
- * disks: on an SMB share, for example. Muster cannot keep a lost node from writing there. null = there is none.
+ * The files and the directory that the VM writes to, and that are neither on a shared volume nor on one of its cluster
+ * disks: on an SMB share, for example. Muster cannot keep a lost node from writing there.
+ *
+ * @param spec default: the hardware that it runs with, or will start with
  */
-export function unfencedPathOf(state: ClusterState, vm: ResourceRecord): string | null {
-  const spec = isVm(vm) ? runningSpecOf(state, vm) : null;
-  if (spec === null) return null;
+export function unfencedPathsOf(
+  state: ClusterState,
+  vm: ResourceRecord,
+  spec: Pick<VmSpec, "disks" | "stateDirectory"> | null = isVm(vm) ? runningSpecOf(state, vm) : null,
+): string[] {
+  if (spec === null) return [];
   const mountPoints = allProviders(state, vm).flatMap((provider) => mountPointOf(provider) || []);
-  const files = spec.disks.filter(({ kind, media }) => kind === "file" && media === "disk").map(({ source }) => source);
-  const isFenced = (path: string): boolean =>
-    isOnVolume(path) || mountPoints.some((mountPoint) => `${path}/`.startsWith(`${mountPoint}/`));
-  return (
-    [...files, ...(spec.stateDirectory === null ? [] : [spec.stateDirectory])].find((one) => !isFenced(one)) ?? null
-  );
+  return pathsOffVolumes(spec).filter((path) => mountPointFor(path, mountPoints) === undefined);
+}
+
+/** The first of the {@link unfencedPathsOf}; null = there is none. */
+export function unfencedPathOf(state: ClusterState, vm: ResourceRecord): string | null {
+  return unfencedPathsOf(state, vm)[0] ?? null;
 }
 
 /**

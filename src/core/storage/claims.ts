@@ -1,9 +1,10 @@
 import { diskOf, unfencedDiskId } from "../../model/disks.ts";
 import type { DiskHolder } from "../../model/disks.ts";
-import type { GroupId, NodeId } from "../../model/identifiers.ts";
+import type { Generation, GroupId, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { ReleasedMember } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { UNSET } from "../../model/states.ts";
+import { diskMoveOf, isVm } from "../../model/vms.ts";
 import type { StepContext } from "../context/context.ts";
 import { nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
@@ -13,7 +14,7 @@ import { claimedRole, requiresFencing, roleClaimId } from "../state/role-claims.
 import { nodesShuttingDown } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 import { isToBeStarted, runsOn } from "../state/unmanaged-copies.ts";
-import { vmOf, unfencedPathOf } from "../state/vms.ts";
+import { vmOf, unfencedPathOf, unfencedPathsOf } from "../state/vms.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { awaitedNodes, noteReturn, recordForcedStart } from "./lost-claims.ts";
 import { forgetPromise, resetTimeOf } from "./watchdogs.ts";
@@ -85,6 +86,50 @@ function acquire(context: StepContext, group: GroupRecord, resource: ResourceRec
   return false;
 }
 
+/**
+ * Gives the claim of a machine to one side of its migration (docs/safety.md, "On a file server"). Call it only when the
+ * source has reported `sent`, and no other copy can run.
+ *
+ * @returns whether that side holds it, or the machine needs none
+ */
+export function passClaim(context: StepContext, resource: ResourceId, node: NodeId, generation: Generation): boolean {
+  const { state } = context;
+  const vm = state.tables.resources.get(resource)!;
+  const id = claimIdOf(state, vm);
+  if (id === null) return true;
+  const holder = openClaim(state, id);
+  const wanted = { resource, node, incarnation: context.node(node).incarnation ?? 0, generation };
+  if (holder !== null && isSame(holder, wanted)) return true;
+  // The request may arrive at any later time, so nothing must continue under the claim that it replaces.
+  state.tables.endedClaims.put(id, { claims: diskRecord(state, id).claims });
+  forgetPromise(context, id);
+  askForClaim(context, state.tables.groups.get(vm.group)!, id, wanted);
+  return false;
+}
+
+/** Whether a disk of the machine is being moved to storage without a fence. */
+function movesOffFence(state: ClusterState, vm: ResourceRecord): boolean {
+  const move = diskMoveOf(vm.privateProperties);
+  return move !== null && unfencedPathsOf(state, vm, { disks: [move.to], stateDirectory: null }).length > 0;
+}
+
+/**
+ * Asks for the claim that a running machine needs for the new file of its disk.
+ *
+ * @returns whether its node holds it, or none is needed; or why it cannot be had, as a clause
+ */
+export function claimForDiskMove(context: StepContext, group: GroupRecord, vm: ResourceRecord): boolean | string {
+  if (!movesOffFence(context.state, vm)) return true;
+  const [id, wanted] = [vmClaimId(vm.id), claimFor(context, group, vm.id)];
+  const holder = openClaim(context.state, id);
+  if (holder?.node === wanted.node) return true;
+  const [other] = isHeldElsewhere(context, id, wanted) ? [context.nodeName(holder!.node)] : awaitedNodes(context.state);
+  if (other !== undefined) return `${other} may still be writing to the new storage, which has no fence`;
+  forgetPromise(context, id);
+  askForClaim(context, group, id, wanted);
+  return false;
+}
+
 /** On the holder's own node, the exclusive open of the device or the monitor proves that no old copy is left. */
 function isHeldElsewhere(context: StepContext, id: string, wanted: DiskHolder): boolean {
   const holder = openClaim(context.state, id);
@@ -139,7 +184,16 @@ export function settleClaims(context: StepContext, group: GroupRecord): void {
   for (const resource of context.resourcesOf(group.id)) {
     const id = claimIdOf(context.state, resource);
     if (id !== null) settle(context, group, id, resource.id, [resource]);
+    else if (isVm(resource)) releaseUnneeded(context, resource);
   }
+}
+
+/** Its disk has left storage without a fence, or has not arrived there. A lost node may still write to that file. */
+function releaseUnneeded(context: StepContext, vm: ResourceRecord): void {
+  const holder = openClaim(context.state, vmClaimId(vm.id));
+  if (holder === null || movesOffFence(context.state, vm)) return;
+  const { state, inventoryKnown } = context.node(holder.node);
+  if (state === "Up" && inventoryKnown) release(context, vmClaimId(vm.id));
 }
 
 function settle(
@@ -187,10 +241,12 @@ export function reviewClaims(context: StepContext, node: NodeId): void {
  */
 export function endClaims(context: StepContext, node: NodeId, released?: ReleasedMember): boolean {
   const { incarnation = Number.POSITIVE_INFINITY, keepsMachines: keepsVms = false } = released ?? {};
-  const mayBeKept = (role: GroupId | null): boolean =>
-    keepsVms && role !== null && vmOf(context.state, role) !== undefined;
+  // A machine still has its resiliency period for a moment after its disk has moved to storage without a fence.
+  const periods = context.state.tables.resiliency.get(String(node))?.periods ?? {};
+  const mayBeKept = (role: GroupId | null, { resource }: DiskHolder): boolean =>
+    keepsVms && (role === null ? resource in periods : vmOf(context.state, role) !== undefined);
   const ended = claimsOf(context.state, node).filter(
-    ([id, holder]) => holder.incarnation <= incarnation && !mayBeKept(claimedRole(id)),
+    ([id, holder]) => holder.incarnation <= incarnation && !mayBeKept(claimedRole(id), holder),
   );
   for (const [id] of ended) release(context, id);
   return ended.length > 0;

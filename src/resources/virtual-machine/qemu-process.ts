@@ -96,6 +96,10 @@ export class QemuProcess {
     return new QemuProcess({ spec, bootOrder, qmp, hasKvm, user, exited }, child);
   }
 
+  get processId(): number {
+    return this.#process.processId;
+  }
+
   /** The reason for an error of QMP, which is QEMU's exit if it has exited. */
   explain(error: unknown): Promise<string> {
     return withinMs(this.exited, EXIT_NEWS_MS, (error as Error).message);

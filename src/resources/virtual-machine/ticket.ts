@@ -2,12 +2,15 @@ import { createHash } from "node:crypto";
 import { quoteWord } from "../../model/quote.ts";
 import { nodesOf } from "../../qemu/block-nodes.ts";
 import type { QemuProcess } from "./qemu-process.ts";
+import type { FileProof } from "./same-files.ts";
 
 /** The target's report to the source of a migration. QEMU itself compares neither disks nor processors. */
 export interface Ticket {
   readonly address: string;
   readonly port: number;
   readonly hardware: Hardware;
+  /** Absent = Muster has mounted all its storage. */
+  readonly files?: FileProof | undefined;
 }
 
 /** The hardware that must match on both sides. */

@@ -20,6 +20,8 @@ import { DiskMover } from "./disk-mover.ts";
 import { GuestWatch } from "./guest-watch.ts";
 import { ImageClaims } from "./image-claims.ts";
 import { QemuProcess, removeRunDirectory } from "./qemu-process.ts";
+import { checkProof, offerProof, withdrawProof } from "./same-files.ts";
+import type { FileProof } from "./same-files.ts";
 import { generationOf, memoOf, savedHardware } from "./saved-hardware.ts";
 import { createVariables, discardAdvice, memorySocket, publishSavedState, readMemory } from "./state-directory.ts";
 import { readSavedState, removeSavedState, whyNoSpace, writeMemory } from "./state-directory.ts";
@@ -63,6 +65,7 @@ export class Vm {
   #claims: ImageClaims | null = null;
   #running: Running | null = null;
   #tpm: Tpm | null = null;
+  #proof: FileProof | undefined;
   readonly #ceph: CephWatch;
   #filter: TapFilter | null = null;
   /** "waiting" = it has never run here. "sent" = another node has its state, and only the core may continue it. */
@@ -111,7 +114,8 @@ export class Vm {
     await claims.all("record");
     await configure(qemu.qmp, { directory: qemu.setKey(key), endpoint: "server" });
     const hardware = await hardwareOf(qemu);
-    return JSON.stringify({ address, port: await listen(qemu.qmp, address), hardware } satisfies Ticket);
+    const files = (this.#proof = await offerProof(qemu, this.#context.signal));
+    return JSON.stringify({ address, port: await listen(qemu.qmp, address), hardware, files } satisfies Ticket);
   }
 
   /** As `Migration.send`. */
@@ -120,6 +124,7 @@ export class Vm {
     const { values, groupName } = this.#context;
     const target = JSON.parse(ticket) as Ticket;
     await this.#settleDevices("the guest is being migrated");
+    await checkProof(qemu, target.files, signal);
     const difference = whyDifferent(await hardwareOf(qemu), target.hardware, groupName);
     if (difference !== null) throw new Error(difference);
     const state = await wake(qemu.qmp);
@@ -153,6 +158,12 @@ export class Vm {
     if (this.#phase === "waiting") await this.#untilLoaded(qemu);
     await this.#continue(true);
     qemu.setKey(null);
+    this.#withdrawProof();
+  }
+
+  #withdrawProof(): void {
+    if (this.#proof !== undefined) withdrawProof(this.#spec, this.#proof);
+    this.#proof = undefined;
   }
 
   /** Failures of QEMU and the guest are signalled, because they may take longer to answer than a check has. */
@@ -235,6 +246,7 @@ export class Vm {
   /** When QEMU has exited. */
   async clear(): Promise<null> {
     this.#tpm?.close();
+    this.#withdrawProof();
     removeRunDirectory(this.#spec);
     if (this.#hasQuit || this.#phase !== "running") this.#claims?.forget();
     await this.#filter?.close();

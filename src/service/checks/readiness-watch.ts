@@ -3,9 +3,11 @@ import {
   agentTypeOf,
   asRunning,
   isCheckedOn,
+  levelOf,
   nodesStillChecking,
   pathsThatFollow,
   readinessDigestOf,
+  unfencedPathsOf,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { BRIDGE_CHECK_MS } from "../../model/bridges.ts";
@@ -19,9 +21,10 @@ import {
   READINESS_TEXT_MAX,
 } from "../../model/readiness.ts";
 import type { ReadinessProblem, ReadinessReport } from "../../model/readiness.ts";
-import { isVm } from "../../model/vms.ts";
+import { isVm, VM_RECORDS_LEVEL } from "../../model/vms.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { guestMountsOf } from "../../storage/file-servers.ts";
 import { BridgeWatch } from "./bridge-watch.ts";
 import type { Bridges } from "./bridge-watch.ts";
 
@@ -298,14 +301,21 @@ export class ReadinessWatch {
     problems.sort((left, right) => (left.resource < right.resource ? -1 : 1));
     const checked = this.#results.size === this.#wanted.size ? this.#configuration : null;
     const bridges = this.#bridges?.uplinks;
-    return { checked, problems: problems.slice(0, READINESS_PROBLEMS_MAX), ...(bridges && { bridges }) };
+    const found = problems.slice(0, READINESS_PROBLEMS_MAX);
+    return { checked, problems: found, ...(bridges && { bridges }), ...this.#mounts() };
   }
 
-  #isShown({ checked, problems, bridges }: ReadinessReport): boolean {
+  #mounts(): Pick<ReadinessReport, "mounts"> {
+    const state = this.#options.state();
+    const paths = [...this.#wanted.values()].flatMap(({ record }) => unfencedPathsOf(state, record));
+    return paths.length === 0 || levelOf(state) < VM_RECORDS_LEVEL ? {} : { mounts: guestMountsOf(paths) };
+  }
+
+  #isShown({ checked, problems, bridges, mounts }: ReadinessReport): boolean {
     const { self, state } = this.#options;
     const row = state().tables.readiness.get(String(self.node));
     if (row?.incarnation !== self.incarnation || row.checked !== checked) return false;
-    if (!isDeepStrictEqual(row.bridges, bridges)) return false;
+    if (!isDeepStrictEqual(row.bridges, bridges) || !isDeepStrictEqual(row.mounts, mounts)) return false;
     const isSame = ({ resource, digest, text, isCutOff }: ReadinessProblem): boolean =>
       row.problems[resource]?.digest === digest &&
       row.problems[resource].text === text &&

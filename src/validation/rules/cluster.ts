@@ -69,6 +69,17 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
       for (const line of cluster!.backupRisks) yield warning(problemOf(line));
     },
   },
+  "guest-mounts": {
+    title: "File servers with virtual machines are mounted for live migration",
+    why: "With other mount options, a guest is saved and restored to move, and its writes can fail.",
+    needs: "cluster",
+    *judge({ cluster }) {
+      for (const { node, path, problem } of cluster!.unfitMounts) {
+        const text = `Guests in ${path} cannot migrate live to or from ${node}: ${problem}.`;
+        yield warning({ subject: `${node}:${path}`, text, command: `findmnt ${quoteWord(path)}` });
+      }
+    },
+  },
   "guest-filters": {
     title: "The network adapters of virtual machines are filtered",
     why: "Without the filter, a guest can pose as a node, a role or another guest.",

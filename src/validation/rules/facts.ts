@@ -1,4 +1,5 @@
 import type { FenceTest } from "../../model/fence-test.ts";
+import type { UnfitMount } from "../../model/guest-mounts.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
 import type { UnfilteredVm } from "../../model/vm-requests.ts";
@@ -124,6 +125,7 @@ export interface ClusterFacts {
   /** Roles with AcceptedRisk=1. */
   readonly acceptedRoles: readonly string[];
   readonly unfilteredMachines: readonly UnfilteredVm[];
+  readonly unfitMounts: readonly UnfitMount[];
   /** False = the functional level is too low for filters. */
   readonly canFilter: boolean;
   /** Cluster disks that are fenced by reservations. Only spare ones have a `test`. */

@@ -18,6 +18,8 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/migration/ceph": "migration-ceph.ts",
   "stories/migration/nfs": "migration-nfs.ts",
   "stories/migration/pool": "migration-nfs.ts --pool --migrations 4",
+  "stories/migration/own-nfs": "migration-file-server.ts nfs",
+  "stories/migration/own-smb": "migration-file-server.ts smb",
   "stories/pool/rebuild": "pool-rebuild.ts",
   "stories/pool/interruptions": "pool-interruptions.ts",
   "stories/pool/ceph": "pool-ceph.ts",

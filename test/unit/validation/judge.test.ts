@@ -95,6 +95,11 @@ describe("the judge", () => {
       withCluster({ hypervisors: [{ node: "n3", hypervisor: "kvm" }], tokenMs: 2_500 }),
     ],
     ["a node that may be virtual", withCluster({ hypervisors: [{ node: "n3", hypervisor: "unknown" }] })],
+    [
+      "a file server with a soft mount",
+      withCluster({ unfitMounts: [{ node: "n3", path: "/mnt/nas", problem: "it is mounted without 'hard'" }] }),
+      "guest-mounts warning",
+    ],
     ["a failover", failover(1_000, "n1", 2_000)],
     ["a role that does not come back", failover(1_000, null, null), "failover failed"],
     ["a role that comes back only with its node", failover(1_000, "n2", 8_000), "failover failed"],
@@ -105,7 +110,7 @@ describe("the judge", () => {
     const passed = judge(withThird({ problem: "it is down" })).filter(({ outcome }) => outcome === "passed");
     assert.deepEqual(
       passed.map(({ id }) => id),
-      ["redundancy", "health", "quorum", "roles", "node-loss", "backups", "guest-filters"],
+      ["redundancy", "health", "quorum", "roles", "node-loss", "backups", "guest-mounts", "guest-filters"],
     );
   });
 

@@ -58,6 +58,7 @@ export const CLUSTER: ClusterFacts = {
   backupRisks: [],
   acceptedRoles: [],
   unfilteredMachines: [],
+  unfitMounts: [],
   canFilter: true,
   reservedDisks: [],
   hasNvmeDisks: false,

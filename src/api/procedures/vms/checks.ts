@@ -3,12 +3,13 @@ import { dirname } from "node:path";
 import { describeVms, describeResources, describeVolumes } from "../../../core/index.ts";
 import { PHYSICAL_DISK } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
+import { pathsOffVolumes } from "../../../model/guest-mounts.ts";
 import { roundedSize, writeSize } from "../../../model/sizes.ts";
 import { hardwareValues } from "../../../model/vm-plans.ts";
 import type { VmPlan } from "../../../model/vm-plans.ts";
 import type { NewImage, VmSupport } from "../../../model/vm-requests.ts";
 import type { VmDisk, VmSpec } from "../../../model/vms.ts";
-import { isOnVolume, volumesNamedIn } from "../../../model/volumes.ts";
+import { volumesNamedIn } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { orderOn, refused, tryOrderOn } from "./nodes.ts";
 import { poolOfPath } from "./pool.ts";
@@ -108,9 +109,7 @@ export function sizesOf(images: readonly NewImage[]): (readonly [VmDisk, number]
  * @returns its possible owners; undefined = all nodes
  */
 export async function checkSharedPaths(work: Work, spec: VmSpec, force = false): Promise<string[] | undefined> {
-  const files = spec.disks.filter(({ kind, media }) => kind === "file" && media === "disk").map(({ source }) => source);
-  const paths = [...files, ...(spec.stateDirectory === null ? [] : [spec.stateDirectory])];
-  const own = paths.filter((path) => !isOnVolume(path) && !path.startsWith("/dev/"));
+  const own = pathsOffVolumes(spec).filter((path) => !path.startsWith("/dev/"));
   const others = work.nodes.filter((node) => node !== work.here);
   if (own.length === 0 || others.length === 0) return undefined;
   const name = `.muster-token-${randomBytes(8).toString("hex")}`;
@@ -130,10 +129,18 @@ export async function checkSharedPaths(work: Work, spec: VmSpec, force = false):
   } finally {
     await ask(work.here, "remove", wanted);
   }
+  await warnOfMounts(work, own);
   if (apart.size === 0) return undefined;
   const nodes = [...apart.keys()].join(", ");
   const problem = `${[...apart.values()][0]} is not the same directory on ${nodes} as on ${work.here}`;
   if (!force) throw refused(`${problem}. Use shared storage, or add --force to keep the machine off those nodes`);
   work.warn(`${problem}, so the machine is kept off those nodes. A copy of its files there would soon be out of date.`);
   return work.nodes.filter((node) => !apart.has(node));
+}
+
+async function warnOfMounts(work: Work, paths: readonly string[]): Promise<void> {
+  const answers = await Promise.all(work.nodes.map((node) => tryOrderOn(work, node, "mounts", { paths })));
+  const problems = answers.map((answer) => (answer !== null && "result" in answer ? answer.result : null));
+  for (const [problem, nodes] of Map.groupBy(work.nodes, (_, at) => problems[at]))
+    if (problem) work.warn(`The machine cannot migrate live to or from ${nodes.join(", ")}: ${problem}.`);
 }
