@@ -150,8 +150,7 @@ export class Guests {
       resume: (done) =>
         later(5, () => {
           if (!isCancelled) coverage.count("machine: taken back");
-          if (!isCancelled && isOnFileServer(guest.copy.resource))
-            coverage.count("machine: taken back on a file server");
+          if (!isCancelled && isOnFileServer(guest.copy.resource)) coverage.count("machine: claim taken back");
           resume();
           done();
         }),

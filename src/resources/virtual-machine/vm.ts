@@ -124,9 +124,9 @@ export class Vm {
     const { values, groupName } = this.#context;
     const target = JSON.parse(ticket) as Ticket;
     await this.#settleDevices("the guest is being migrated");
-    await checkProof(qemu, target.files, signal);
     const difference = whyDifferent(await hardwareOf(qemu), target.hardware, groupName);
     if (difference !== null) throw new Error(difference);
+    await checkProof(qemu, target.files, signal);
     const state = await wake(qemu.qmp);
     if (state !== "running" || watch.hasFailed) throw new Error(`the guest does not run (QEMU's state is ${state})`);
     watch.deactivate();
