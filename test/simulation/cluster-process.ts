@@ -24,6 +24,7 @@ import { Cables } from "./cables.ts";
 import { BrokenInvariant } from "./checker.ts";
 import { CoreChecks } from "./core-checks.ts";
 import { CoreCoverage } from "./core-coverage.ts";
+import { mustHoldClaim } from "./guests.ts";
 import { Installations } from "./installations.ts";
 import { SimulatedHost, SimulatedMonitor } from "./monitors.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
@@ -115,6 +116,7 @@ export class SimulatedCluster {
       if (record === undefined || !needsNoTakeoverWait(state, record)) this.#seen.set(groupOf(resource), entry.epoch);
     }
     for (const effect of result.effects) {
+      mustHoldClaim(state, effect);
       if (state.tables.groups.get(effect.group)?.properties["RequireFencing"] === 1)
         this.host.fencedGroups.add(effect.group);
       const seen = this.#seen.get(effect.group) === entry.epoch;

@@ -1,3 +1,5 @@
+import type { ClusterState } from "../../src/core/index.ts";
+import type { Effect } from "../../src/model/inputs.ts";
 import type { SendingStatus } from "../../src/model/migrations.ts";
 import type { ResourceRecord } from "../../src/model/objects.ts";
 import type { MigrateOrder } from "../../src/monitor/contract.ts";
@@ -14,6 +16,15 @@ export const FILE_SERVER = "/mnt/nas";
 
 export function isOnFileServer({ privateProperties }: ResourceRecord): boolean {
   return String(privateProperties["Disks"]).includes(FILE_SERVER);
+}
+
+/** A missing claim leads to two writers only if a node is lost in the few milliseconds until it arrives. */
+export function mustHoldClaim({ tables }: ClusterState, { action, node, resource }: Effect): void {
+  if (!["online", "resume", "takeBack"].includes(action) || !isOnFileServer(resource)) return;
+  const id = `machine:${resource.id}`;
+  const { claims, holder } = tables.disks.get(id) ?? {};
+  if (holder?.node !== node || tables.endedClaims.get(id)?.claims === claims)
+    throw new BrokenInvariant(`n${node} gets the order ${action} for ${resource.name} without a claim that lasts`);
 }
 
 /** One QEMU process. */

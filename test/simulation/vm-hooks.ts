@@ -121,11 +121,8 @@ function aimAtMigrations(world: World, cluster: SimulatedCluster): void {
         for (const other of slots) if (other.node !== source && other.node !== target) restart(world, other, 20);
       });
     }
-    if (moment === "sent" && random.chance(0.1)) {
-      // It overtakes the target's claim, or just follows it.
-      const cancels = ROLES.map((group): Command => ({ verb: "group.cancel", group }));
-      scheduler.after(random.next() * 5, () => askAnyNode(world, cluster, cancels));
-    }
+    // From the source, a cancel follows its report so closely that it can overtake the target's claim.
+    if (moment === "sent" && random.chance(0.25)) cluster.command(source, { verb: "group.cancel", group: "erp" });
     if (!random.chance(moment === "sent" ? 0.35 : 0.12)) return;
     if (moment === "sent" && random.chance(0.4)) {
       isSourceDeaf = true;
