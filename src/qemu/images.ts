@@ -261,7 +261,7 @@ export async function removeFiles({ directory, disks }: VmOrder<"remove">): Prom
   if (directory === null || !(await exists(directory))) return;
   await inDirectory(directory, (at) => {
     const own = [savedStatePath(at), ...Object.values(STATE_FILES).map((name) => `${at}/${name}`)];
-    return run(["rm", "-rf", ...own.flatMap((path) => [path, `${path}.next`])], LONG_MS);
+    return run(["rm", "-rf", ...own.flatMap((path) => [path, `${path}.next`, `${path}.used`])], LONG_MS);
   });
   await run(["rmdir", "--ignore-fail-on-non-empty", directory]);
 }

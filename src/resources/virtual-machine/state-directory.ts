@@ -86,7 +86,8 @@ export async function readSavedState(pins: Pins, directory: string): Promise<Sav
 
 /** Returns when no later start can find the saved state, even after a power failure. */
 export async function removeSavedState(context: ResourceContext, pins: Pins, path: string): Promise<void> {
-  const script = `rm -rf "$2.used"; mv -T "$2" "$2.used"; sync "$1"; rm -rf "$2.used"`;
+  // NFS keeps a file that is still pinned under another name, so the directory may remain, and will be empty.
+  const script = `rm -rf "$2.used"; mv -T "$2" "$2.used"; sync "$1"; rm -rf "$2.used" || :`;
   const directory = await pins.directory(path);
   await shell(context, "the saved state cannot be removed", script, directory, savedStatePath(directory));
 }
