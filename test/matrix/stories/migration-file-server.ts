@@ -51,7 +51,7 @@ async function ownerOf(host: LabHost): Promise<string | null> {
 }
 
 async function refuseOption(lab: Lab, first: LabHost, second: LabHost): Promise<void> {
-  const create = ["vm", "create", VM, "--path", PATH, "--size", "64G", "--memory", "64M", "--uefi"];
+  const create = ["vm", "create", VM, "--path", PATH, "--size", "64G", "--memory", "64M", "--uefi", "--tpm", "yes"];
   assert.match(await muster(first, ...create, "--no-start", "--json"), UNFIT);
   await muster(first, "role", "start", VM, "--on", first.name);
   const move = ["role", "move", VM, "--to", second.name];
