@@ -9,7 +9,7 @@ export type GuestMounts = Readonly<Record<string, string>>;
 /** In one report. Further ones count as not checked. */
 export const GUEST_MOUNTS_MAX = 100;
 
-/** The one problem that no mount option mends. */
+/** The one problem that no mount option fixes. */
 export const NO_FILE_SERVER = "it is not on NFS or SMB";
 
 /** A mount whose options keep guests from migrating live. */

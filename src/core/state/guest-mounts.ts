@@ -7,7 +7,7 @@ import { unfencedPathsOf } from "./vms.ts";
 
 /** What the nodes report about their mounts of storage that Muster cannot fence. */
 
-/** Why such storage keeps the VM from migrating live between its owner and the target, as a clause; null = it does not. */
+/** Why the mounts of the owner or the target forbid a live migration, as a clause; null = they do not. */
 export function whyMountsForbid(state: ClusterState, vm: ResourceRecord, target: NodeId): string | null {
   const { groupRuntime, nodes, readiness } = state.tables;
   for (const path of unfencedPathsOf(state, vm))

@@ -67,7 +67,7 @@ async function refuseOption(lab: Lab, first: LabHost, second: LabHost): Promise<
   assert.match(await muster(first, ...move, "--dry-run"), /migrates live/);
 }
 
-/** The copy is on the same server and has the same options, so only the proof tells it from the original. */
+/** The copy is on the same server and has the same options, so only the proof notices it. */
 async function refuseCopy(lab: Lab, first: LabHost, second: LabHost): Promise<void> {
   const live = (): Promise<string> => muster(first, "role", "move", VM, "--to", second.name, "--migration", "live");
   await sh(lab.host("nas"), `cp -a /srv/nas/${VM} /srv/nas/copy`);
