@@ -90,7 +90,8 @@ function untilNoToken(lab: Lab): Promise<unknown> {
 }
 
 const kernel = { disks: [1024 ** 3], memoryMb: 2_048, needsGate: true };
-await withLab({ hosts: ["n1", "n2", "nas"], kernel }, async (lab) => {
+const logs = ["/var/lib/muster/nodes/*/service.log"];
+await withLab({ hosts: ["n1", "n2", "nas"], kernel, logs }, async (lab) => {
   const [first, second] = [lab.host("n1"), lab.host("n2")];
   const format = "mkfs.ext4 -q /dev/ubdb; mkdir -p /srv/nas; mount /dev/ubdb /srv/nas";
   await sh(lab.host("nas"), `set -e; ${format}; { ${server.start}; } > /tmp/server.log 2>&1 < /dev/null`);

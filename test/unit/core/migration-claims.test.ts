@@ -3,8 +3,8 @@ import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { GuestMounts } from "../../../src/model/guest-mounts.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { parseMounts } from "../../../src/storage/mounts.ts";
 import { guestMountsOf } from "../../../src/storage/file-servers.ts";
+import { parseMounts } from "../../../src/storage/mounts.ts";
 import { ordersOf } from "./driver.ts";
 import { withVm } from "./guests.ts";
 import type { Cluster } from "./guests.ts";
@@ -116,7 +116,8 @@ test("a cold start waits for the durable holder", () => {
 
 test("the source's watchdog promises nothing for the target", () => {
   const cluster = onFileServer();
-  for (const node of ["node1", "node2"]) cluster.do({ verb: "node.set", node, properties: { Watchdog: "/dev/watchdog" } });
+  for (const node of ["node1", "node2"])
+    cluster.do({ verb: "node.set", node, properties: { Watchdog: "/dev/watchdog" } });
   const [{ id, start }] = core.unguardedDisks(cluster.state, 1) as [{ id: string; start: string; resource: string }];
   cluster.do({ verb: "disk.promise", id, start, node: 1, device: "/dev/watchdog", timeoutMs: 5_000 });
   assert.equal(cluster.state.tables.watchdogPromises.size, 1);
