@@ -110,6 +110,7 @@ const EXPECTED_OF_VMS: readonly string[] = [
   ...[
     "migrated",
     "migrated on a file server",
+    "claim taken back",
     "taken back",
     "cancelled when it was complete",
     "only the target knows that it is the owner",
