@@ -134,6 +134,7 @@ test("a guest that may outlive its service keeps the claim that a move has given
   cluster.do({ verb: "node.resiliency", ...member, periods: core.wantedPeriods(cluster.state, 1) });
   report(begin(cluster, UNFENCED), "switched");
   cluster.down(1);
-  assert.deepEqual(ordersOf(cluster.step({ kind: "released", released: { ...member, keepsMachines: true } })), []);
+  const released = { ...member, keepsMachines: true } as const;
+  assert.deepEqual(ordersOf(cluster.step({ kind: "released", from: cluster.member(2), released })), []);
   assert.equal(cluster.holder, 1);
 });
