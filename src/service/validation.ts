@@ -7,7 +7,7 @@ import {
   describeNodes,
 } from "../core/index.ts";
 import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
-import { backupRisks, describeUnfilteredVms, describeVms, levelOf } from "../core/index.ts";
+import { backupRisks, describeUnfilteredVms, describeUnfitMounts, describeVms, levelOf } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
 import { PORT_FIRST } from "../engine/corosync/configuration.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
@@ -137,6 +137,7 @@ export class ClusterValidation {
         .map(({ name }) => name),
       unfilteredMachines: describeUnfilteredVms(state),
       ...ofVms,
+      unfitMounts: describeUnfitMounts(state),
       canFilter: levelOf(state) >= FILTER_LEVEL,
       reservedDisks,
       hasNvmeDisks: describeDisks(state).some(({ driver }) => driver === "nvme"),

@@ -12,6 +12,7 @@ import { leaveLibvirt } from "../qemu/libvirt-host.ts";
 import { copyImportedFile, whyFileUnusable } from "../qemu/libvirt-state.ts";
 import { createFiles } from "../qemu/new-disks.ts";
 import { capacityOf, handleToken, sumOfSizes } from "../qemu/storage-checks.ts";
+import { whyUnfit } from "../storage/file-servers.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
 type Monitor = Pick<MonitorHost, "examine">;
@@ -38,6 +39,7 @@ const handlers: Handlers = {
   capacity: ({ disk }) => capacityOf(disk),
   sizes: sumOfSizes,
   token: handleToken,
+  mounts: async ({ paths }) => whyUnfit(paths),
   wake: ({ uuid }) => wakeGuest(uuid),
   snapshots: listSnapshots,
   snapshot: (order, _monitor, control) => changeSnapshot(order, control),

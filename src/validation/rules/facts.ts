@@ -1,4 +1,5 @@
 import type { FenceTest } from "../../model/fence-test.ts";
+import type { UnfitMount } from "../../model/guest-mounts.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { ReadinessView } from "../../model/readiness.ts";
 import type { UnfilteredVm } from "../../model/vm-requests.ts";
@@ -128,6 +129,7 @@ export interface ClusterFacts {
   readonly machineTypes: readonly { readonly role: string; readonly type: string }[];
   /** The machine types that the QEMU of each node deprecates. Empty without virtual machines. */
   readonly deprecations: readonly { readonly node: string; readonly types: Fact<readonly string[]> }[];
+  readonly unfitMounts: readonly UnfitMount[];
   /** False = the functional level is too low for filters. */
   readonly canFilter: boolean;
   /** Cluster disks that are fenced by reservations. Only spare ones have a `test`. */

@@ -60,6 +60,7 @@ export const CLUSTER: ClusterFacts = {
   unfilteredMachines: [],
   machineTypes: [],
   deprecations: [],
+  unfitMounts: [],
   canFilter: true,
   reservedDisks: [],
   hasNvmeDisks: false,
