@@ -197,7 +197,7 @@ function diskOptions(spec: VmSpec, disk: VmDisk, launch: Launch): Option[] {
   }[kind]();
   const devices = diskDevices(spec, disk);
   // Index 0 belongs to a kernel that is booted directly.
-  const bootable = devices.with(-1, { ...devices.at(-1)!, bootindex: launch.bootOrder.indexOf(name) + 1 });
+  const bootable = [...devices.slice(0, -1), { ...devices.at(-1)!, bootindex: launch.bootOrder.indexOf(name) + 1 }];
   return [...nodes.map((node): Option => ["-blockdev", node]), ...bootable.map((one): Option => ["-device", one])];
 }
 

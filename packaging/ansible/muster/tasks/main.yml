@@ -21,8 +21,7 @@
 - name: Stop if the configuration cannot be compared
   ansible.builtin.fail:
     msg: "{{ (muster_difference.stderr | default('') or muster_difference.msg) | regex_replace(malformed, '(set)') }}"
-  vars: &mask
-    # An error quotes an entry that it cannot read, such as "DB_PASSWORD: …".
+  vars: &mask # An error quotes an entry that it cannot read, such as "DB_PASSWORD: …".
     malformed: "'.*'(?= is not NAME=VALUE)"
   when: muster_difference.rc | default(2) not in [0, 1] or muster_difference.rc == 1 and not muster_difference.stdout
   run_once: true

@@ -191,7 +191,9 @@ function changeSteps(before: VmSpec, after: VmSpec, changed: readonly (readonly 
     media === "cdrom" && disks.some((one) => one.name === name);
   const gone = before.disks.filter((disk) => disk.kind === "empty" && !isIn(after, disk));
   return [
-    ...changed.filter(([, value]) => !Array.isArray(value)).map(([key, value]) => `Set ${key} to ${String(value)}${key === "Memory" ? " MiB" : ""}`),
+    ...changed
+      .filter(([, value]) => !Array.isArray(value))
+      .map(([key, value]) => `Set ${key} to ${String(value)}${key === "Memory" ? " MiB" : ""}`),
     ...changed
       .filter(([key]) => key === "BootOrder")
       .map(([, names]) => `Boot from ${[names].flat().join(", ") || "its disks"} first`),
