@@ -70,7 +70,7 @@ test("a cancel leaves the outcome to the owner, and a lost request is repeated",
   }
 });
 
-test("after the loss of the owner in any phase, the guest starts only with the file that the log has settled on", () => {
+test("after the loss of the owner in any phase, the guest starts only with the file that the log names", () => {
   for (const phase of [null, "copying", "switched"] as const)
     for (const commitArrives of phase === "switched" ? [false, true] : [false]) {
       const cluster = begin(withVm(), NEW);

@@ -51,6 +51,7 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "cluster join-domain --password-file": ["ad.example.org --user admin --password-file PATH", READ],
   "cluster restore file": ["PATH", READ],
   "cluster restore --key": [`${BACKUP} --key PATH`, READ],
+  "image add file|url": ["PATH", READ],
   "iscsi target add --chap-secret-file": ["new --chap-user a --chap-secret-file PATH", READ],
   "iscsi target add --mutual-secret-file": [
     `new --chap-user a --chap-secret-file ${SECRET} --mutual-user b --mutual-secret-file PATH`,
@@ -68,6 +69,7 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "support-bundle file": ["PATH", WRITTEN],
   "try --type": ["--type PATH", READ],
   "validate --html": ["--html PATH", WRITTEN],
+  "vm clone --network-config": ["web new --network-config PATH", READ],
   "vm create --network-config": [`${VM} --network-config PATH`, READ],
   "vm create --ssh-key": [`${VM} --ssh-key PATH`, READ],
   "vm create --user-data": [`${VM} --user-data PATH`, READ],
@@ -78,7 +80,7 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
 /** Paths that this process does not open, with the reason. */
 const ELSEWHERE: Readonly<Record<string, RegExp>> = {
   "a node examines it, which test/vms and test/lab cover":
-    /--(ceph-conf|script|path|image|iso|driver-iso|kernel|initrd)$/,
+    /--(ceph-conf|script|path|image|iso2?|driver-iso|kernel|initrd)$/,
   "it is compared with the names of open files": /^share \S+ --file$/,
   "it needs a balanced host, and is written as by cluster export": /^nlb export file$/,
   "it needs root, and starts a lab": /^lab up /,

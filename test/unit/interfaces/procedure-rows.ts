@@ -394,7 +394,12 @@ const imageRows: Rows = {
     },
   ],
   "vm move-disk": [
-    { before: withVm, line: "web --rbd q", form: ["web", { rbd: "q" }], input: { group: "web", rbdPool: "q" } },
+    {
+      before: withVm,
+      line: "web --rbd q",
+      form: ["web", { storage: "rbd", rbd: "q" }],
+      input: { group: "web", rbdPool: "q" },
+    },
     { before: withVm, line: "web", form: ["web", {}], input: { group: "web" }, error: /give one of --pool/ },
   ],
   "vm clone": [

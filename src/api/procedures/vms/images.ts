@@ -93,11 +93,12 @@ export async function removeImage(work: Work, { image, volume }: InputOf<"image 
   for (const vm of describeVms(work.state)) {
     const disks = [vm.hardware, describeRunningVm(work.state, vm.resource).spec].flatMap((spec) => spec?.disks ?? []);
     const drive = disks.find(({ source }) => source === path);
-    const change = drive?.media === "cdrom" ? "--eject --disk" : "--remove-disk";
     if (drive !== undefined)
       throw refused(
         `'${vm.name}' has '${name}' as ${drive.name}`,
-        `muster vm set ${quoteWord(vm.name)} ${change} ${drive.name}`,
+        drive.media === "cdrom"
+          ? `muster vm set ${quoteWord(vm.name)} --eject --disk ${drive.name}`
+          : `muster vm set ${quoteWord(vm.name)} --remove-disk ${drive.name}`,
       );
   }
   if (!work.dryRun) await orderOn(work, work.here, "remove", { directory: null, disks: [fileAt(path)] });
