@@ -218,13 +218,14 @@ Set-SmbShare | share set NAME --comment TEXT
   table(
     "Hyper-V (PowerShell)",
     `
-Add-VMHardDiskDrive | vm set NAME --add-disk SIZE; vm set NAME --add-shared-disk DISK | Applies at next start.
-Add-VMNetworkAdapter | vm set NAME --add-network BRIDGE | Applies at next start.
+Add-VMHardDiskDrive | vm set NAME --add-disk SIZE; vm set NAME --add-shared-disk DISK | A SATA or shared disk needs a restart.
+Add-VMNetworkAdapter | vm set NAME --add-network BRIDGE
 Checkpoint-VM | vm snapshot create NAME SNAPSHOT | It has the disks, and not the memory.
 Export-VM | vm export NAME | It prints libvirt's XML, and copies no disk.
 Get-VM | vm list; vm show NAME
 Get-VMSnapshot | vm snapshot list NAME
 Import-VM | vm import FILE | It reads libvirt's XML.
+Move-VMStorage | vm move-disk NAME --volume VOLUME
 New-VM | vm create NAME --volume VOLUME --size SIZE --iso FILE --bridge BRIDGE
 Remove-VM | vm delete NAME
 Remove-VMHardDiskDrive | vm set NAME --remove-disk DISK
@@ -233,8 +234,9 @@ Remove-VMSnapshot | vm snapshot delete NAME SNAPSHOT
 Resize-VHD | vm resize NAME --size SIZE | It cannot shrink.
 Restore-VMSnapshot | vm snapshot revert NAME SNAPSHOT | The machine must be stopped.
 Save-VM | vm stop NAME --save
-Set-VMDvdDrive | vm set NAME --iso FILE | Applies at next start.
+Set-VMDvdDrive | vm set NAME --iso FILE
 Set-VMMemory | vm set NAME --memory SIZE | There is no dynamic memory.
+Set-VMNetworkAdapterVlan | vm set NAME --vlan 22
 Set-VMProcessor | vm set NAME --processors NUMBER
 Start-VM | vm start NAME
 Stop-VM | vm stop NAME; vm stop NAME --turn-off

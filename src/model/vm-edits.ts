@@ -11,8 +11,12 @@ import type { VmDisk, VmSpec } from "./vms.ts";
 /** Its `addSharedDisk` is an iscsi:// URL, its `machineType` has a version, and an `iso` of "" empties the drive. */
 export type VmEdit = Omit<InputOf<"vm set">, "group" | "eject">;
 
-/** Devices that stay keep their names and slots. New ones are of the same kind as the first of the machine. */
-export function planChange(vm: string, now: VmSpec, change: VmEdit, newMac: () => string): VmPlan {
+/**
+ * Devices that stay keep their names and slots. New ones are of the same kind as the first of the machine.
+ *
+ * @param kept names that a new disk must not get
+ */
+export function planChange(vm: string, now: VmSpec, change: VmEdit, newMac: () => string, kept: string[] = []): VmPlan {
   const { addDiskBytes, attachDisk, addSharedDisk, diskBus } = change;
   const ceph = now.disks.find(({ kind }) => kind === "rbd");
   const settings = ceph?.settings ?? {};
@@ -22,15 +26,18 @@ export function planChange(vm: string, now: VmSpec, change: VmEdit, newMac: () =
     processors: change.processors ?? now.processors,
     cpuModel: change.cpuModel ?? now.cpuModel,
     machineType: change.machineType ?? now.machineType,
+    firmware: change.firmware ?? now.firmware,
     disks: without(now.disks, "removeDisk", change.removeDisk),
     networks: without(now.networks, "removeNetwork", change.removeNetwork),
   };
+  if (spec.hasSecureBoot === true && spec.firmware !== "uefi")
+    throw invalid("firmware", "Secure Boot needs --firmware uefi, and BIOS needs --secure-boot no");
   if (change.iso !== undefined) spec = withMedium(spec, change.disk ?? DRIVES[0], change.iso, settings);
   else if (change.disk !== undefined) named(spec.disks, "disk", change.disk);
   if (attachDisk !== undefined) spec = withDisk(spec, existingDisk(attachDisk, settings));
   if (addSharedDisk !== undefined) spec = withDisk(spec, { source: addSharedDisk });
   let plan: VmPlan = { spec: withAdapters(spec, change, newMac), images: [] };
-  const home = { vm, pool: ceph && rbdDiskOf(ceph).pool, settings };
+  const home = { vm, pool: ceph && rbdDiskOf(ceph).pool, settings, kept };
   if (addDiskBytes !== undefined) plan = withImage(plan, home, { kind: "empty", sizeBytes: addDiskBytes });
   const added = plan.spec.disks.slice(now.disks.length - Number(change.removeDisk !== undefined));
   const isMeant = (disk: VmDisk): boolean =>
@@ -39,7 +46,12 @@ export function planChange(vm: string, now: VmSpec, change: VmEdit, newMac: () =
     if (added.includes(disk)) return onBus(disk, diskBus ?? now.disks[0]?.bus);
     return diskBus !== undefined && isMeant(disk) ? onBus(disk, diskBus) : disk;
   });
-  for (const name of change.bootOrder ?? []) named(disks, "bootOrder", name);
+  const unknown = change.bootOrder?.find((name) => !disks.some((disk) => disk.name === name));
+  if (unknown !== undefined)
+    throw invalid(
+      "bootOrder",
+      `it can boot from ${disks.map(({ name }) => name).join(", ")}, but not from '${unknown}'`,
+    );
   return { spec: { ...plan.spec, disks }, images: plan.images.map((image) => ({ ...image, disk: disks.at(-1)! })) };
 }
 

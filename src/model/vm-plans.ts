@@ -205,15 +205,17 @@ export function existingDisk(text: string, settings: VmDisk["settings"]): DiskRe
 export interface Home {
   readonly vm: string;
   readonly pool: string | undefined;
+  /** The names of former disks whose files are still there. */
+  readonly kept?: readonly string[];
   readonly settings: VmDisk["settings"];
 }
 
-export function withImage(plan: VmPlan, { vm, pool, settings }: Home, content: NewImage["content"]): VmPlan {
+export function withImage(plan: VmPlan, { vm, pool, settings, kept = [] }: Home, content: NewImage["content"]): VmPlan {
   const { stateDirectory, disks } = plan.spec;
   if (pool === undefined && stateDirectory === null)
     throw invalid("volume", "specify where new disks are kept: --volume, --rbd, --cluster-disk or --path");
   const isSeed = content.kind === "seed";
-  const name = isSeed ? "seed" : freeName("disk", disks);
+  const name = isSeed ? "seed" : freeName("disk", [...disks, ...kept.map((one) => ({ name: one }))]);
   const spec = withDisk(plan.spec, {
     name,
     media: isSeed ? "cdrom" : "disk",

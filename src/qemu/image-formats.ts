@@ -111,7 +111,7 @@ export async function diskIn(file: ImageFile): Promise<ImagePart> {
   if (disks.length !== 1)
     throw new Error(
       `${file.path} has ${disks.length} disks${names && ` (${names})`}, and an OVA must have one. ` +
-        "Unpack it with tar, give the first disk, and convert the others with qemu-img",
+        "Unpack it with tar, and give the first disk. Convert the others with qemu-img, for vm set --attach-disk",
     );
   const { name, offset, sizeBytes } = disks[0]!;
   const read = (at: number, bytes: number) => file.read(offset + at, Math.min(bytes, sizeBytes - at));

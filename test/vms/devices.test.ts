@@ -73,6 +73,7 @@ async function plugging(site: VmSite, place: string, name: string, address: stri
   await set("--remove-disk disk1 --remove-network net1");
   await set("--remove-disk iso");
   assert.equal(await guest.run(`${DISKS}; ls /sys/class/net`), "disk0\neth0\nlo");
+  assert.match(await vm.muster(`vm set ${name} --add-disk 8M`), /Add disk2 /);
   await vm.migrate();
   await lines.untilMore();
   lines.stop();

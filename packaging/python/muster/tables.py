@@ -228,7 +228,7 @@ DIRECT = {
     "postgresql disallow": [["group", "rule"], []],
     "vm create": [["name", "os", "memoryMib", "processors", "pool", "volume", "clusterDisk", "path", "sizeBytes", "image", "iso", "iso2", "bridges", "vlan", "trunk", "uefi", "hasSecureBoot", "hasTpm", "hasLocalClock", "hasHyperV", "diskBus", "adapterModel", "sshKeys", "userData", "networkConfig", "rbdPool", "cephUser", "cephConf", "disks", "cpuModel", "machineType", "kernel", "initrd", "kernelArguments", "preferredOwners", "start", "force"], []],
     "vm import": [["xml", "name", "path", "cpuModel", "networks", "acceptedLosses", "force"], []],
-    "vm set": [["group", "memoryMib", "processors", "cpuModel", "addDiskBytes", "attachDisk", "addSharedDisk", "removeDisk", "disk", "diskBus", "addNetwork", "removeNetwork", "network", "bridge", "vlan", "trunk", "adapterModel", "iso", "eject", "bootOrder", "hasSecureBoot", "hasTpm", "hasLocalClock", "hasHyperV", "machineType", "force"], []],
+    "vm set": [["group", "memoryMib", "processors", "cpuModel", "addDiskBytes", "attachDisk", "addSharedDisk", "removeDisk", "disk", "diskBus", "addNetwork", "removeNetwork", "network", "bridge", "vlan", "trunk", "adapterModel", "iso", "eject", "bootOrder", "firmware", "hasSecureBoot", "hasTpm", "hasLocalClock", "hasHyperV", "machineType", "force"], []],
     "vm move-disk": [["group", "disk", "pool", "volume", "path", "rbdPool", "cephUser", "cephConf", "keepSource"], []],
     "vm wake": [["group"], []],
     "vm resize": [["group", "disk", "sizeBytes"], []],

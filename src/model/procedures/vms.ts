@@ -129,6 +129,7 @@ export const vmProcedures = {
       iso: optional({ ...iso, schema: { ...iso.schema, minLength: 0 } }),
       eject: optional(flag("remove the medium; its drive stays")),
       bootOrder: optional(names("the disks and drives to boot from first, such as iso,disk0, or none", 22)),
+      firmware: optional(choice("what boots the guest", ["bios", "uefi"])),
       ...features,
       machineType: optional(
         shownAs("type", line("newest = the newest version that all nodes have, or a versioned name")),

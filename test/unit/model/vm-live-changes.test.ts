@@ -50,7 +50,7 @@ test("a guest for Windows has hardware that needs no further driver, and each pa
     () => planVm({ ...INPUT, rbdPool: "p", hasTpm: true }, { ...CHOSEN, stateDirectory: null }),
     /tpm.*needs a directory/,
   );
-  assert.throws(() => hardwareValues(changed(LINUX, { hasSecureBoot: true })), /SecureBoot.*Firmware=uefi/);
+  assert.throws(() => hardwareValues(changed(LINUX, { hasSecureBoot: true })), /needs --firmware uefi/);
 });
 
 test("new devices are of the machine's kind, and all can be changed to virtio", () => {
@@ -65,7 +65,12 @@ test("new devices are of the machine's kind, and all can be changed to virtio", 
   assert.doesNotMatch(JSON.stringify(changed(more, { diskBus: "virtio", adapterModel: "virtio" })), /sata|e1000e/);
   assert.throws(() => changed(more, { vlan: 30 }), /give one of net0, net1/);
   assert.throws(() => changed(more, { disk: "disk0", iso: "/srv/a.iso" }), /not a CD drive/);
-  assert.throws(() => changed(more, { bootOrder: ["floppy"] }), /has no 'floppy'/);
+  assert.throws(() => changed(more, { bootOrder: ["floppy"] }), /not from 'floppy'/);
+});
+
+test("a new disk does not get the name of one whose file was kept", () => {
+  const { images } = planChange("web", LINUX, { addDiskBytes: 2 ** 30 }, newMac, ["disk1"]);
+  assert.equal(images[0]!.disk.source, "/ClusterStorage/v/web/disk2.qcow2");
 });
 
 test("VLAN ids are checked and sorted", () => {

@@ -22,3 +22,8 @@ test("an image is accepted only if it stands alone", () => {
   assert.throws(() => read(qcow2().subarray(0, 20)), /version 2 or 3/);
   assert.throws(() => read(Buffer.from("KDMV")), /VMDK/);
 });
+
+test("an archive or a description is not taken for a raw disk", () => {
+  for (const start of ["PK\x03\x04", "BZh9", '<?xml version="1.0"?>'])
+    assert.throws(() => readImageHeader("/srv/a", Buffer.from(start, "latin1")), /Unpack it|is XML/);
+});

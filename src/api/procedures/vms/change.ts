@@ -20,12 +20,14 @@ import { checkNodes, checkNotShared, clusterDisksOf, sizesOf, supportOfNodes, wa
 import { filesRemain, imageStep, removalCommand } from "./create.ts";
 import { refuseDiskMove, refuseMoving, whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, hasRecords, requireKnownHardware, unmountedDisksOf, withFiles } from "./files.ts";
-import { findVm, newMac, orderOn, refused } from "./nodes.ts";
+import { findVm, newMac, orderOn, refused, tryOrderOn } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 import { reserveForChange } from "./pool.ts";
 import { untilFollowed } from "./running.ts";
 import { permit, sharedDiskUrl, withdraw } from "./shared-disks.ts";
 import { addVolumes } from "./volumes.ts";
+
+const KEPT_DISKS_MAX = 20;
 
 /** Changes the hardware of a VM. A running one gets what it can at once, and the rest at its next start. */
 export async function changeVm(work: Work, input: InputOf<"vm set">): Promise<ProcedureOutcome> {
@@ -96,7 +98,15 @@ async function plan(work: Work, vm: ValidVm, { eject, ...input }: InputOf<"vm se
     addSharedDisk: input.addSharedDisk && sharedDiskUrl(work, input.addSharedDisk),
     machineType: type && commonMachineType(await supportOfNodes(work), type),
   };
-  const { spec, images } = planChange(vm.name, before, edit, () => newMac(work));
+  const kept: string[] = [];
+  const planned = (): VmPlan => planChange(vm.name, before, edit, () => newMac(work), kept);
+  let { spec, images } = planned();
+  // A disk that was removed has left its file.
+  for (; images.length > 0 && kept.length < KEPT_DISKS_MAX; { spec, images } = planned()) {
+    const answer = await tryOrderOn(work, vm.ownerNode ?? work.here, "sizes", { disks: [images[0]!.disk] });
+    if (answer === null || !("result" in answer) || answer.result === 0) break;
+    kept.push(images[0]!.disk.name);
+  }
   requireKnownHardware(work, spec);
   for (const text of risksOf(before, spec)) work.warn(text);
   return { images, spec: { ...spec, disks: spec.disks.filter(({ kind }) => kind !== "empty" || hasRecords(work)) } };
@@ -110,6 +120,9 @@ function risksOf(before: VmSpec, after: VmSpec): string[] {
   const isMeasured = ["hasSecureBoot", "hasTpm", "machineType"] as const;
   return [
     isOnOtherBus && "The guest must already have a driver for the new bus, or it does not find its disks.",
+    before.firmware !== after.firmware && "The guest boots only if its disk has a loader for the new firmware.",
+    before.machineType.split("-")[1] !== after.machineType.split("-")[1] &&
+      "With another chipset, the guest finds its devices at other addresses, and may give its adapters other names.",
     before.hasSecureBoot !== after.hasSecureBoot &&
       "With and without Secure Boot, the firmware has separate boot entries. The guest may need EFI/BOOT/BOOTX64.EFI.",
     before.hasTpm === true &&
