@@ -101,7 +101,7 @@ async function loseOwner(site: Site, backups: Backups): Promise<void> {
 
 install(["restic", "nbdcopy", "setfacl", "smbd", "qemu-img", "qemu-system-x86_64"]);
 const kept = mkdtempSync(join(tmpdir(), "muster-repository-"));
-let saved = { data: [""], rows: 0 };
+let saved = { data: [""], rows: [0] };
 try {
   await withPoolSite(NODES, KERNEL, async (site) => {
     const backups = new Backups(site.cluster, await startTarget("directory", site.lab, site.shared), "n1");
@@ -114,14 +114,14 @@ try {
     const client = new Client(site.lab.client, { protocol: "postgresql", address: ADDRESS });
     await on(site, "files", `cd ${FILES}; (${COUNT}) > /dev/null 2>&1 &`);
     await until("rows are acknowledged", () => client.writes.length > 10);
-    const rows = client.writes.length;
+    const rows = client.writes.map(({ number }) => number);
     await backups.muster("backup run");
     const consistencies = (await backups.status()).backups.map(({ role, last }) => `${role}: ${last!.consistency}`);
     report(consistencies.join(", "));
     assert.ok(consistencies.includes("files: crash") && consistencies.includes("shared volume: crash"));
     await untilNoSnapshot(site);
     await backups.untilCleanedUp();
-    saved = { data: await describeData(site), rows: client.writes[rows - 1]!.number };
+    saved = { data: await describeData(site), rows };
     cpSync(backups.target.repository, kept, { recursive: true });
   });
   await withPoolSite(NODES, KERNEL, async (site) => {
@@ -134,12 +134,9 @@ try {
     await untilHealthy(backups);
     report("everything is restored");
     assert.deepEqual(await describeData(site), saved.data);
-    const rows = await on(
-      site,
-      "data",
-      `cd /; psql -XAt -h ${ADDRESS} -U postgres -c 'select count(*) from ledger where id <= ${saved.rows}'`,
-    );
-    checkSafety("lost write", () => assert.ok(Number(rows) >= 10 && Number(rows) >= saved.rows - 1, rows));
+    const query = `select count(*) from ledger where id in (${saved.rows.join()})`;
+    const rows = await on(site, "data", `cd /; runuser -u postgres -- psql -XAt -h /srv/data/postgresql -c '${query}'`);
+    checkSafety("lost write", () => assert.equal(Number(rows), saved.rows.length));
     const [first, last] = (await on(site, "files", `cat ${FILES}/first ${FILES}/last`)).split("\n").map(Number);
     assert.ok([0, 1].includes(first! - last!), `the files are not from one instant: ${first}, ${last}`);
     assert.equal((await site.ask<{ state: string }>("/groups/plain"))!.state, "Online");
