@@ -86,7 +86,7 @@ export const postgresqlProperties = propertyTable([
 
 /** @param values private properties of a PostgreSQL Server */
 export function programsOf(values: PropertyBag): string {
-  return String(values["Programs"] || `${POSTGRESQL_ROOT}/${values["Version"]}/bin`);
+  return String(values["Programs"] || `${POSTGRESQL_ROOT}/${values["Version"] ?? POSTGRESQL_VERSION_MIN}/bin`);
 }
 
 /** Holds the configuration and the socket of the server with this port, in memory. */

@@ -30,10 +30,10 @@ export function changedProperties(
 ): Readonly<Record<string, PropertyValue>> | undefined {
   const nameOf = (name: string): string => table.find((one) => foldName(one.name) === foldName(name))?.name ?? name;
   const asked = Object.fromEntries(Object.entries(wanted).map(([name, value]) => [nameOf(name), value]));
-  const defaultOf = (name: string): PropertyValue | undefined => table.find((one) => one.name === name)?.default;
   const changed = [...new Set([...Object.keys(is), ...Object.keys(asked)])].flatMap((name) => {
-    const now = is[name] ?? defaultOf(name);
-    const then = asked[name] ?? defaultOf(name);
+    const definition = table.find((one) => one.name === name);
+    const now = is[name] ?? (definition?.keepDefault === true ? undefined : definition?.default);
+    const then = asked[name] ?? definition?.default;
     return then === undefined || isSame(now, then) ? [] : [[name, then] as const];
   });
   return changed.length === 0 ? undefined : Object.fromEntries(changed);
