@@ -7,7 +7,8 @@ import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { standardNetworks } from "../../../src/lab/plan.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
-import { sh, until } from "../../storage/rounds/commands.ts";
+import { until } from "../../storage/rounds/commands.ts";
+import { shWith } from "../../support/sh.ts";
 import { GuestClient } from "../../vms/support/guest-client.ts";
 import { GUEST_MEMORY, GUEST_PORTS, guestArguments, testGuest } from "../../vms/support/guest.ts";
 import { report } from "./pool-site.ts";
@@ -22,6 +23,7 @@ const GUIDE = readFileSync(new URL("../../../docs/how-to/guest-networks.md", imp
 const GUESTS = { red: { address: "10.79.0.22", vlan: 22 }, blue: { address: "10.79.0.30", vlan: 30 } } as const;
 const PACKAGES = ["ifupdown", "bridge-utils", "ifenslave", "systemd"];
 const POLL = { everyMs: 1_000 };
+const sh = shWith({ stopsAtError: true });
 
 async function tried(host: LabHost, line: string): Promise<{ code: number | null; text: string }> {
   const { code, stdout, stderr } = await host.run([...host.musterCommand, ...parseCommandLine(line)], {
@@ -41,7 +43,8 @@ async function createBridges(lab: Lab, directory: string): Promise<void> {
   writeFileSync(`${directory}/interfaces`, example("text"));
   for (const [, name, text] of example("ini").matchAll(/^# (\S+)\n([^#]*)/gm))
     writeFileSync(`${directory}/${name}`, text!.replace("192.0.2.11", "192.0.2.12"), { mode: 0o644 });
-  const adapters = `modprobe -a tun bonding; ip address flush dev eth1; ip link set eth1 down name eno1
+  const adapters = `modprobe -a tun bonding; ip address flush dev eth1; ip link set eth1 down
+    ip link set eth1 name eno1
     ip link add eno2 type veth peer name unplugged`;
   await sh(lab.host("n1"), `${adapters}; mkdir -p /run/network; ifup --interfaces ${directory}/interfaces --all`);
   // With /sys read-only, it does not wait for udev.
@@ -68,9 +71,9 @@ async function createBridges(lab: Lab, directory: string): Promise<void> {
 
 async function run(lab: Lab, directory: string): Promise<void> {
   const [n1, n2, tester] = [lab.host("n1"), lab.host("n2"), lab.host("tester")];
-  await muster(n1, "cluster create lab --profile slow");
-  await muster(n2, `node join ${JSON.parse(await muster(n1, "node token --json")).token}`);
   await createBridges(lab, directory);
+  await muster(n1, "cluster create lab --profile slow");
+  await muster(n2, `node join ${/muster-join-[\w.-]+/.exec(await muster(n1, "node token --json"))![0]}`);
   const { kernel, initrd } = await testGuest();
   for (const [name, { address, vlan }] of Object.entries(GUESTS)) {
     const boot = `--kernel ${kernel} --initrd ${initrd} --append '${guestArguments(`addr=${address}/24`)}'`;
@@ -106,7 +109,7 @@ async function run(lab: Lab, directory: string): Promise<void> {
     }
     await muster(n1, "vm set blue --vlan 22 --trunk 40-42");
     assert.ok(await reaches(), "the check cannot see a connection");
-    assert.match(await sh(n2, "bridge -compressvlans vlan show"), /vm\S+ +22 PVID Egress Untagged\s+40-42\n/);
+    assert.match(await sh(n2, "bridge -compressvlans vlan show"), /vm\S+ +22 PVID Egress Untagged\s+40-42\b/);
     await muster(n1, "vm set blue --vlan 30 --trunk none");
     assert.match((await tried(n1, "vm set blue --vlan 300")).text, /no port of the bridge br0 carries VLAN 300/);
     await disturb(lab, checkApart);
