@@ -21,8 +21,14 @@ function usageOf(processId: number) {
   }
 }
 
+interface StallWatch {
+  readonly signal: AbortSignal;
+  readonly onStart: (processId: number) => void;
+  readonly stop: () => void;
+}
+
 /** Counts the ticks of a timer, so a pause of this machine is not taken for a stall. */
-export function watchForStall(limitMs = LIMIT_MS, onWritten?: (bytes: number) => void) {
+export function watchForStall(limitMs = LIMIT_MS, onWritten?: (bytes: number) => void): StallWatch {
   const stalled = new AbortController();
   let [processId, idleMs, last] = [0, 0, { readBytes: 0, processorTicks: 0 }];
   const timer = setInterval(() => {
