@@ -21,6 +21,7 @@ import { faultMatrixPage } from "./docs/fault-matrix.ts";
 import { code, table } from "./docs/markdown.ts";
 import { propertyPages } from "./docs/properties.ts";
 import { layers } from "./layers.ts";
+import { powershellFiles } from "./powershell/index.ts";
 
 /**
  * Generates the reference, and the generated parts of other pages: `npm run docs`. With `--check` it writes nothing,
@@ -49,6 +50,7 @@ publishPart("docs/reference/cluster-api.md", "control codes", counterpartTable("
 publish("src/automation/model.ts", typescriptModel());
 publish("packaging/python/muster/tables.py", pythonTables());
 publish("packaging/python/muster/model.py", pythonModel());
+for (const [path, text] of Object.entries(powershellFiles())) publish(path, text);
 
 const pages = [
   "README.md",

@@ -1,6 +1,6 @@
 import type { CommandOf } from "../model/commands/index.ts";
 import { describeContent, FILE_SYSTEMS } from "../model/disks.ts";
-import type { DiskDriverName, DisksOfNode, DiskView, FileSystem, SeenDisk } from "../model/disks.ts";
+import type { DiskContent, DiskDriverName, DisksOfNode, DiskView, FileSystem, SeenDisk } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
 import type { Asker } from "./queries.ts";
@@ -34,6 +34,29 @@ export function unusedDisks(nodes: readonly DisksOfNode[], taken: readonly DiskV
   const isCopy = ({ copies }: DiskView, id: string): boolean =>
     !id.startsWith("/") && copies.some(({ device }) => device === id);
   return sharedDisks(nodes).filter(({ id }) => !taken.some((one) => one.id === id || isCopy(one, id)));
+}
+
+export interface AvailableDisk {
+  readonly id: string;
+  readonly sizeBytes: number;
+  /** "nothing", or its file system. */
+  readonly content: string;
+}
+
+/** The unused disks that every node sees, and that `disk add` accepts without --force. */
+export function availableDisks(nodes: readonly DisksOfNode[], taken: readonly DiskView[]): AvailableDisk[] {
+  return unusedDisks(nodes, taken).flatMap((disk) => {
+    const { id, sizeBytes, content } = disk.sightings[0]!;
+    const isUsable =
+      disk.sightings.length === nodes.length && whyUnavailable(disk) === null && driversOf(disk).length > 0;
+    return isUsable && (content.kind === "empty" || fileSystemIn(content) !== undefined)
+      ? [{ id, sizeBytes, content: describeContent(content) }]
+      : [];
+  });
+}
+
+function fileSystemIn(content: DiskContent): FileSystem | undefined {
+  return FILE_SYSTEMS.find((one) => content.kind === "signature" && one === content.type);
 }
 
 /** Why the disk cannot become a cluster disk, as a clause; null = it can. */
@@ -78,7 +101,7 @@ export function commandToAdd(nodes: readonly DisksOfNode[], request: DiskRequest
   const command = { verb: "disk.add", name, id: disk.id, driver } as const;
   if (force === true || content.kind === "empty")
     return { ...command, ...(fileSystem && { fileSystem }), ...(force === true && { force }) };
-  const kept = FILE_SYSTEMS.find((one) => content.kind === "signature" && one === content.type);
+  const kept = fileSystemIn(content);
   if (content.kind !== "signature" || kept === undefined || (fileSystem ?? kept) !== kept)
     throw invalid("disk", `it holds ${describeContent(content)}. To erase that and format the disk, add --force`);
   return { ...command, fileSystem: kept, uuid: content.uuid };

@@ -1,3 +1,4 @@
+import { parseCommandLine } from "./command-line.ts";
 import { invalid } from "./errors.ts";
 import { programPart } from "./new-role.ts";
 import type { RolePart } from "./new-role.ts";
@@ -28,7 +29,11 @@ export function workloadKindOf(fields: Fields, chosen?: WorkloadKind): WorkloadK
 }
 
 /** The workload without the NAME=VALUE settings; null = none, or a template. @throws MusterError naming the option */
-export function workloadOf(fields: Fields): RolePart | null {
+export function workloadOf({ commandLine, ...fields }: Fields): RolePart | null {
+  if (commandLine !== undefined) {
+    if (fields.program !== undefined) throw invalid("commandLine", "give either it or program");
+    return workloadOf({ ...fields, program: parseCommandLine(commandLine, "commandLine") });
+  }
   const { template, port, unit = "", agent = "", script = "", program = [] } = fields;
   const kind = workloadKindOf(fields);
   if (fields.fix === true && kind !== "service") throw invalid("--fix", "it requires --unit");

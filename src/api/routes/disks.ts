@@ -1,3 +1,5 @@
+import { availableDisks } from "../../client/disk-choice.ts";
+import { describeDisks } from "../../core/index.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { scanDevices } from "../devices.ts";
@@ -18,6 +20,19 @@ export function diskRoutes(server: ApiServer, facade: ServiceFacade): void {
       },
     },
     () => scanDevices(facade),
+  );
+  server.post(
+    "/devices/available",
+    {
+      config: { needs: "Full", isQuery: true },
+      schema: {
+        operationId: "diskListAvailable",
+        tags: ["disk"],
+        summary: "The shared disks that all nodes see, and that can become cluster disks without a loss of data",
+        response: responses("availableDisks"),
+      },
+    },
+    async () => availableDisks(await scanDevices(facade), describeDisks(facade.state())),
   );
   rbdRoutes(server, facade);
 }

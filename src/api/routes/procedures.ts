@@ -5,13 +5,14 @@ import type { Field, JsonSchema } from "../../model/commands/field.ts";
 import { commands } from "../../model/commands/index.ts";
 import { namedCommands } from "../../model/commands/syntax.ts";
 import { routeOf } from "../../model/procedures/declaration.ts";
-import type { Procedure } from "../../model/procedures/declaration.ts";
+import type { Procedure, ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import { PROCEDURE_NAMES, procedures } from "../../model/procedures/index.ts";
 import type { ProcedureName } from "../../model/procedures/index.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { runProcedure } from "../procedures/run.ts";
 import { Work } from "../procedures/work.ts";
-import { responses } from "../schemas/common.ts";
+import { ChangeQuerySchema, responses } from "../schemas/common.ts";
+import { effectOf } from "../waiting.ts";
 
 const BODY_BYTES_MAX = 1024 ** 2;
 const FLAG = { type: "string", enum: ["true", "false"] };
@@ -41,7 +42,7 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
         querystring: querySchema(declaration, inQuery),
         response: responses(name),
       },
-      handler: (request) => {
+      handler: async (request, reply) => {
         const query = request.query as Readonly<Record<string, string>>;
         const given = inQuery.filter((field) => field in query);
         const values = given.map((field) => [field, fromQuery(query[field]!, declaration.fields[field]!)]);
@@ -50,7 +51,12 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
           ...(inQuery.length > 0 && checkPart<object>(request, queryFields, Object.fromEntries(values))),
           ...(request.params as object),
         };
-        return runProcedure(new Work(facade, request), name, input as never) as Promise<never>;
+        const work = new Work(facade, request);
+        const outcome: ProcedureOutcome = await runProcedure(work, name, input as never);
+        const { pending } = outcome;
+        const { waitMs } = query;
+        const effect = pending && waitMs && { effect: await effectOf(work.reader, pending, Number(waitMs), reply) };
+        return { ...outcome, ...effect } as never;
       },
     });
   }
@@ -72,6 +78,7 @@ function querySchema({ fields, waits }: Procedure, inQuery: readonly string[]): 
     dryRun: FLAG,
     timeoutMs: { ...NUMBER, description: "Limits each wait for a state. Default: five minutes." },
     ...(waits && { wait: { ...FLAG, description: "false = do not wait for a server to confirm the change." } }),
+    ...(waits && { waitMs: ChangeQuerySchema.properties.waitMs }),
     ...Object.fromEntries(inQuery.map((name) => [name, asText(fields[name]!)])),
   };
   return { type: "object", properties };

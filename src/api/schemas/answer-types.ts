@@ -1,3 +1,4 @@
+import type { AvailableDisk } from "../../client/disk-choice.ts";
 import type { AnswerOf, QueryName } from "../../client/queries.ts";
 import type { AlertTrial } from "../../model/alerts.ts";
 import type { AuditEntry } from "../../model/audit.ts";
@@ -43,6 +44,7 @@ interface OtherAnswers {
   unitFixes: readonly UnitFix[];
   nodeTypes: readonly NodeTypes[];
   devices: readonly DisksOfNode[];
+  availableDisks: readonly AvailableDisk[];
   rbdImages: readonly ImageOfNode[];
   shareSessions: readonly ShareSession[];
   domainOutcome: DomainOutcome;

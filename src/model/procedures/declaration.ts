@@ -1,7 +1,7 @@
 import { pathFields } from "../commands/declaration.ts";
 import type { Pending } from "../commands/declaration.ts";
 import type { Field, Fields } from "../commands/field.ts";
-import type { Plan } from "../explanations.ts";
+import type { Effect, Plan } from "../explanations.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../operations.ts";
 
 /**
@@ -50,6 +50,8 @@ export interface ProcedureOutcome {
   readonly object?: unknown;
   /** The last command, whose effect the client may wait for. */
   readonly pending?: Pending;
+  /** With `waitMs` in the query: the outcome of waiting for `pending`. */
+  readonly effect?: Effect;
   /** The change is stored, but its server has not confirmed it in time: the problem, and a command that explains it. */
   readonly unconfirmed?: { readonly what: string; readonly command: string };
 }

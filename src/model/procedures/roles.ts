@@ -43,6 +43,11 @@ export const roleProcedures = {
       ),
       user: optional(line("the user that its program runs as")),
       program: texts("run this program: its path and its arguments"),
+      commandLine: optional(
+        secret(
+          data<string>("run this program: one line, quoted as for a shell", { type: "string", maxLength: 32_768 }),
+        ),
+      ),
       unit: optional(line("run this systemd service")),
       agent: optional(line("run this OCF agent")),
       script: optional(shownAs("path", line("run this control script"))),

@@ -37,7 +37,8 @@ interface HostVerb {
   readonly isDone: (state: HostState) => boolean;
 }
 
-const HOST_VERBS: readonly HostVerb[] = [
+/** The PowerShell module takes from it when a command is done. */
+export const HOST_VERBS: readonly HostVerb[] = [
   {
     name: "start",
     verb: "start",
