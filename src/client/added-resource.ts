@@ -11,6 +11,7 @@ const START_LEVEL = 6;
  */
 export async function startingWithRole(asker: Asker, command: Command): Promise<Command> {
   if (command.verb !== "resource.create" || command.start !== undefined || command.force === true) return command;
+  if (command.incomplete === true) return command;
   const [{ properties }, role] = await Promise.all([
     asker.ask("cluster show"),
     // The command reports a wrong name.

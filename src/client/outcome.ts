@@ -62,6 +62,7 @@ export function roleOutcome(
   // The rest of the role works, and does not suffer from a resource that never has.
   if (asked.settled === "online" && state === "PartialOnline" && broken !== undefined)
     return instead(`${where}: '${broken.name}' has failed. ${broken.reason.text}`);
+  if (asked.settled === "online" && reason.rule === "incomplete") return instead(`${where}: ${reason.text}`);
   const nodes = placesOf(role);
   if (asked.node !== null && !nodes.some((node) => same(node, asked.node!)))
     return instead(`${name} is not on ${asked.node}. It is ${asText(state)} on ${whereIs(role, "no node")}`);
@@ -98,7 +99,7 @@ function isInTransition({ role, resources }: RoleSeen, settled: Settled): boolea
   const isRestarting = resources.some((one) => one.state === "Online" && one.reason.rule === "restart");
   if (isRestarting && state === "Online") return true;
   // A move of a role that is offline changes its node alone.
-  if (settled === "moved" || state === "Failed" || state === "Online") return false;
+  if (settled === "moved" || state === "Failed" || state === "Online" || reason.rule === "incomplete") return false;
   return !(state === "PartialOnline" && reason.rule === "partial");
 }
 

@@ -72,7 +72,7 @@ export type { DomainMember } from "./answers/domain.ts";
 export { describeKeys, keyDuty, keyRotation, nodesInView } from "./answers/keys.ts";
 export type { KeyDuty } from "./answers/keys.ts";
 export { sealedValues } from "./state/sealed-values.ts";
-export { keptProperties, valuesAfter, withoutSecrets } from "./answers/kept-properties.ts";
+export { keptProperties, staysIncomplete, valuesAfter, withoutSecrets } from "./answers/kept-properties.ts";
 export { describeDocument } from "./answers/document.ts";
 export { changesBackTo, describeBackup } from "./answers/backup.ts";
 export { changesTo, changesToSliced } from "./answers/document-changes.ts";

@@ -60,6 +60,8 @@ export interface ResourceDocument {
   readonly online?: boolean;
   /** For a role on several nodes: only its primary has it. */
   readonly primary?: true;
+  /** It may lack required properties, and then stays offline. */
+  readonly incomplete?: true;
   /** "[address] and ([disk] or [share])" */
   readonly needs?: string;
   /** Absent = every node. */

@@ -35,6 +35,12 @@ export function printHash(hash: Hash): string {
   return printLane(hash.high) + printLane(hash.low);
 }
 
+/** The same text always gives the same UUID. */
+export function uuidOfText(text: string): string {
+  const digits = printHash(hashText(`a ${text}`)) + printHash(hashText(`b ${text}`));
+  return digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12})$/, "$1-$2-4$3-8$4-$5");
+}
+
 /** A hash is printed after every entry, and `toString(16)` is slow for numbers of this size. */
 const BYTES = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 

@@ -2,6 +2,7 @@ import { quoteCommandLine } from "./command-line.ts";
 import type { Command, CommandOf } from "./commands/index.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { ADDRESS_REFERENCE, PORT, PORT_REFERENCE } from "./references.ts";
+import { GroupType } from "./states.ts";
 import { VOLUME_ACCESS, volumesNamedIn } from "./volumes.ts";
 
 /** The future resource that a role runs in addition to its address. */
@@ -44,9 +45,17 @@ export function programPart(program: readonly string[], currentDirectory: string
   };
 }
 
+const GROUP_TYPES: Partial<Record<RolePart["word"], number>> = {
+  program: GroupType.GenericApplication,
+  service: GroupType.GenericService,
+  script: GroupType.GenericScript,
+};
+
 /** The commands that make the role and its resources; it stays offline. */
 export function newRole(role: NewRole): readonly Command[] {
-  const { name, address, disks = [], part, properties, preferredOwners, instances } = role;
+  const { name, address, disks = [], part, preferredOwners, instances } = role;
+  const type = part === null ? undefined : GROUP_TYPES[part.word];
+  const properties = type === undefined ? role.properties : { GroupType: type, ...role.properties };
   const force = role.force === true ? { force: true } : {};
   const addressName = `${name} address`;
   // Only one of several nodes has the address: what runs serves on each, whether it is there or not.

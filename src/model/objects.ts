@@ -183,6 +183,8 @@ export interface ResourceRecord {
   readonly privateProperties: PropertyBag;
   /** Files and directories that follow it (Windows: checkpoints); absent = none. */
   readonly checkpoints?: readonly string[];
+  /** It lacks a required private property, and stays offline until it has all. */
+  readonly isIncomplete?: true;
 }
 
 /** A provider of a resource, as it is passed to the resource's monitor. */

@@ -115,11 +115,13 @@ export function validateProperties(table: PropertyTable, bag: PropertyBag, objec
 
 /** Checks that every required property has a value. @throws MusterError MUSTER_MISSING_PROPERTY */
 export function requireProperties(table: PropertyTable, bag: PropertyBag, type: string): void {
-  for (const definition of table) {
-    if (definition.required && bag[definition.name] === undefined) {
-      throw new MusterError("MUSTER_MISSING_PROPERTY", { field: definition.name, type });
-    }
-  }
+  const [field] = missingProperties(table, bag);
+  if (field !== undefined) throw new MusterError("MUSTER_MISSING_PROPERTY", { field, type });
+}
+
+/** The names of the required properties that have no value. */
+export function missingProperties(table: PropertyTable, bag: PropertyBag): string[] {
+  return table.filter(({ name, required }) => required && bag[name] === undefined).map(({ name }) => name);
 }
 
 function allows(definition: PropertyDefinition, value: PropertyValue): boolean {

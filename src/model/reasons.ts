@@ -11,6 +11,7 @@ export const reasonRules = {
     "cluster stopped",
     "failed",
     "failover",
+    "incomplete",
     "initial",
     "inventories",
     "isolated",
@@ -38,6 +39,7 @@ export const reasonRules = {
   resource: [
     "ended",
     "failed",
+    "incomplete",
     "initial",
     "isolated",
     "locked",

@@ -246,13 +246,24 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
   },
 ];
 
-/** The address that clients use; null = the resource is of a type without one. */
+/** From this functional level on, a resource can be incomplete. */
+export const INCOMPLETE_LEVEL = 6;
+
+/** The cluster itself reads the required properties of the other built-in types, such as the id of a disk. */
+const MAY_BE_INCOMPLETE = /^(Generic (Application|Script|Service)|IP(v6)? Address|Network Name|Scheduled Task)$/;
+
+/** Whether a resource of the type can be created without its required properties. */
+export function mayBeIncomplete(type: string): boolean {
+  return MAY_BE_INCOMPLETE.test(type) || !builtInResourceTypes.some(({ name }) => name === type);
+}
+
+/** The address that clients use; null = the resource is of a type without one, or has none yet. */
 export function clientAddressOf({
   type,
   privateProperties,
 }: Pick<ResourceRecord, "type" | "privateProperties">): string | null {
   const property = builtInResourceTypes.find((one) => one.name === type)?.clientAddress;
-  return property === undefined ? null : String(privateProperties[property] ?? "");
+  return property === undefined ? null : String(privateProperties[property] ?? "") || null;
 }
 
 /** undefined = the type has no part in a replicated role. */

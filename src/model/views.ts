@@ -49,6 +49,8 @@ export interface KnownView {
 
 export interface ClusterView {
   readonly id: string;
+  /** Its id as a GUID. It never changes, and differs between clusters. */
+  readonly guid: string;
   readonly name: string;
   /** Active = a view is active and roles are served. */
   readonly state: "Active" | "Waiting";
@@ -94,6 +96,8 @@ export interface HoldView {
 
 export interface NodeView {
   readonly id: number;
+  /** Its id as a GUID. It never changes, and differs between clusters. */
+  readonly guid: string;
   readonly name: string;
   readonly state: NodeState;
   /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
@@ -136,6 +140,8 @@ export interface InstanceView {
 
 export interface GroupView extends WithConditions {
   readonly id: string;
+  /** Its id as a GUID. It never changes, and differs between clusters. */
+  readonly guid: string;
   readonly name: string;
   readonly state: GroupState;
   /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
@@ -171,6 +177,8 @@ export interface GroupView extends WithConditions {
 
 export interface ResourceView extends WithConditions {
   readonly id: string;
+  /** Its id as a GUID. It never changes, and differs between clusters. */
+  readonly guid: string;
   readonly name: string;
   readonly group: string;
   readonly type: string;
@@ -216,6 +224,8 @@ export interface GroupSetView {
 /** A subnet that nodes share. */
 export interface NetworkView {
   readonly id: string;
+  /** Its id as a GUID. It never changes, and differs between clusters. */
+  readonly guid: string;
   readonly name: string;
   readonly state: NetworkState;
   /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
@@ -233,6 +243,8 @@ export interface NetworkView {
 /** An adapter of a node. */
 export interface NetworkInterfaceView {
   readonly id: string;
+  /** Its id as a GUID. It never changes, and differs between clusters. */
+  readonly guid: string;
   readonly name: string;
   readonly node: string;
   readonly network: string;

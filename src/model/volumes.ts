@@ -75,8 +75,8 @@ export interface ServerReport {
   readonly start: string;
   /** No other client can change anything or holds a lock. */
   readonly admitted: readonly string[];
-  /** null = not known yet. */
-  readonly space: { readonly sizeBytes: number; readonly freePercent: number } | null;
+  /** null = not known yet. Release 0.4.0 reports no `freeBytes`. */
+  readonly space: { readonly sizeBytes: number; readonly freePercent: number; readonly freeBytes?: number } | null;
   /** Why it cannot admit or bar clients, as a clause. */
   readonly problem: string | null;
 }
@@ -101,6 +101,8 @@ export interface VolumeNodeView {
 
 /** A volume, as people see it. */
 export interface VolumeView {
+  /** Its id as a GUID. It never changes, and differs between clusters. */
+  readonly guid: string;
   readonly name: string;
   readonly path: string;
   readonly engine: string;
@@ -113,6 +115,8 @@ export interface VolumeView {
   readonly disk: string | null;
   /** null = not known now. */
   readonly sizeBytes: number | null;
+  /** It can lag by a minute, or by one percent of the size, whichever comes first. */
+  readonly freeBytes: number | null;
   readonly freePercent: number | null;
   /** The roles that use it. */
   readonly usedBy: readonly string[];

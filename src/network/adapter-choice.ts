@@ -41,6 +41,8 @@ export function chooseAdapter(
     );
     const match = own.find((one) => isInSubnet(address, one.address, prefixLength ?? one.prefixLength));
     const near = own.find((one) => isInSubnet(address, one.address, one.prefixLength));
+    // The address of a cloud's load balancer is given as /32. That adds no route, so it fits any mask.
+    if (!isVersion6(address) && prefixLength === 32 && near !== undefined) return checked(address, link, 32);
     // With another mask than the rest of that network it would not be reached by some, or keep others from being
     // reached.
     if (

@@ -9,6 +9,7 @@ import type { AddressClaim, AddressState } from "./address-claim.ts";
 import { looksAlive, releaseClaim, takeClaim } from "./address-claim.ts";
 import { builtIn } from "./built-in.ts";
 import { LoopbackClaim, isLoopback } from "./loopback-claim.ts";
+import { withProbePort } from "./probe-port.ts";
 
 /**
  * IP Address (Windows: resource types, private properties). Where nodes have gates it is an address on an adapter of
@@ -75,6 +76,13 @@ export function networkClaims(): NonNullable<typeof claims> {
 }
 
 async function take(context: ResourceContext): Promise<AddressClaim> {
+  const claim = await takeAddress(context);
+  const [address, port] = [String(context.values["Address"]), Number(context.values["ProbePort"])];
+  // A load balancer probes the node's own address. A loopback address must not open a port to other machines.
+  return port === 0 ? claim : withProbePort(claim, isLoopback(address) ? address : "0.0.0.0", port);
+}
+
+async function takeAddress(context: ResourceContext): Promise<AddressClaim> {
   const request = requestOf(context.values);
   if (isLoopback(request.address)) return LoopbackClaim.take(context, request.address);
   const { NetworkClaim } = await networkClaims();

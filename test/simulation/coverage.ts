@@ -198,10 +198,11 @@ const EVENTS_ELSEWHERE: readonly string[] = [
 
 /**
  * Reasons that need systemd, a real shutdown or nodes that are evicted, last for less than a step, or are no decision:
- * what a node without a view answers.
+ * what a node without a view answers, and what an answer says about an incomplete resource.
  */
 const ELSEWHERE: readonly string[] = [
   "reason of a group: cluster stopped",
+  "reason of a group: incomplete",
   "reason of a group: inventories",
   "reason of a group: isolated",
   "reason of a group: no majority",
@@ -210,6 +211,7 @@ const ELSEWHERE: readonly string[] = [
   "reason of a node: evicted",
   "reason of a node: initial",
   "reason of a node: no majority",
+  "reason of a resource: incomplete",
   "reason of a resource: isolated",
   "reason of a resource: no majority",
   "reason of a resource: permit",

@@ -12,6 +12,7 @@ import { detectionTimeInForce } from "../votes/heartbeat.ts";
 import { knownWeights } from "../votes/votes.ts";
 import { describeNodes, nodeName } from "./describe.ts";
 import { accessPointOf } from "./domain.ts";
+import { guidOf } from "./guids.ts";
 import { describeHealth } from "./health.ts";
 import { describeHold } from "./hold.ts";
 import { describeRoles } from "./roles.ts";
@@ -29,6 +30,7 @@ export function describeCluster(state: ClusterState, risks: Risks | null = null)
   const health = describeHealth(state, risks, nodes, groups);
   return {
     id: cluster?.id ?? "",
+    guid: guidOf(state, "cluster", ""),
     name: cluster?.name ?? "",
     state: view === undefined ? "Waiting" : "Active",
     epoch: view?.epoch ?? 0,

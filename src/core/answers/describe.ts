@@ -46,6 +46,8 @@ import { claimWaitOf } from "../storage/claims.ts";
 import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
 import { withConditions } from "./conditions.ts";
+import { guidOf } from "./guids.ts";
+import { incompleteReason, incompleteRoleReason } from "./incomplete.ts";
 import { nameOfLastOwner, placementBits, quarantinedUntil, rulesOf } from "./placement.ts";
 import { nowOf } from "./query-context.ts";
 import { waitsForCompleteCopy } from "./replica-health.ts";
@@ -79,6 +81,7 @@ function viewOfNode(state: ClusterState, node: NodeRecord): NodeView {
   const row = nodeRow(state, node.id);
   return nodeAsSeen(state, {
     id: node.id,
+    guid: guidOf(state, "node", node.id),
     name: node.name,
     state: nodeStateOf(state, node),
     known: null,
@@ -162,9 +165,11 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
     waitsForCopy(state, group, row) ??
     waitsForVolume(state, group) ??
     waitsForCompleteCopy(state, group, row.reason) ??
+    incompleteRoleReason(state, group, row, resourcesOf(state, group.id)) ??
     row.reason;
   const view: GroupView = {
     id: group.id,
+    guid: guidOf(state, "group", group.id),
     name: group.name,
     state: groupStateOf(state, group),
     known: null,
@@ -276,6 +281,7 @@ function viewOfResource(state: ClusterState, resource: ResourceRecord): Resource
   const wanted = resourceWantedOnline(group, resource);
   const view: ResourceView = {
     id: resource.id,
+    guid: guidOf(state, "resource", resource.id),
     name: resource.name,
     group: group.name,
     type: resource.type,
@@ -288,7 +294,7 @@ function viewOfResource(state: ClusterState, resource: ResourceRecord): Resource
     dependents: state.dependentIdsOf(resource.id).map((id) => state.tables.resources.get(id)?.name ?? id),
     possibleOwners: resource.possibleOwners?.map((id) => nodeName(state, id)) ?? null,
     processId: row.processId,
-    reason: viewOfReason(state, row.reason),
+    reason: viewOfReason(state, incompleteReason(state, resource, row.reason) ?? row.reason),
     failures: countedFailures(resource, row, nowOf(state)),
     nextAttemptMs: row.restartAtMs,
     properties: {

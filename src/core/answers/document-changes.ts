@@ -264,7 +264,7 @@ function split(bag: PropertyBag = {}): { readonly common: PropertyBag; readonly 
 }
 
 function createResource(state: ClusterState, group: string, name: string, resource: ResourceDocument): Command {
-  const { type, primary, possibleOwners, checkpoints } = resource;
+  const { type, primary, incomplete, possibleOwners, checkpoints } = resource;
   const { common, own } = split(resource.properties);
   // An OCF agent becomes a type with its first resource.
   const table = typeNamed(state, type)?.privateProperties ?? [];
@@ -273,6 +273,7 @@ function createResource(state: ClusterState, group: string, name: string, resour
     name,
     group,
     ...(primary === true ? { primary } : {}),
+    ...(incomplete === true ? { incomplete } : {}),
     type,
     properties: changedProperties(resourceProperties, {}, common) ?? {},
     privateProperties: changedProperties(table, {}, own) ?? {},

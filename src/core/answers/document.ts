@@ -164,6 +164,7 @@ function resourceDocument(state: ClusterState, resource: ResourceRecord, show: S
     type,
     ...(isWanted === groupWantedOnline(group) ? {} : { online: isWanted }),
     ...(isOfPrimary(group) ? { primary: true } : {}),
+    ...(resource.isIncomplete === true ? { incomplete: true } : {}),
     ...(dependencies.length === 0 ? {} : { needs: printDependency(state, dependencies) }),
     ...(possibleOwners === null ? {} : { possibleOwners: namesOfNodes(state, possibleOwners) }),
     ...listed("checkpoints", checkpoints),

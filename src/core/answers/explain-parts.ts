@@ -111,7 +111,8 @@ export function explainResource(state: ClusterState, name: string): ResourceExpl
   if (view.nextAttemptMs !== null && view.known === null)
     changes.push(`The next attempt is in ${roughly(untilMs(state, view.nextAttemptMs))}.`);
   if (view.state === "Online" && view.known === null) changes.push(`If it fails: ${resourceAllows(view.failures)}`);
-  if (view.wantedState === "Offline")
+  if (record.isIncomplete === true) changes.push("It can be started when its required properties are set.");
+  else if (view.wantedState === "Offline")
     changes.push("It stays offline until an administrator brings it, or its role, online.");
   return {
     resource: view.name,

@@ -1,12 +1,12 @@
 import type { Command, CommandOf } from "../../model/commands/index.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
-import { clusterProperties, nodeProperties } from "../../model/properties.ts";
+import { clusterProperties, missingProperties, nodeProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import { withWholeLists } from "../../model/property-lists.ts";
 import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { HIDDEN, hideAllTexts, mapSecretsOf } from "../../model/secrets.ts";
-import { findNode, findResource, findType } from "../state/resolve.ts";
+import { findNode, findResource, findType, mergeProperties } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -70,4 +70,19 @@ export function withoutSecrets(state: ClusterState, command: Command, isRefused 
 export function valuesAfter(state: ClusterState, command: CommandOf<"resource.create" | "resource.set">): PropertyBag {
   const { table, kept } = keptProperties(state, command);
   return { ...kept, ...withWholeLists(table, kept, command.privateProperties ?? {}) };
+}
+
+/** Whether a command leaves its resource incomplete. Its type can judge the values only when it has all of them. */
+export function staysIncomplete(state: ClusterState, command: CommandOf<"resource.create" | "resource.set">): boolean {
+  try {
+    const mayLack =
+      command.verb === "resource.create" ? command.incomplete : findResource(state, command.resource).isIncomplete;
+    if (mayLack !== true) return false;
+    const { table, kept } = keptProperties(state, command);
+    const values = mergeProperties(table, kept, command.privateProperties, "privateProperties", "a resource");
+    return missingProperties(table, values).length > 0;
+  } catch {
+    // The core refuses the command.
+    return false;
+  }
 }

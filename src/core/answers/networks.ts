@@ -10,6 +10,7 @@ import { compareText, foldName } from "../state/order.ts";
 import { initialInterfaceRow, initialNetworkRow } from "../state/records.ts";
 import type { ClusterState } from "../state/state.ts";
 import { nodeName, viewOfReason } from "./describe.ts";
+import { guidOf } from "./guids.ts";
 import { networkAsSeen } from "./sight.ts";
 
 /** Networks and interfaces as people see them (Windows: properties of nodes, networks and sets). Reads only. */
@@ -36,6 +37,7 @@ function viewOfNetwork(state: ClusterState, network: NetworkRecord): NetworkView
   const [v4, v6] = byVersion(prefixes);
   return networkAsSeen(state, {
     id,
+    guid: guidOf(state, "network", id),
     name,
     state: row.state,
     known: null,
@@ -67,6 +69,7 @@ function viewOfInterface(state: ClusterState, one: NetworkInterfaceRecord): Netw
   const node = nodeName(state, one.node);
   return networkAsSeen(state, {
     id: one.id,
+    guid: guidOf(state, "interface", one.id),
     name,
     node,
     network,

@@ -23,6 +23,7 @@ import { volumeAccessOf, volumeNamed } from "../state/volumes.ts";
 import type { SharedVolume } from "../state/volumes.ts";
 import { byName, describeGroup, nodeName } from "./describe.ts";
 import { describeFallbacks } from "./fallbacks.ts";
+import { guidOf } from "./guids.ts";
 import { contextOf } from "./query-context.ts";
 
 /** Shared volumes as people see them. Reads only. */
@@ -59,6 +60,7 @@ function describeVolume(state: ClusterState, volume: SharedVolume, path: DataPat
     return `It is active on ${active} of ${nodes.length} nodes.`;
   };
   return {
+    guid: guidOf(state, "volume", volume.server.id),
     name: volume.name,
     path: volumePath(volume.name),
     engine: volume.engine,
@@ -69,6 +71,7 @@ function describeVolume(state: ClusterState, volume: SharedVolume, path: DataPat
     server: volume.server.name,
     disk: disk === undefined ? null : resources.get(disk)!.name,
     sizeBytes: server?.report?.space?.sizeBytes ?? null,
+    freeBytes: server?.report?.space?.freeBytes ?? null,
     freePercent: server?.report?.space?.freePercent ?? null,
     usedBy: sortedText([...new Set(users)]),
     nodes,

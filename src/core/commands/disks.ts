@@ -2,7 +2,7 @@ import { deviceOfCopy } from "../../model/disk-ledger.ts";
 import { AVAILABLE_STORAGE, copiesOf, diskOf, isReplicated, PHYSICAL_DISK, repairCommand } from "../../model/disks.ts";
 import type { DiskConsent, DiskHolder } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
-import { hashText, printHash } from "../../model/hash.ts";
+import { uuidOfText } from "../../model/hash.ts";
 import type { Stamp } from "../../model/inputs.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { quoteWord } from "../../model/quote.ts";
@@ -83,9 +83,7 @@ export function addDisk(
  * The core has no source of randomness, and needs none: no other cluster has this id, and no other entry this position.
  */
 export function newUuid(state: ClusterState, { epoch, index, wallTimeMs }: Stamp): string {
-  const seed = `${state.tables.cluster.get(ONLY)?.id} ${epoch}.${index} ${wallTimeMs}`;
-  const digits = printHash(hashText(`a ${seed}`)) + printHash(hashText(`b ${seed}`));
-  return digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12})$/, "$1-$2-4$3-8$4-$5");
+  return uuidOfText(`${state.tables.cluster.get(ONLY)?.id} ${epoch}.${index} ${wallTimeMs}`);
 }
 
 function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">): Reaction {

@@ -2,10 +2,10 @@ import { parseCommandLine } from "../../model/command-line.ts";
 import { writeDuration } from "../../model/durations.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
-import { numberPropertyOf, requireProperties, resourceProperties } from "../../model/properties.ts";
+import { missingProperties, numberPropertyOf, requireProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { ADDRESS_REFERENCE } from "../../model/references.ts";
-import { clientAddressOf } from "../../model/resource-types.ts";
+import { clientAddressOf, mayBeIncomplete } from "../../model/resource-types.ts";
 import type { StepContext } from "../context/context.ts";
 import { quoteWhole } from "../context/text.ts";
 import { checkAddressNetwork, checkNewAddress, oddAddressNetwork } from "../networks/address-network.ts";
@@ -13,6 +13,7 @@ import { bestNode, whyNeverOn } from "../placement/placement.ts";
 import { noteAddition } from "../roles/additions.ts";
 import { move } from "../roles/moving.ts";
 import { printDependency, resolveDependency } from "../state/dependency.ts";
+import { incompleteBlocker, incompleteError } from "../state/incomplete.ts";
 import { makePrimary } from "../state/instances.ts";
 import { RESOURCES_PER_GROUP_MAX } from "../state/limits.ts";
 import { isOnHold } from "../state/on-hold.ts";
@@ -66,7 +67,8 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
     "privateProperties",
     `the type ${type.name}`,
   );
-  requireProperties(type.privateProperties, privateProperties, type.name);
+  if (command.incomplete !== true || !mayBeIncomplete(type.name))
+    requireProperties(type.privateProperties, privateProperties, type.name);
   checkAddressNetwork(state, { type: type.name, privateProperties });
   checkNewAddress(state, { type: type.name, privateProperties }, null, command.force === true);
   // As in Windows, it is offline unless asked otherwise: the administrator may still be configuring it.
@@ -83,7 +85,10 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
     possibleOwners: checkPossibleOwners(state, command.possibleOwners),
     properties: staysOffline ? withProperty(resourceProperties, given, "PersistentState", 0) : given,
     privateProperties,
+    ...(missingProperties(type.privateProperties, privateProperties).length > 0 && { isIncomplete: true }),
   };
+  const blocker = command.start === true ? incompleteBlocker(state, created) : null;
+  if (blocker !== null) throw incompleteError(state, blocker);
   const resource = withCheckpoints(state, created, command.checkpoints);
   state.tables.resources.put(resource.id, resource);
   return (context) => {
@@ -96,11 +101,17 @@ function createResource({ state, stamp }: Configuring, command: CommandOf<"resou
     noteAddition(context, resource);
     leaveForbiddenNode(context, group, cause);
     context.touched.add(group.id);
+    if (resource.isIncomplete === true) return incompleteNote(state, resource);
     const start = staysOffline
       ? `The resource is offline. To bring it online: muster resource start ${quoteWhole(resource.name)}`
       : null;
     return joined(start, oddAddressNetwork(context.state, resource));
   };
+}
+
+function incompleteNote(state: ClusterState, resource: ResourceRecord): string {
+  const { message, next } = incompleteError(state, resource);
+  return `${message} ${next}`;
 }
 
 function deleteResource({ state }: Configuring, command: CommandOf<"resource.delete">): Reaction {
@@ -144,7 +155,7 @@ export function setResource({ state }: Configuring, command: CommandOf<"resource
     "privateProperties",
     `the type ${type.name}`,
   );
-  requireProperties(type.privateProperties, privateProperties, type.name);
+  if (before.isIncomplete !== true) requireProperties(type.privateProperties, privateProperties, type.name);
   checkAddressNetwork(state, { type: type.name, privateProperties });
   checkNewAddress(state, { type: type.name, privateProperties }, before, command.force === true);
   const changed: ResourceRecord = {
@@ -155,7 +166,7 @@ export function setResource({ state }: Configuring, command: CommandOf<"resource
     properties,
     privateProperties,
   };
-  const resource = withCheckpoints(state, changed, command.checkpoints);
+  const resource = withCheckpoints(state, completed(state, changed), command.checkpoints);
   state.tables.resources.put(resource.id, resource);
   return (context) => {
     const cause = logChanged(
@@ -169,6 +180,15 @@ export function setResource({ state }: Configuring, command: CommandOf<"resource
     if (command.privateProperties === undefined) return null;
     return joined(copiesOfAddress(context.state, before, resource), oddAddressNetwork(context.state, resource));
   };
+}
+
+/** A resource that has just got its last required property does not start: more settings may follow. */
+function completed(state: ClusterState, resource: ResourceRecord): ResourceRecord {
+  const { isIncomplete, ...complete } = resource;
+  const table = findType(state, resource.type).privateProperties;
+  if (isIncomplete !== true || missingProperties(table, resource.privateProperties).length > 0) return resource;
+  const wanted = groupWantedOnline(groupOf(state, resource)) ? 0 : undefined;
+  return { ...complete, properties: withProperty(resourceProperties, resource.properties, "PersistentState", wanted) };
 }
 
 /** A warning if other resources of the role have the former address written out, as earlier releases created them. */

@@ -19,6 +19,7 @@ import { endOwnerWait } from "../roles/owner-wait.ts";
 import { askForStart } from "../roles/start-order.ts";
 import { allProviders } from "../state/dependency.ts";
 import { isRunning } from "../state/group-state.ts";
+import { incompleteBlocker, incompleteError } from "../state/incomplete.ts";
 import { findGroup, findNode, findResource, groupOf, withProperty } from "../state/resolve.ts";
 import { ClusterState } from "../state/state.ts";
 import { whyCopyForbidsStop } from "../state/unmanaged-copies.ts";
@@ -167,6 +168,8 @@ function withWantedState(state: ClusterState, before: GroupRecord, value: 0 | 1)
 function resourceOnline({ state }: Configuring, command: CommandOf<"resource.online">): Reaction {
   const resource = findResource(state, command.resource);
   const group = groupOf(state, resource);
+  const blocker = incompleteBlocker(state, resource);
+  if (blocker !== null) throw incompleteError(state, blocker);
   const all = [...allProviders(state, resource), resource];
   for (const wanted of all) setWantedState(state, group, wanted, 1);
   return (context) => {

@@ -4,7 +4,7 @@ import type { GroupId } from "../../model/identifiers.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, ownPropertyOf } from "../../model/properties.ts";
 import type { PropertyValue } from "../../model/property-definition.ts";
-import { builtInResourceTypes, clientAddressOf } from "../../model/resource-types.ts";
+import { builtInResourceTypes } from "../../model/resource-types.ts";
 import { withProperty } from "./resolve.ts";
 import type { ClusterState } from "./state.ts";
 
@@ -108,9 +108,6 @@ export function titleOf(state: ClusterState, group: GroupRecord): string {
 
 /** Whether the resource can exist only once: a client address, a name, or a resource with checkpoints. */
 export function isForOneNode(resource: Pick<ResourceRecord, "type" | "privateProperties" | "checkpoints">): boolean {
-  return (
-    resource.checkpoints !== undefined ||
-    clientAddressOf(resource) !== null ||
-    builtInResourceTypes.find(({ name }) => name === resource.type)?.unique !== undefined
-  );
+  const type = builtInResourceTypes.find(({ name }) => name === resource.type);
+  return resource.checkpoints !== undefined || type?.clientAddress !== undefined || type?.unique !== undefined;
 }

@@ -5,8 +5,8 @@ import { numberPropertyOf, resourceProperties } from "../../model/properties.ts"
 
 /** Digests of the configuration that readiness checks read. They show whether a result is still current. */
 
-export function isReadinessChecked({ properties }: ResourceRecord): boolean {
-  return numberPropertyOf(resourceProperties, properties, "CheckReadiness") === 1;
+export function isReadinessChecked({ properties, isIncomplete }: ResourceRecord): boolean {
+  return isIncomplete !== true && numberPropertyOf(resourceProperties, properties, "CheckReadiness") === 1;
 }
 
 function partsOf(resource: ResourceRecord): readonly unknown[] {

@@ -10,8 +10,9 @@ export function groupWantedOnline(group: GroupRecord): boolean {
   return numberPropertyOf(groupProperties, group.properties, "PersistentState") === 1;
 }
 
-/** A resource's own desired state takes precedence over its group's. */
+/** A resource's own desired state takes precedence over its group's. An incomplete resource is never wanted online. */
 export function resourceWantedOnline(group: GroupRecord, resource: ResourceRecord): boolean {
+  if (resource.isIncomplete === true) return false;
   const own = ownPropertyOf(resourceProperties, resource.properties, "PersistentState");
   return own === undefined ? groupWantedOnline(group) : own === 1;
 }

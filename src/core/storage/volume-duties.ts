@@ -119,6 +119,7 @@ function textOf({ mounts, servers }: VolumesReport): string {
       one.admitted,
       one.space?.sizeBytes,
       one.space?.freePercent,
+      one.space?.freeBytes,
       one.problem,
     ]),
   ]);

@@ -37,6 +37,7 @@ export const resourceCommands = {
       possibleOwners: optional(names("nodes that may run it; without it, every node", 64)),
       checkpoints,
       force: optional(flag("even if no node can run it")),
+      incomplete: optional(flag("even without required properties; it cannot start until they are set")),
       start: optional({ ...flag("start it if its role is set to online"), opposite: "offline" }),
     },
   }),

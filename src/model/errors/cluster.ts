@@ -38,6 +38,12 @@ export const clusterErrors = {
     message: "Resource '{name}' is not online.",
     next: "Start it first: muster resource start {name}",
   },
+  MUSTER_RESOURCE_INCOMPLETE: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "Resource '{name}' is incomplete, and cannot start without {missing}.",
+    next: "To complete it: {command}",
+  },
   MUSTER_NODE_NOT_AVAILABLE: {
     httpStatus: 409,
     exitCode: 113,

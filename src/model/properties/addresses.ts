@@ -85,6 +85,16 @@ export const ipAddressProperties = propertyTable([
     description: "1 = also on a network of another subnet, when the node has one adapter; needs SubnetMask.",
   },
   {
+    name: "ProbePort",
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 65_535,
+    description:
+      "A TCP port on which the owner accepts connections while this address is online, for the health probe of a " +
+      "cloud's load balancer. Each address needs its own. 0 = none.",
+  },
+  {
     name: "SourceFor",
     type: "stringList",
     default: [],

@@ -15,6 +15,7 @@ import {
   resourceOfDisk,
   resourceOfVolume,
   resourceWithAddress,
+  staysIncomplete,
   updateSettings,
   whyNotSaved,
 } from "../../core/index.ts";
@@ -32,7 +33,7 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { withWholeLists } from "../../model/property-lists.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { resolveReferences } from "../../model/references.ts";
-import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
+import { builtInResourceTypes, clientAddressOf, INCOMPLETE_LEVEL, uniqueValueOf } from "../../model/resource-types.ts";
 import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { VOLUME_NETWORK_LEVEL, VOLUME_SERVER } from "../../model/volumes.ts";
@@ -72,8 +73,7 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
     checkNewAddresses(state, command);
     checkFencing(state, command.node, command.properties ?? {});
   },
-  "resource.create": (state, { type, privateProperties = {} }, surroundings) =>
-    checkValues(state, type, {}, privateProperties, surroundings, null),
+  "resource.create": checkCreation,
   "disk.add": (state, command, surroundings) => checkCommand(state, resourceOfDisk(command, "-"), surroundings),
   "disk.consent": refuseConsentWhileOnline,
   "volume.add": (state, command, surroundings) => checkCommand(state, resourceOfVolume(command), surroundings),
@@ -155,8 +155,16 @@ function checkSave(state: ClusterState, group: string): void {
   throw new MusterError("MUSTER_MACHINE_REFUSED", { problem: `'${name}' cannot be saved: ${problem}`, next });
 }
 
+function checkCreation(state: ClusterState, command: CommandOf<"resource.create">, surroundings: Surroundings): void {
+  const level = levelOf(state);
+  if (!staysIncomplete(state, command))
+    checkValues(state, command.type, {}, command.privateProperties ?? {}, surroundings, null);
+  else if (level < INCOMPLETE_LEVEL)
+    throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what: "An incomplete resource", needed: INCOMPLETE_LEVEL, level });
+}
+
 function checkChange(state: ClusterState, command: CommandOf<"resource.set">, surroundings: Surroundings): void {
-  if (command.privateProperties === undefined) return;
+  if (command.privateProperties === undefined || staysIncomplete(state, command)) return;
   const wanted = String(command.resource).toLowerCase();
   const resource = describeResources(state).find(
     (known) => known.id === command.resource || known.name.toLowerCase() === wanted,

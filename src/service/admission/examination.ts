@@ -7,6 +7,7 @@ import {
   keptProperties,
   pathsOfRole,
   pathsThatFollow,
+  staysIncomplete,
   valuesAfter,
   resourceOfDisk,
   resourceOfVolume,
@@ -76,6 +77,8 @@ export function proposedBy(state: ClusterState, given: Command): Proposed | null
   if (given.verb === "volume.add") return proposedBy(state, resourceOfVolume(given));
   if (given.verb === "share.add") return proposedBy(state, changeOfFileServer(state, given));
   const command = given.verb === "resource.set" ? withWholeFields(state, given) : given;
+  if ((command.verb === "resource.create" || command.verb === "resource.set") && staysIncomplete(state, command))
+    return null;
   const score = "properties" in command ? command.properties?.["ScoreCommand"] : undefined;
   const scored = typeof score === "string" ? { scoreCommand: score } : {};
   if (command.verb === "resource.create" && command.force !== true) {

@@ -214,7 +214,8 @@ export class UnitWatch {
     const services = resources
       .keys()
       .map((id) => resources.get(id)!)
-      .filter((one) => one.type === "Generic Service" && one.possibleOwners?.includes(this.#options.self.id) !== false);
+      .filter((one) => one.type === "Generic Service" && one.isIncomplete !== true)
+      .filter((one) => one.possibleOwners?.includes(this.#options.self.id) !== false);
     return Map.groupBy(services, ({ privateProperties }) => unitNameOf(String(privateProperties[SERVICE_NAME] ?? "")));
   }
 }

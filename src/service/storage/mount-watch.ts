@@ -10,6 +10,22 @@ const PROBE_MS = 2_000;
 /** A volume that takes longer to answer counts as paused. */
 const PAUSED_MS = 5_000;
 const ERRORS_MAX = 3;
+const SMALL_CHANGES_MS = 60_000;
+
+type Space = ServerReport["space"];
+
+/**
+ * The space to report after a measurement. Each change is an entry of the log, so one within the same percent waits.
+ *
+ * @param ageMs of the space that is reported now
+ */
+export function spaceToReport(reported: Space, ageMs: number, sizeBytes: number, freeBytes: number): Space {
+  // Ceph reports no size without a manager.
+  if (sizeBytes === 0) return null;
+  const freePercent = Math.floor((100 * freeBytes) / sizeBytes);
+  const isClose = reported?.sizeBytes === sizeBytes && reported.freePercent === freePercent;
+  return isClose && ageMs < SMALL_CHANGES_MS ? reported : { sizeBytes, freePercent, freeBytes };
+}
 
 /** Whether one mount of a shared volume is still there, and answers. */
 export class MountWatch {
@@ -25,7 +41,8 @@ export class MountWatch {
   #errors = 0;
   #damage: string | null = null;
   #isClosed = false;
-  space: ServerReport["space"] = null;
+  #spaceAtMs = 0;
+  space: Space = null;
 
   /** @param number of the file system. @param start of the server that it was mounted from */
   constructor(name: string, number: string, start: string | null, onAnswer: () => void, probedDirectory?: string) {
@@ -67,9 +84,8 @@ export class MountWatch {
     if ("error" in answer) {
       if (++this.#errors >= ERRORS_MAX) this.#damage = `its mount is stale (${answer.error})`;
     } else {
-      const { sizeBytes, freeBytes } = answer;
-      // In whole percent, because each change is an entry of the log. Ceph reports no size without a manager.
-      this.space = sizeBytes === 0 ? null : { sizeBytes, freePercent: Math.floor((100 * freeBytes) / sizeBytes) };
+      const space = spaceToReport(this.space, monotonicMs() - this.#spaceAtMs, answer.sizeBytes, answer.freeBytes);
+      if (space !== this.space) [this.space, this.#spaceAtMs] = [space, monotonicMs()];
       this.#answeredBy = start ?? this.#answeredBy;
       this.#errors = 0;
     }

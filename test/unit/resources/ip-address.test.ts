@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, createServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { after, before, describe, test } from "node:test";
 import type { ResourceRecord } from "../../../src/model/objects.ts";
 import { until } from "../../support/until.ts";
@@ -59,6 +62,23 @@ describe("IP Address", () => {
     process.kill(stranger.monitorProcessId, "SIGKILL");
     await until("the death", () => stranger.deaths.length > 0);
     await node.bringOnline(bench.online(record("i1", address)));
+  });
+
+  test("ProbePort is open only while the address is online, and a port in use fails the start", async () => {
+    const host = address.replace(/9$/, "10");
+    const taken = createServer().listen({ host, port: 0 });
+    await once(taken, "listening");
+    const { port } = taken.address() as AddressInfo;
+    const probed = { ...record("p1", host), privateProperties: { Address: host, ProbePort: port } };
+    const order = bench.online(probed);
+    node.host.send(order);
+    const { reason } = await node.reaches("p1", "failed", order.effect).finally(() => taken.close());
+    assert.match(reason, /ProbePort \d+ cannot be opened: it is in use/);
+    await node.bringOnline(bench.online({ ...probed, id: "p2" }));
+    await once(connect({ host, port }).resume(), "end");
+    node.host.send({ kind: "offline", effect: bench.effect(), generation: 1, resource: "p2", reason: "test" });
+    await node.reaches("p2", "offline");
+    await assert.rejects(once(connect({ host, port }), "connect"), { code: "ECONNREFUSED" });
   });
 
   test("other addresses are refused with what to do", async () => {
