@@ -412,6 +412,13 @@ export const SUITES: readonly Suite[] = [
     needs: [...HOST_PROGRAMS, "curl", "prometheus", "promtool"],
   },
   {
+    name: "PowerShell",
+    covers: "scripts for Windows' cmdlets, with a real PowerShell from conda-forge",
+    command: nodeTest(1, "test/powershell/*.test.ts"),
+    needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "mkfs.ext4"],
+    isBuilt: true,
+  },
+  {
     name: "names",
     covers: "names with a real name server",
     command: nodeTest(1, "test/unit/resources/network-name*.test.ts"),

@@ -216,7 +216,7 @@ COMMANDS = {
 
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
-    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "unit", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
+    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
     "role reload": [["group"], []],
     "replica add": [["group", "node", "asynchronous"], []],
     "replica set": [["group", "node", "synchronous", "asynchronous"], []],

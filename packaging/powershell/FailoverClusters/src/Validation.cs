@@ -25,7 +25,7 @@ public sealed partial class TestCluster
         Write(path, Page(target, checks));
         WriteObject(new FileInfo(path));
         if (checks.Count(check => check.Text("outcome") == "failed") is > 0 and var failed)
-            throw new ClusterCmdletException("MUSTER_VALIDATION_FAILED", $"{failed} of {checks.Count} checks failed. See {path}");
+            throw new ClusterCmdletException("MUSTER_NOT_AS_ASKED", $"{failed} of {checks.Count} checks failed. See {path}");
     }
 
     private static IEnumerable<string> Problems(JsonNode check) => check.Items("findings")

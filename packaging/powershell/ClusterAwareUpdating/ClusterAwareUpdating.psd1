@@ -1,0 +1,11 @@
+# Made by `npm run docs` from scripts/powershell; do not edit.
+@{
+    ModuleVersion = '0.4.0'
+    Description = 'Update runs of Muster. Its cmdlets are in FailoverClusters.'
+    PowerShellVersion = '7.4'
+    CompatiblePSEditions = 'Core'
+    FunctionsToExport = @()
+    AliasesToExport = @()
+    RequiredModules = 'FailoverClusters'
+    CmdletsToExport = @()
+}

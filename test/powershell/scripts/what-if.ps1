@@ -1,0 +1,1 @@
+& "$PSScriptRoot/change-everything.ps1" -WhatIf
