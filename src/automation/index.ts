@@ -16,8 +16,8 @@ export const Cluster = {
    * await cluster.ResourceGroups["web"].Move("n2");
    * ```
    *
-   * @param name of a cluster that this machine can ask, or an address: https://HOST:PORT, unix:PATH; empty = the only
-   *   one
+   * @param name of a connection or of this machine's cluster, or an address: https://HOST:PORT, unix:PATH; empty = the
+   *   only one
    * @throws MusterError MUSTER_NOT_REACHABLE
    */
   async Open(name = "", options: OpenOptions = {}): Promise<Cluster> {

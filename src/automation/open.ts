@@ -1,7 +1,8 @@
 import { ClusterClient } from "../client/cluster-client.ts";
 import type { Endpoint, Trust } from "../client/endpoint.ts";
 import type { ClusterAnswer } from "../client/queries.ts";
-import { findEndpoints } from "../host/endpoints.ts";
+import { endpointsOfConnection, findConnection } from "../host/connections.ts";
+import { findEndpoints, isAddress } from "../host/endpoints.ts";
 import { runningClusters } from "../launcher/runtime-directory.ts";
 import { MusterError } from "../model/errors.ts";
 
@@ -25,20 +26,25 @@ interface Answered {
 /**
  * A client of a node that answers, of those that are in the active view if there is one.
  *
- * @param name of a cluster that this machine can ask, or an address: https://HOST:PORT, unix:PATH; empty = the only one
+ * @param name of a connection or of this machine's cluster, or an address: https://HOST:PORT, unix:PATH; empty = the
+ *   only one
  * @throws MusterError MUSTER_NOT_REACHABLE, also when another cluster answers than the one with this name
  */
 export async function open(name: string, options: OpenOptions): Promise<ClusterClient> {
-  const isAddress = /^(https?:\/\/|unix:|\/)/.test(name);
+  const connection = name === "" || isAddress(name) ? null : findConnection(name);
   const isOwn = runningClusters().some((cluster) => cluster.name === name);
-  const endpoints = findEndpoints(isAddress ? { connect: name } : isOwn ? { cluster: name } : {});
+  const endpoints =
+    connection === null
+      ? findEndpoints(isAddress(name) ? { connect: name } : isOwn ? { cluster: name } : {})
+      : endpointsOfConnection(connection);
   const probes = endpoints.map((endpoint) => ask(withOptions(endpoint, options)));
   const { client, view } = await Promise.any(probes.map(onlyActive)).catch(async () => {
     const [first] = probes;
     if (first === undefined) throw notFound(name, "this machine is in no cluster");
-    return first;
+    return Promise.any(probes).catch(() => first);
   });
-  if (!isAddress && !isOwn && name !== "" && view.name.toLowerCase() !== name.toLowerCase())
+  const isChosen = connection !== null || isAddress(name) || isOwn || name === "";
+  if (!isChosen && view.name.toLowerCase() !== name.toLowerCase())
     throw notFound(name, `cluster '${view.name}' answers there`);
   return client;
 }
@@ -69,6 +75,6 @@ function notFound(name: string, problem: string): MusterError {
   return new MusterError("MUSTER_NOT_REACHABLE", {
     address: name === "" ? "this machine" : `cluster '${name}'`,
     problem,
-    next: "Open it by its address: https://HOST:3343, with a token.",
+    next: "Open it by its address, https://HOST:3343, with a token. Or give it a name: muster connection add --help",
   });
 }

@@ -44,7 +44,7 @@ export function asking(command: Program): Program {
       common(
         "--connect <url>",
         "a node, or the cluster's own address: https://HOST:PORT (token in MUSTER_TOKEN, authority in " +
-          "MUSTER_AUTHORITY), unix:PATH, or http://HOST:PORT without TLS",
+          "MUSTER_AUTHORITY), unix:PATH, or http://HOST:PORT without TLS; or the name of a connection",
       ),
     );
 }

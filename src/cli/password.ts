@@ -20,6 +20,12 @@ export function existingPassword(file: string | undefined, user: string): Promis
   return readPassword(file, OPTION, `Password of ${user}: `, false);
 }
 
+/** A user's token: from a file, from MUSTER_TOKEN, or typed at a terminal. */
+export async function existingToken(file: string | undefined): Promise<string> {
+  const given = file === undefined ? process.env["MUSTER_TOKEN"]?.trim() : undefined;
+  return given || readPassword(file, "--token-file", "Token: ", false);
+}
+
 async function readPassword(file: string | undefined, option: string, prompt: string, isNew: boolean): Promise<string> {
   if (file !== undefined) return readSecret(file, option);
   if (!process.stdin.isTTY) throw invalid(option, "without a terminal, give a file, or - for the input");

@@ -6,6 +6,7 @@ import { backupCommands } from "./commands/backups.ts";
 import { clusterCreateCommand } from "./commands/cluster-create.ts";
 import { clusterCommands } from "./commands/cluster.ts";
 import { completionCommands } from "./commands/completion.ts";
+import { connectionCommands } from "./commands/connections.ts";
 import { consoleCommand } from "./commands/console.ts";
 import { databaseCommands } from "./commands/database.ts";
 import { destroyCommand } from "./commands/destroy.ts";
@@ -75,7 +76,7 @@ const GROUPS: readonly (readonly [heading: string, names: readonly string[]])[] 
     "Cluster:",
     ["cluster", "node", "validate", "update", "user", "alert", "network", "interface", "quorum", "witness", "kv"],
   ],
-  ["Other:", ["nlb", "try", "lab", "completion", "version", "exit-codes", "help"]],
+  ["Other:", ["nlb", "try", "lab", "connection", "completion", "version", "exit-codes", "help"]],
 ];
 
 /**
@@ -122,6 +123,7 @@ export function createProgram(): Program {
   tryCommands(program);
   labCommands(program);
   leaseCommands(program);
+  connectionCommands(program);
   completionCommands(program);
   printing(program.command("version").description("print the version of Muster")).action((options: CommonOptions) =>
     print(options, { version }, () => version),

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Endpoint, Trust } from "../client/endpoint.ts";
 import { runningClusters } from "../launcher/runtime-directory.ts";
 import { MusterError } from "../model/errors.ts";
+import { endpointsOfConnection, findConnection } from "./connections.ts";
 import { knownAuthority, otherNodes, ownDirectory, ownToken, PUBLIC_SOCKET } from "./credentials.ts";
 
 /** How a command finds the cluster it speaks to. */
@@ -19,7 +20,7 @@ export interface ConnectOptions {
  */
 export function findEndpoints(options: ConnectOptions): Endpoint[] {
   const address = options.connect ?? process.env["MUSTER_CONNECT"];
-  if (address !== undefined) return [parseAddress(address)];
+  if (address !== undefined) return isAddress(address) ? [parseAddress(address)] : namedEndpoints(address);
   if (options.directory !== undefined) return socketsIn(options.directory);
   const running = runningClusters();
   if (options.cluster !== undefined) {
@@ -42,6 +43,21 @@ export function findEndpoints(options: ConnectOptions): Endpoint[] {
   const own = socketsIn(ownDirectory());
   // The others answer for the whole cluster while the service of this machine does not run.
   return own.length > 0 ? own : otherNodes(ownDirectory()).map(parseAddress);
+}
+
+/** Whether the text is meant as an address. Otherwise it is a name. */
+export function isAddress(text: string): boolean {
+  return /[:/]/.test(text);
+}
+
+function namedEndpoints(name: string): Endpoint[] {
+  const connection = findConnection(name);
+  if (connection !== null) return endpointsOfConnection(connection);
+  throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+    field: "--connect",
+    problem: `'${name}' is neither the name of a connection nor an address such as https://HOST:PORT`,
+    next: "Connections: muster connection list",
+  });
 }
 
 /** @throws MusterError for what is none of unix:PATH, https://HOST:PORT and http://HOST:PORT */

@@ -25,7 +25,23 @@ export class NotPinnedError extends Error {
  * @param identity the client certificate; absent = none
  * @throws NotPinnedError, or the error of the connection
  */
-export function connectPinned(url: URL, pin: Pin, limitMs: number, identity?: KeyPair): Promise<TLSSocket> {
+export async function connectPinned(url: URL, pin: Pin, limitMs: number, identity?: KeyPair): Promise<TLSSocket> {
+  return (await handshake(url, pin, limitMs, identity)).socket;
+}
+
+/** The certificate (PEM) of a server's authority, if it has this fingerprint. @throws as {@link connectPinned} */
+export async function fetchAuthority(url: URL, fingerprint: string, limitMs: number): Promise<string> {
+  const { socket, peer } = await handshake(url, { authority: fingerprint }, limitMs);
+  socket.destroy();
+  return peer.issuerCertificate!.toString();
+}
+
+function handshake(
+  url: URL,
+  pin: Pin,
+  limitMs: number,
+  identity?: KeyPair,
+): Promise<{ socket: TLSSocket; peer: X509Certificate }> {
   const host = url.hostname.replace(/^\[|\]$/g, "");
   return new Promise((resolve, reject) => {
     const port = Number(url.port === "" ? 443 : url.port);
@@ -49,7 +65,7 @@ export function connectPinned(url: URL, pin: Pin, limitMs: number, identity?: Ke
       const peer = socket.getPeerX509Certificate();
       if (peer === undefined || !isPinned(peer, pin)) return void socket.destroy(new NotPinnedError(url.host));
       socket.off("error", fail);
-      resolve(socket);
+      resolve({ socket, peer });
     });
   });
 }

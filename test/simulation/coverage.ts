@@ -198,7 +198,7 @@ const EVENTS_ELSEWHERE: readonly string[] = [
 
 /**
  * Reasons that need systemd, a real shutdown or nodes that are evicted, last for less than a step, or are no decision:
- * what a node without a view answers, and what an answer says about an incomplete resource.
+ * what a node without a view answers, and the explanation of an incomplete resource.
  */
 const ELSEWHERE: readonly string[] = [
   "reason of a group: cluster stopped",

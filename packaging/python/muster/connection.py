@@ -13,6 +13,7 @@ import time
 import urllib.parse
 
 from .errors import MusterError, error, refusal
+from .named_clusters import find_entry
 from .nt_hash import nt_hash
 from .tables import COMMANDS, DIRECT, DIRECTORY, PUBLIC_SOCKET, QUESTIONS, WORK_LIMIT_S
 
@@ -217,9 +218,18 @@ def _chain(connection):
 
 def find(name, token, fingerprint, authority):
     """A connection to a node that answers, one in the active view if there is one."""
-    token = token or os.environ.get("MUSTER_TOKEN", "").strip() or _file("token")
-    authority = authority or _named_authority()
-    addresses, wanted = _addresses(name)
+    entry, wanted = _entry(name)
+    given = os.environ.get("MUSTER_TOKEN", "").strip() or None
+    if entry is None:
+        token = token or given or _file("token")
+        authority = authority or _named_authority()
+        addresses, wanted = _addresses(name)
+    else:
+        # The credentials of this machine's own cluster are not used: the entry may lead to another one.
+        token = token or entry.get("token") or given
+        if fingerprint is None and authority is None:
+            fingerprint, authority = entry.get("fingerprint") or None, entry.get("authority") or None
+        addresses = entry["addresses"]
     refusal = _not_found(name, "this machine is in no cluster that runs")
     waiting = None
     for address in addresses:
@@ -239,13 +249,27 @@ def find(name, token, fingerprint, authority):
     return waiting
 
 
+def _entry(name):
+    """The connection that the name or MUSTER_CONNECT selects, and the name that the cluster must have; None = any."""
+    if _is_address(name):
+        return None, None
+    entry = find_entry(name) if name else None
+    default = os.environ.get("MUSTER_CONNECT")
+    if entry is not None or default is None or _is_address(default):
+        return entry, None
+    entry = find_entry(default)
+    if entry is None:
+        raise _not_found(default, "there is no connection with this name")
+    return entry, name or None
+
+
 def _is_address(name):
     return name.startswith(("https://", "http://", "unix:", "/"))
 
 
 def _not_found(name, problem):
     address = f"cluster '{name}'" if name else "this machine"
-    advice = "Open it by its address: https://HOST:3343, with a token."
+    advice = "Open it by its address, https://HOST:3343, with a token. Or give it a name: muster connection add --help"
     return error("MUSTER_NOT_REACHABLE", advice, address=address, problem=problem)
 
 

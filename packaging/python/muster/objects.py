@@ -99,7 +99,7 @@ class Root(Thing):
     def Open(cls, name="", token=None, fingerprint=None, authority=None):
         """Finds a node that answers for a cluster.
 
-        name: of a cluster that this machine can ask, or an address: https://HOST:PORT, unix:PATH;
+        name: of a connection or of this machine's cluster, or an address: https://HOST:PORT, unix:PATH;
             empty = the only one
         token: as `muster user token` showed it; without one, MUSTER_TOKEN
         fingerprint: SHA-256 of the certificate of the cluster's authority

@@ -50,7 +50,9 @@ function factsOf({ privateProperties }: ResourceView): string[] {
 function changedLine(label: string, values: PropertyBag, definitions: PropertyTable): string[] {
   const pairs = Object.entries(values).flatMap(([name, value]) => {
     const definition = definitionOf(definitions, name);
-    const isSet = definition?.readOnly !== true && String(value) !== String(definition?.default ?? "");
+    // The GroupType follows from what the role was created with.
+    const isSet =
+      definition?.readOnly !== true && name !== "GroupType" && String(value) !== String(definition?.default ?? "");
     return isSet && !OF_THE_MOMENT.includes(name) && !(name in FACTS)
       ? [`${name}=${writeValue(value, definition)}`]
       : [];

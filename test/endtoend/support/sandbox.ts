@@ -68,6 +68,7 @@ export class Sandbox {
       ...(inherited as Record<string, string>),
       XDG_RUNTIME_DIR: this.path("run"),
       TMPDIR: this.path("tmp"),
+      MUSTER_CONNECTIONS: this.path("connections.json"),
       [MARK_VARIABLE]: this.#mark,
       ...more,
     };

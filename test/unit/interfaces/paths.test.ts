@@ -51,6 +51,7 @@ const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly 
   "cluster join-domain --password-file": ["ad.example.org --user admin --password-file PATH", READ],
   "cluster restore file": ["PATH", READ],
   "cluster restore --key": [`${BACKUP} --key PATH`, READ],
+  "connection add --token-file": ["office https://127.0.0.1:9 --token-file PATH", READ],
   "image add file|url": ["PATH", READ],
   "iscsi target add --chap-secret-file": ["new --chap-user a --chap-secret-file PATH", READ],
   "iscsi target add --mutual-secret-file": [
