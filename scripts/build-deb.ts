@@ -183,6 +183,7 @@ function copyPlatform(): void {
     write(path, completionScripts[shell as keyof typeof completionScripts]);
   for (const file of ["prometheus/rules.yml", "prometheus/nlb-rules.yml", "grafana/muster.json"])
     copy(join(packaging, file), join(SHARE, file), 0o644);
+  copyTree(join(packaging, "powershell"), join(SHARE, "powershell"));
   // Where Ansible looks for roles.
   for (const part of ["defaults", "meta", "tasks"])
     copy(

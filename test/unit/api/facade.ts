@@ -242,7 +242,7 @@ export class FacadeOfCore implements ServiceFacade {
 
   /** The nodes do their duties for shared volumes. */
   followVolumes(): void {
-    const space = { sizeBytes: 4_096, freePercent: 25 };
+    const space = { sizeBytes: 4_096, freeBytes: 1_024, freePercent: 25 };
     for (let round = 0; round < 3; round++)
       for (const { id } of this.configuration.nodes) {
         const from = { node: id, incarnation: 1 };

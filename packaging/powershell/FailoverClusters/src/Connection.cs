@@ -23,7 +23,7 @@ internal sealed class Connection
     /// <param name="name">Of a connection, or of this machine's cluster or one of its nodes; null or "." = this machine.</param>
     public static Connection Open(string name)
     {
-        if (ConnectionFile.Find(name) is { Length: > 0 } named) return new(named);
+        if (ConnectionFile.Find(name) is { } named) return new(named);
         var isLocal = ConnectionFile.IsThisMachine(name);
         if (ConnectionFile.Default() is not { Length: > 0 } endpoints) throw ConnectionFile.Unknown(isLocal ? null : name);
         var local = new Connection(endpoints);

@@ -25,15 +25,18 @@ internal static class ConnectionFile
         try
         {
             var entries = JsonNode.Parse(File.ReadAllText(Location)).AsObject();
-            var found = entries.Where(entry => entry.Key.Is(name)).ToList();
-            if (found.Count == 0) found = entries.Where(entry => entry.Value.Texts("nodes").Any(name.Is)).ToList();
-            if (found.Count > 1) throw ClusterCmdletException.Invalid(name, $"it is a node of several connections. Use one of: {string.Join(", ", found.Select(entry => entry.Key))}");
-            return found.Select(entry => entry.Value).Select(entry => entry.Texts("addresses")
-                .Select(address => new Endpoint(address, entry.Text("token"), entry.Text("authority"), entry.Text("fingerprint"))).ToArray()).FirstOrDefault();
+            var found = entries.Where(one => one.Key.Is(name)).ToList();
+            if (found.Count == 0) found = entries.Where(one => one.Value.Texts("nodes").Any(name.Is)).ToList();
+            if (found.Count > 1) throw ClusterCmdletException.Invalid(name, $"it is a node of several connections. Use one of: {string.Join(", ", found.Select(one => one.Key))}");
+            if (found is not [(_, var entry)]) return null;
+            if (entry.Texts("addresses") is not { Length: > 0 } addresses || !addresses.All(address => address.StartsWith("https://") || address.StartsWith("unix:")))
+                throw ClusterCmdletException.Invalid(Location, $"each address of '{name}' must be https://HOST:PORT or unix:PATH");
+            return addresses.Select(address => new Endpoint(address, entry.Text("token") ?? Variable("MUSTER_TOKEN"), entry.Text("authority"), entry.Text("fingerprint"))).ToArray();
         }
         catch (Exception error) when (error is not ClusterCmdletException)
         {
-            throw ClusterCmdletException.Invalid(Location, $"it cannot be read ({error.Message})");
+            // The parser's message may quote a token.
+            throw ClusterCmdletException.Invalid(Location, "it cannot be read, or is not a JSON object of connections");
         }
     }
 
