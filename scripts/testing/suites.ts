@@ -415,7 +415,7 @@ export const SUITES: readonly Suite[] = [
     name: "PowerShell",
     covers: "scripts for Windows' cmdlets, with a real PowerShell from conda-forge",
     command: nodeTest(1, "test/powershell/*.test.ts"),
-    needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "mkfs.ext4"],
+    needs: [...HOST_PROGRAMS, ...UPDATING, "mkfs.ext4"],
     isBuilt: true,
   },
   {

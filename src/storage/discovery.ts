@@ -1,5 +1,6 @@
 import { open } from "node:fs/promises";
 import type { DiskDriverName, SeenDisk } from "../model/disks.ts";
+import { runTool } from "../platform/run.ts";
 import { contentOf } from "./content.ts";
 import { blockDevices, deviceLinks, findWritableDevice, isPartOfPool, problemOf } from "./devices.ts";
 import type { BlockDevice } from "./devices.ts";
@@ -11,6 +12,7 @@ import { NEVER_DISKS } from "./renamed-devices.ts";
 
 const DEVICES_MAX = 1_024;
 const AT_ONCE = 8;
+const FLUSH_LIMIT_MS = 10_000;
 
 /** The disks of this machine that could become cluster disks, and those that are. Reads each, and changes nothing. */
 export async function discoverDisks(): Promise<SeenDisk[]> {
@@ -27,6 +29,8 @@ async function inspect(device: BlockDevice, all: BlockDevice[]): Promise<SeenDis
   const { path, sizeBytes } = device;
   const id = device.id ?? path;
   const problem = problemOf(() => findWritableDevice(id, all)) ?? (await whyBusy(path));
+  // While anything keeps the device open, its page cache outlasts what other nodes write.
+  if (problem === null) await runTool("blockdev", ["--flushbufs", path], FLUSH_LIMIT_MS);
   const initiators = initiatorsOf(device);
   const paths = await seenPathsOf(device);
   const seen = { id, device: path, sizeBytes, drivers: await driversFor(device), content: await contentOf(path) };

@@ -11,12 +11,6 @@ import { installPowerShell, runScript } from "./pwsh.ts";
 /** Scripts in the idioms of Windows' administrators, with a real PowerShell and a real cluster. */
 
 const UNIT = "[Service]\nExecStart=/bin/sleep infinity\n";
-const PLUGIN = `#!/bin/sh
-case $1 in
-scan) [ -e /var/lib/firmware.done ] || echo 'update: bios 2 1' ;;
-install) sleep 3; touch /var/lib/firmware.done ;;
-esac
-`;
 
 async function writeConnections(site: Site, path: string): Promise<void> {
   const { cluster } = site;
@@ -49,7 +43,6 @@ test("PowerShell manages a cluster", { skip: installPowerShell() }, (context) =>
     const script = (title: string, ...args: string[]) => step(title, () => runScript(n1, args));
     for (const host of cluster.lab.hosts) {
       await sh(host, "cat > /etc/systemd/system/idle.service; systemctl daemon-reload", { input: UNIT });
-      await sh(host, "cat > /var/lib/firmware; chmod 755 /var/lib/firmware", { input: PLUGIN });
       await site.disk("data").attach(host);
     }
     const [own = ""] = (await cluster.json<{ readonly addresses: string[] }>("n1", "node", "show", "n1")).addresses;
@@ -74,7 +67,6 @@ test("PowerShell manages a cluster", { skip: installPowerShell() }, (context) =>
     await script("adds and removes a disk", "disks.ps1");
     mkdirSync(join(shared, "witness"));
     await script("sets the witness, and validates", "quorum.ps1", join(shared, "witness"));
-    await script("runs updates", "updating.ps1");
     await step("connects over TLS", async () => {
       const file = join(shared, "connections.json");
       await writeConnections(site, file);

@@ -3,6 +3,7 @@ import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
+import { hostPaths } from "../../src/nlb/host/files.ts";
 import { openOffice, TOKEN } from "../automation/cluster.ts";
 import { Balanced } from "../nlb/support/balanced.ts";
 import { localShell } from "../support/sh.ts";
@@ -42,6 +43,8 @@ describe("the PowerShell module", { skip: installPowerShell() }, () => {
     const cluster = await Balanced.form();
     context.after(() => cluster.close());
     await cluster.settled();
-    await runScript(shell, ["load-balancing.ps1"], { MUSTER_DIRECTORY: cluster.directory(1) });
+    await runScript(shell, ["load-balancing.ps1"], {
+      MUSTER_CONNECT: `unix:${hostPaths.socket(cluster.directory(1))}`,
+    });
   });
 });

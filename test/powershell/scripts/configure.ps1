@@ -19,13 +19,15 @@ $group.AntiAffinityClassNames = 'three'
 Assert-Equal $group.AntiAffinityClassNames 'three'
 Assert-Error 'AutoFailbackType' { $group.AutoFailbackType = 7 }
 Assert-Error 'cannot be changed' { (Get-ClusterNode n1).Name = 'other' }
+(Get-ClusterNetwork 'Network 1').Role = 'ClusterAndClient'
+Assert-True ((Get-ClusterNetwork 'Network 1').Role -eq 3)
 (Get-Cluster).Description = 'changed'
 Assert-Equal (Get-Cluster).Description 'changed'
 
 $ip = $group | Add-ClusterResource -Name ip -ResourceType 'IP Address'
 $job = Add-ClusterResource job batch 'Generic Application'
 Assert-Error 'Address' { Start-ClusterResource ip }
-$ip | Set-ClusterParameter -Multiple @{ address = $Address; SubnetMask = '255.255.255.255'; EnableDhcp = $false; ProbePort = '59999'; Network = "$(Get-ClusterNetwork)" }
+$ip | Set-ClusterParameter -Multiple @{ address = $Address; SubnetMask = '255.255.255.255'; EnableDhcp = $false; ProbePort = '59999'; Network = (Get-ClusterNetwork 'Network 1') }
 Set-ClusterParameter -InputObject $job -Name commandline -Value 'sleep infinity'
 Assert-Error 'CommandLine' { $job | Set-ClusterParameter ComandLine x }
 Assert-Equal ($ip | Get-ClusterParameter Address, Probe*).Value ($Address, 59999)
@@ -37,6 +39,7 @@ $job | Get-ClusterParameter CommandLine | ForEach-Object { $_.Value = 'sleep 100
 Assert-True ("$warnings" -match 'next started')
 $null = Stop-ClusterResource ip
 Assert-Equal $job.State 'Offline'
+$null = $job | Stop-ClusterResource
 $null = Remove-ClusterResourceDependency -Resource job -Provider ip
 $null = Add-ClusterResource ip2 batch 'IP Address'
 $null = Set-ClusterResourceDependency job '[ip] or [ip2]'

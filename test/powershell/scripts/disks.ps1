@@ -9,4 +9,5 @@ Assert-Error 'neither a disk' { Suspend-ClusterResource 'web program' -Force }
 Remove-ClusterGroup files -RemoveResources -Force
 Wait-Until { $disk.State -eq 'Offline' }
 $disk | Remove-ClusterResource -Force
+# The other nodes have read the disk while it was empty, and must not answer from their cache.
 Assert-Equal (Get-ClusterAvailableDisk).Id $available.Id

@@ -18,8 +18,8 @@ Assert-Equal (Get-ClusterResource | Where-Object ResourceType -eq 'IP Address' |
 Assert-Equal (Get-ClusterResourceType 'Generic Service' | Get-ClusterResource).ResourceType.DisplayName 'Generic Service'
 Assert-Equal (Get-ClusterResource -InputObject $web -Name *addr* | Get-ClusterOwnerNode).OwnerNodes ('n1', 'n2', 'n3')
 Assert-Equal (Get-ClusterResourceDependency 'web program').DependencyExpression '[web address]'
-Assert-Equal (Get-ClusterNetwork | Get-ClusterNetworkInterface -Node n2).Node.Name 'n2'
-Assert-Equal (Get-ClusterNetwork | ForEach-Object { $_.State, $_.Role }) ('Up', 'ClusterAndClient')
+Assert-Equal (Get-ClusterNetwork 'Network 1' | Get-ClusterNetworkInterface -Node n2).Node.Name 'n2'
+Assert-Equal (Get-ClusterNetwork 'Network 1' | ForEach-Object { $_.State, $_.Role }) ('Up', 'Cluster')
 Assert-Equal (Get-ClusterQuorum | ForEach-Object { $_.Cluster, $_.QuorumType, ($null -eq $_.QuorumResource) }) ('lab', 'Majority', $true)
 
 foreach ($name in '.', 'LAB', 'n2', $cluster, $node) { Assert-Equal (Get-ClusterGroup $web -Cluster $name) 'web' }

@@ -46,7 +46,7 @@ internal static class LocalService
     {
         try
         {
-            using var process = System.Diagnostics.Process.Start(new System.Diagnostics.ProcessStartInfo("muster", arguments.Append("--quiet")) { RedirectStandardError = true });
+            using var process = System.Diagnostics.Process.Start(new System.Diagnostics.ProcessStartInfo("muster", arguments) { RedirectStandardError = true });
             var output = process.StandardError.ReadToEnd().Trim();
             process.WaitForExit();
             if (process.ExitCode != 0) throw new ClusterCmdletException("MUSTER_NOT_AS_ASKED", output);
