@@ -38,7 +38,7 @@ const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
     "cluster (create|destroy)|node (join|add|reset|start|stop|prepare-stop)",
     "service .*|witness serve|nlb (create|join|destroy|host add|service .*|run)",
   ),
-  "It belongs to the terminal": /^(help|version|exit-codes|completion|complete|console|nlb console)$/,
+  "It belongs to the terminal": /^(help|version|exit-codes|completion|complete|console|nlb console|connection .*)$/,
   "It is a tool for development and tests": /^(try|lab .*|type (new|check)|resource (run|test)|role crash-test)$/,
   "It keeps the settings that the forms have in a file, for version control": /^(cluster|nlb) (export|diff|apply)$/,
   "It is a diagnosis that changes nothing": /^(support-bundle|nlb (who|connections|ip2mac))$/,
