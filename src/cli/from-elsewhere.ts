@@ -218,7 +218,8 @@ Set-SmbShare | share set NAME --comment TEXT
   table(
     "Hyper-V (PowerShell)",
     `
-Add-VMHardDiskDrive | vm set NAME --add-disk SIZE; vm set NAME --add-shared-disk DISK | A SATA or shared disk needs a restart.
+Add-VMHardDiskDrive | vm set NAME --add-disk SIZE; vm set NAME --add-shared-disk DISK | \
+A SATA or shared disk needs a restart.
 Add-VMNetworkAdapter | vm set NAME --add-network BRIDGE
 Checkpoint-VM | vm snapshot create NAME SNAPSHOT | It has the disks, and not the memory.
 Export-VM | vm export NAME | It prints libvirt's XML, and copies no disk.
