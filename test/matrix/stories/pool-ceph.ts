@@ -47,10 +47,11 @@ await withLab({ hosts: ["n1"], kernel: { storage: "ceph", needsGate: true } }, a
   await muster("backup job add nightly --roles app");
   await muster("backup run");
   assert.match(await muster("backup list"), /app .* crash /);
-  assert.equal(await sh(host, `ls /sys/bus/rbd/devices | wc -l; rbd --id muster snap list ${CEPH_POOL}/app-data`), "1");
+  const mappingsAndSnapshots = `ls /sys/bus/rbd/devices | wc -l; rbd --id muster snap list ${CEPH_POOL}/app-data`;
+  assert.equal(await sh(host, mappingsAndSnapshots), "1\n");
   await sh(host, "echo latest > /srv/app/marker");
   await muster("backup restore app --in-place");
-  assert.equal(await sh(host, "cat /srv/app/marker"), "after");
+  assert.equal(await sh(host, "cat /srv/app/marker"), "after\n");
   await muster("backup job remove nightly");
   report("a backup has read a snapshot of the image");
   await muster("disk snapshot create app-data second");
