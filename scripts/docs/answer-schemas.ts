@@ -10,6 +10,7 @@ import {
   UnionType,
 } from "ts-json-schema-generator";
 import type { CompletedConfig, Definition, SubNodeParser } from "ts-json-schema-generator";
+import { forwardedSchemas } from "./forwarded-schemas.ts";
 
 /** Generates the JSON Schemas of the API's answers from their types and doc comments. */
 
@@ -65,6 +66,13 @@ const COMPONENTS: Readonly<Record<string, string>> = {
 /** It is also a request, so its component is written by hand. */
 const DOCUMENT = "ClusterDocument";
 
+/**
+ * TypeScript has no integers. A number is declared as one unless its name says that it can have a fraction: durations
+ * and moments of a monotonic clock, shares of something, and values that can be anything. `@asType integer` overrides
+ * it.
+ */
+const MAY_HAVE_FRACTION = /^(?!.*[wW]all(Time)?Ms$).*Ms$|^(fraction|processors|details|value)$/;
+
 /** Answers may gain fields in later releases. */
 const CONFIG: CompletedConfig = { ...DEFAULT_CONFIG, jsDoc: "extended", additionalProperties: true };
 
@@ -98,7 +106,29 @@ export function answerSchemas(root: string): string {
   const answers = new Map(table.getProperties().map((one) => [one.name, schemaOf(checker.getTypeOfSymbol(one))]));
   const unused = Object.entries(COMPONENTS).flatMap(([type, name]) => (components.has(name) ? [] : [type]));
   if (unused.length > 0) throw new Error(`No answer contains these components: ${unused.join(", ")}`);
-  return `{\n  "components": {\n${lines(components)}\n  },\n  "answers": {\n${lines(answers)}\n  }\n}\n`;
+  const forwarded = forwardedSchemas();
+  const own = (schemas: ReadonlyMap<string, unknown>) =>
+    [...schemas].map(([name, schema]) => [name, withIntegers(schema, "")] as const);
+  const parts = Object.entries({
+    components: new Map([...own(components), ...forwarded.components]),
+    answers: new Map([...own(answers), ...forwarded.answers]),
+    requests: forwarded.requests,
+  });
+  return `{\n${parts.map(([name, schemas]) => `  "${name}": {\n${lines(schemas)}\n  }`).join(",\n")}\n}\n`;
+}
+
+/** @param field the name of the nearest property that the schema is part of */
+function withIntegers(schema: unknown, field: string): unknown {
+  if (Array.isArray(schema)) return schema.map((part) => withIntegers(part, field));
+  if (typeof schema !== "object" || schema === null) return schema;
+  const mapped = (object: object, map: (key: string, part: unknown) => unknown): object =>
+    Object.fromEntries(Object.entries(object).map(([key, part]) => [key, map(key, part)]));
+  const whole = (type: unknown): unknown => (type === "number" && !MAY_HAVE_FRACTION.test(field) ? "integer" : type);
+  return mapped(schema, (key, part) => {
+    if (key === "type") return Array.isArray(part) ? part.map(whole) : whole(part);
+    if (key === "properties") return mapped(part as object, (name, inner) => withIntegers(inner, name));
+    return withIntegers(part, field);
+  });
 }
 
 function lines(schemas: ReadonlyMap<string, unknown>): string {

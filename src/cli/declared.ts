@@ -318,10 +318,10 @@ function isGone(api: string | null): boolean {
   return api?.startsWith("DELETE ") === true;
 }
 
-/** The result of `show`; null for a noun that has none. */
+/** The result of `show`; null for a noun that has none. Scripts expect the command's result for disks and volumes. */
 async function viewOf(client: ClusterClient, noun: string, name: string): Promise<unknown> {
   const query = `${noun} show`;
-  return query in queries ? client.ask(query as QueryName, name) : null;
+  return query in queries && noun !== "disk" && noun !== "volume" ? client.ask(query as QueryName, name) : null;
 }
 
 function fill(sentence: string, values: Readonly<Record<string, unknown>>): string {

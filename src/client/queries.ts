@@ -5,7 +5,7 @@ import type { ClusterDocument } from "../model/cluster-document.ts";
 import type { DiskView } from "../model/disks.ts";
 import type { DomainView } from "../model/domain.ts";
 import type { Explanation, NodeExplanation, QuorumExplanation, ResourceExplanation } from "../model/explanations.ts";
-import type { FileServerView } from "../model/file-servers.ts";
+import type { FileServerView, ShareView } from "../model/file-servers.ts";
 import type { ImageView } from "../model/images.ts";
 import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { OperationView } from "../model/operations.ts";
@@ -54,11 +54,15 @@ export interface Query<Answer = unknown> {
   readonly path: string;
   /** Its summary: "All roles". */
   readonly description: string;
+  /** The name is unique only within a role. This query parameter names the role, if several have such an object. */
+  readonly narrowedBy?: "role" | "group";
   /** For the compiler alone: there is no such value. */
   readonly Answer?: Answer;
 }
 
-const query = <Answer>(path: string, text: string): Query<Answer> => ({ path, description: text });
+function query<Answer>(path: string, description: string, narrowedBy?: Query["narrowedBy"]): Query<Answer> {
+  return { path, description, narrowedBy };
+}
 
 /** By noun and verb, as people know them: "role list". */
 export const queries = {
@@ -82,6 +86,7 @@ export const queries = {
   "replica show": query<ReplicaSetView>("/groups/:group/replicas", "The members of one replicated role"),
   "postgresql show": query<PostgresqlView>("/groups/:group/postgresql", "The configuration of a PostgreSQL role"),
   "disk list": query<readonly DiskView[]>("/disks", "All cluster disks"),
+  "disk show": query<DiskView>("/disks/:resource", "One cluster disk"),
   "disk snapshots": query<readonly DiskSnapshotView[]>(
     "/disks/:resource/snapshots",
     "The snapshots of a disk, oldest first",
@@ -91,11 +96,14 @@ export const queries = {
   "backup status": query<BackupStatus>("/backup-status", "The targets and jobs of backups, and each role's last one"),
   "backup list": query<BackupList>("/backups", "The complete backups in all targets"),
   "iscsi list": query<readonly IscsiTargetView[]>("/iscsi-targets", "All iSCSI targets, with their virtual disks"),
+  "iscsi show": query<IscsiTargetView>("/iscsi-targets/:target", "One iSCSI target", "group"),
   "vm list": query<readonly VmView[]>("/machines", "All virtual machines"),
   "vm show": query<VmView>("/machines/:group", "One virtual machine, with its hardware"),
   "image list": query<readonly ImageView[]>("/images", "The ISOs and cloud images on the volumes that are active"),
   "volume list": query<readonly VolumeView[]>("/volumes", "All shared volumes, with their state on each node"),
+  "volume show": query<VolumeView>("/volumes/:volume", "One shared volume"),
   "share list": query<readonly FileServerView[]>("/file-servers", "All file servers, with their shares and users"),
+  "share show": query<ShareView>("/shares/:share", "One share of a file server", "role"),
   "operation list": query<readonly OperationView[]>("/operations", "Running and recent operations, oldest first"),
   "operation show": query<OperationView>("/operations/:operation", "One operation, with its progress"),
   "update status": query<UpdateStatus>("/updates", "The options and schedule of update runs, and the latest run"),

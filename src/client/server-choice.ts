@@ -1,7 +1,8 @@
-import { invalid } from "../model/errors.ts";
-import type { FileServerView } from "../model/file-servers.ts";
+import { invalid, MusterError } from "../model/errors.ts";
+import type { FileServerView, ShareView } from "../model/file-servers.ts";
 import { same } from "../model/identifiers.ts";
 import { ISCSI_TARGET_SERVER } from "../model/iscsi.ts";
+import type { IscsiTargetView } from "../model/iscsi.ts";
 import type { Asker } from "./queries.ts";
 
 /** The file servers and iSCSI Target Servers that --role selects, for lists and for procedures. */
@@ -28,4 +29,37 @@ export async function iscsiRolesOf(client: Asker, given: string | undefined): Pr
     `${given === undefined ? "there is no" : `'${given}' is not an`} ${ISCSI_TARGET_SERVER}. To create one: ` +
       "muster role create san --template iscsi-target --disk DISK --address ADDRESS",
   );
+}
+
+/** @throws MusterError if there is no such share, or several file servers have one */
+export async function findShare(client: Asker, name: string, role?: string): Promise<ShareView> {
+  const shares = (await client.ask("share list")).flatMap((server) => server.shares);
+  const found = onlyOne(
+    shares.filter((one) => same(one.name, name)),
+    "role",
+    role,
+  );
+  if (found === undefined) throw new MusterError("MUSTER_SHARE_NOT_FOUND", { name });
+  return found;
+}
+
+/** @throws MusterError if there is no such target, or several servers have one */
+export async function findIscsiTarget(client: Asker, name: string, role?: string): Promise<IscsiTargetView> {
+  const found = onlyOne(
+    (await client.ask("iscsi list")).filter((one) => one.name === name),
+    "group",
+    role,
+  );
+  if (found === undefined) throw new MusterError("MUSTER_ISCSI_TARGET_NOT_FOUND", { name });
+  return found;
+}
+
+function onlyOne<One extends { readonly role: string }>(
+  all: readonly One[],
+  field: string,
+  role?: string,
+): One | undefined {
+  const found = all.filter((one) => role === undefined || same(one.role, role));
+  if (found.length > 1) throw invalid(field, `specify which server: ${found.map((one) => one.role).join(", ")}`);
+  return found[0];
 }

@@ -10,6 +10,8 @@ import { compilers } from "./validation.ts";
 export interface GeneratedSchemas {
   readonly components: Readonly<Record<string, object>>;
   readonly answers: Readonly<Record<string, object>>;
+  /** For routes that another process checks: more of their schema, by the name of their answer. */
+  readonly requests: Readonly<Record<string, object>>;
 }
 
 /** The input for the description of an API. */
@@ -32,6 +34,7 @@ export async function describeApi({ title, description, components, routes, gene
     openapi: {
       openapi: "3.1.0",
       info: { title, version, description },
+      servers: [{ url: "/", description: "The machine from which this document was fetched." }],
       components: { securitySchemes: { token: { type: "http", scheme: "bearer" } } },
       security: [{ token: [] }],
     },
@@ -41,7 +44,7 @@ export async function describeApi({ title, description, components, routes, gene
   for (const schema of components) server.addSchema(schema);
   for (const [$id, schema] of Object.entries(generated?.components ?? {})) server.addSchema({ ...schema, $id });
   for (const route of routes)
-    server.route({ ...route, schema: withAnswer(route.schema, generated), handler: () => null });
+    server.route({ ...route, schema: withTypedQuery(withAnswer(route.schema, generated)), handler: () => null });
   await server.ready();
   return server.swagger();
 }
@@ -49,11 +52,40 @@ export async function describeApi({ title, description, components, routes, gene
 /** Replaces the name of a route's answer with its generated schema. */
 function withAnswer(schema: RouteOptions["schema"], generated?: GeneratedSchemas): RouteOptions["schema"] {
   const response = schema?.response as { readonly 200?: { readonly answer?: string } } | undefined;
-  const name = response?.[200]?.answer;
+  const { answer: name, ...more } = response?.[200] ?? {};
   if (name === undefined) return schema;
   const answer = generated?.answers[name];
   if (answer === undefined) throw new Error(`The answer '${name}' has no schema. Run: npm run docs`);
-  return { ...schema, response: { ...response, 200: answer } };
+  // The library reads `headers` only beside `content`, if the answer refers to a component.
+  const good = "headers" in more ? { ...more, content: { "application/json": { schema: answer } } } : answer;
+  return { ...schema, ...generated?.requests[name], response: { ...response, 200: good } };
+}
+
+interface Parameter {
+  readonly description?: string;
+  readonly pattern?: string;
+  readonly const?: string;
+  readonly enum?: readonly string[];
+  readonly anyOf?: readonly Parameter[];
+}
+
+/** A query is checked as the text that it is. Generated clients take booleans and integers, and write the same text. */
+function withTypedQuery(schema: RouteOptions["schema"]): RouteOptions["schema"] {
+  const query = schema?.querystring as { readonly properties?: Readonly<Record<string, Parameter>> } | undefined;
+  if (query?.properties === undefined) return schema;
+  const properties = Object.fromEntries(Object.entries(query.properties).map(([name, one]) => [name, typed(one)]));
+  return { ...schema, querystring: { ...query, properties } };
+}
+
+function typed(parameter: Parameter): object {
+  const { description, pattern = "" } = parameter;
+  const words = parameter.enum ?? (parameter.anyOf ?? [parameter]).map((one) => one.const);
+  if (words.every((word) => word === "true" || word === "false"))
+    return { type: "boolean", description, ...(words.length === 1 && { enum: [words[0] === "true"] }) };
+  const isDigits = /^[\d^$[\]{},()?:|-]+$/.test(pattern);
+  const length = /^\^\[0-9]\{1,(\d+)}\$$/.exec(pattern)?.[1];
+  const limit = length !== undefined && { maximum: 10 ** Number(length) - 1 };
+  return isDigits ? { type: "integer", description, minimum: 0, ...limit } : parameter;
 }
 
 /** The rest of a path has no name in a route, and generators of clients cannot do without one. */

@@ -15,7 +15,7 @@ import type {
 } from "fastify";
 import Fastify from "fastify";
 import type { TSchema } from "typebox";
-import { MusterError } from "../model/errors.ts";
+import { invalid, MusterError } from "../model/errors.ts";
 import type { BrowserLogin } from "../model/session.ts";
 import type { Access } from "../model/states.ts";
 import { markAuthenticated } from "../platform/connection-limits.ts";
@@ -147,6 +147,13 @@ export function createHttpServer(options: HttpServerOptions): ApiServer {
       if (request.shown !== null) allowWhile(reply.raw, () => isStillAllowed(request, options, token));
       done();
     }, done);
+  });
+  // A client that has an ETag may send it, and would rely on a condition that nothing checks.
+  server.addHook("preValidation", (request, _reply, done) => {
+    const isConditional = !isRead(request) && (request.headers["if-match"] ?? "*") !== "*";
+    done(
+      isConditional ? invalid("If-Match", "conditional changes are not supported. Leave the header out") : undefined,
+    );
   });
   // An answer that stays in this process is neither written nor read again.
   server.addHook("preSerialization", ({ behind }, _reply, payload, done) => {

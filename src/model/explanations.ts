@@ -166,6 +166,8 @@ export interface Done {
   readonly at: { readonly epoch: number; readonly index: number } | null;
   /** For a dry run: what would happen. */
   readonly plan: Plan | null;
+  /** For a request that has created an object: the last part of its path. */
+  readonly id?: string;
   /** For a `set`: what differs now. */
   readonly changes?: readonly SettingChange[];
   /** With `waitMs`: what came of it. */

@@ -16,11 +16,15 @@ const USE = `
 import { ApiError, Muster } from "./client";
 
 export async function use(url: string, token: string): Promise<unknown[]> {
-  const { role, node, database } = new Muster({ BASE: url, TOKEN: token });
+  const { role, node, database, balancing } = new Muster({ BASE: url, TOKEN: token });
   const before = await role.roleShow({ group: "web" });
   // @ts-expect-error a role is needed
   const without = () => role.roleShow({});
   const { done } = await role.roleMove({ group: "web", requestBody: { node: "n2" } });
+  const { id } = await role.roleCreate({ requestBody: { name: "shop" }, dryRun: false, timeoutMs: 5_000 });
+  const created = (await role.roleShow({ group: id!, consistent: true })).name;
+  // @ts-expect-error the forwarded routes have types too
+  const balanced = async () => (await balancing.balancingStatus()).nonsense;
   const names = (await node.nodeList({})).map(({ name }) => name);
   const value = { type: "string", value: "blue" } as const;
   await database.databaseBatch({ requestBody: { operations: [{ operation: "set", key: "shop/colour", value }] } });
@@ -29,7 +33,7 @@ export async function use(url: string, token: string): Promise<unknown[]> {
     .roleStart({ group: "none", requestBody: {} })
     .catch((error: unknown) => error instanceof ApiError && error.body.error.code);
   const { ownerNode } = await role.roleShow({ group: "WEB" });
-  return [before.state, before.ownerNode, done, ownerNode, names, colour, refused, typeof without];
+  return [before.state, before.ownerNode, done, ownerNode, names, colour, refused, typeof without, created];
 }
 `;
 
@@ -52,7 +56,7 @@ test("a client that was generated from the API's description compiles and works"
       readonly use: (url: string, token: string) => Promise<unknown[]>;
     };
     const names = ["n1", "n2", "n3"];
-    const found = ["Online", "n1", true, "n2", names, "blue", "MUSTER_GROUP_NOT_FOUND", "function"];
+    const found = ["Online", "n1", true, "n2", names, "blue", "MUSTER_GROUP_NOT_FOUND", "function", "shop"];
     assert.deepEqual(await use(url, TOKEN), found);
   } finally {
     rmSync(place, { recursive: true, force: true });

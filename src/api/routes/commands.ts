@@ -11,6 +11,7 @@ import { ChangeQuerySchema, responses } from "../schemas/common.ts";
 import { effectOf, localReader } from "../waiting.ts";
 import { change } from "./answers.ts";
 import type { ChangeQuery } from "./answers.ts";
+import { locate, queryOfCreated } from "./created.ts";
 import { withHeartbeat } from "./heartbeat.ts";
 
 type Values = Readonly<Record<string, unknown>>;
@@ -46,6 +47,11 @@ function bodyName({ operationId }: Route): string {
   return `${operationId.charAt(0).toUpperCase()}${operationId.slice(1)}`;
 }
 
+/** A volume without a name of its own has that of its disk or file system. */
+function nameOfCreated({ name, share, target, disk, cephfs }: Values): string {
+  return String(name ?? share ?? target ?? disk ?? cephfs);
+}
+
 /** Schemas of the bodies, by name. */
 export const bodySchemas: readonly TSchema[] = Object.entries<Declaration>(commands).flatMap(([verb, declaration]) => {
   const route = routeOf(verb, declaration);
@@ -60,6 +66,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
     const route = routeOf(verb, declaration);
     if (route === null) continue;
     const hasBody = route.inBody.length > 0;
+    const created = queryOfCreated(declaration.api);
     server.route({
       method: route.method,
       url: route.url,
@@ -76,7 +83,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
         ...(route.inPath.length === 0 ? {} : { params: schemaOf(declaration, route.inPath) }),
         ...(hasBody ? { body: { $ref: `${bodyName(route)}#` } } : {}),
         querystring: ChangeQuerySchema,
-        response: responses("command"),
+        response: responses("command", created && "Location"),
       },
       handler: async (request, reply) => {
         const { params, body } = request as { readonly params: Values; readonly body: Values };
@@ -90,9 +97,11 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
         } as Command);
         const reader = localReader(facade, request);
         const expected = query.waitMs === undefined ? null : await expectedOf(reader, command);
-        const done = await change(facade, request, command, query).catch((error: unknown) =>
+        let done = await change(facade, request, command, query).catch((error: unknown) =>
           Promise.reject(withAdvice(() => facade.state(), error)),
         );
+        if (created !== undefined && done.done)
+          done = { ...done, ...(await locate(facade, reply, created, nameOfCreated(command))) };
         if (expected === null || !done.done) return withHeartbeat(facade, command, done);
         return { ...done, effect: await effectOf(reader, { ...expected, at: done.at }, Number(query.waitMs), reply) };
       },

@@ -10,10 +10,10 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { ReadQuerySchema } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 
-const ListQuery = Type.Intersect([
-  Type.Object({ prefix: Type.Optional(Type.String({ maxLength: 256 })) }),
-  Type.Object(ReadQuerySchema.properties),
-]);
+const ListQuery = Type.Object({
+  prefix: Type.Optional(Type.String({ maxLength: 256 })),
+  ...ReadQuerySchema.properties,
+});
 
 /** The free part of the Cluster Database (Windows: registry API). */
 export function databaseRoutes(server: ApiServer, facade: ServiceFacade): void {

@@ -40,6 +40,7 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
         operationId: "metrics",
         tags: ["cluster"],
         summary: "For Prometheus: the cluster as the responding node sees it",
+        produces: ["text/plain"],
         response: { 200: { ...Type.String(), description: "Text." }, ...failures },
       },
     },

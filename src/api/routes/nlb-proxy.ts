@@ -13,29 +13,36 @@ import type { ServiceFacade } from "../../service/facade.ts";
  * one origin only: what people ask of the other process is passed on, after the same check of who asks.
  */
 
-const QUERIES = ["status", "why", "who", "connections", "configuration", "events", "affinity/list"] as const;
-const CHANGING = { POST: ["command", "changes", "sync", "dismissal", "tokens"], PATCH: ["host"] } as const;
+const PATHS = {
+  GET: ["/status", "/why", "/who", "/connections", "/configuration", "/events", "/affinity/list"],
+  POST: ["/command", "/changes", "/sync", "/dismissal", "/tokens"],
+  PATCH: ["/host"],
+};
 const ANSWER_LIMIT_MS = 20_000;
 
+/** `npm run docs` copies the host's schemas of these routes to `answers.json`, under their operation id. */
+export const FORWARDED = Object.entries(PATHS).flatMap(([method, paths]) =>
+  paths.map((path) => ({
+    method,
+    path,
+    operationId: `balancing${path.replaceAll(/\/(.)/g, (_, letter: string) => letter.toUpperCase())}`,
+  })),
+);
+
 export function nlbProxyRoutes(server: ApiServer, facade: Pick<ServiceFacade, "directory">): void {
-  const add = (method: "GET" | "POST" | "PATCH", path: string): void => {
-    const text = path.replaceAll("/", " ");
+  for (const { method, path, operationId } of FORWARDED)
     server.route({
       method,
-      url: `/nlb/${path}`,
+      url: `/nlb${path}`,
       config: { passesDryRun: true },
       schema: {
-        operationId: `balancing${text.replaceAll(/(?:^| )(.)/g, (_, letter: string) => letter.toUpperCase())}`,
+        operationId,
         tags: ["balancing"],
-        summary: `Forwarded to this machine's load balancing host: ${text}`,
-        response: { 200: Type.Unknown(), ...failures },
+        description: "Forwarded to this machine's load balancing host.",
+        response: { 200: Type.Unsafe<unknown>({ answer: operationId }), ...failures },
       },
       handler: (request, reply) => passOn(join(facade.directory, "nlb", "api.sock"), request, reply),
     });
-  };
-  for (const path of QUERIES) add("GET", path);
-  for (const path of CHANGING.POST) add("POST", path);
-  for (const path of CHANGING.PATCH) add("PATCH", path);
 }
 
 async function passOn(

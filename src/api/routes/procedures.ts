@@ -12,6 +12,7 @@ import type { ServiceFacade } from "../../service/facade.ts";
 import { runProcedure } from "../procedures/run.ts";
 import { Work } from "../procedures/work.ts";
 import { responses } from "../schemas/common.ts";
+import { locate, queryOfCreated } from "./created.ts";
 
 const BODY_BYTES_MAX = 1024 ** 2;
 const FLAG = { type: "string", enum: ["true", "false"] };
@@ -23,6 +24,7 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
     const declaration: Procedure = procedures[name];
     const { method, url, inPath, inQuery, inBody } = routeOf(declaration);
     const queryFields = schemaOf(declaration, inQuery);
+    const created = queryOfCreated(declaration.api);
     server.route({
       method,
       url,
@@ -39,9 +41,9 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
         ...(inPath.length > 0 && { params: schemaOf(declaration, inPath) }),
         ...(inBody.length > 0 && { body: schemaOf(declaration, inBody) }),
         querystring: querySchema(declaration, inQuery),
-        response: responses(name),
+        response: responses(name, created && "Location"),
       },
-      handler: (request) => {
+      handler: async (request, reply) => {
         const query = request.query as Readonly<Record<string, string>>;
         const given = inQuery.filter((field) => field in query);
         const values = given.map((field) => [field, fromQuery(query[field]!, declaration.fields[field]!)]);
@@ -50,7 +52,10 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
           ...(inQuery.length > 0 && checkPart<object>(request, queryFields, Object.fromEntries(values))),
           ...(request.params as object),
         };
-        return runProcedure(new Work(facade, request), name, input as never) as Promise<never>;
+        const work = new Work(facade, request);
+        const outcome = await runProcedure(work, name, input as never);
+        const id = created !== undefined && !work.dryRun && (await locate(facade, reply, created, outcome.name));
+        return { ...outcome, ...id } as never;
       },
     });
   }

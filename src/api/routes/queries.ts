@@ -1,7 +1,11 @@
 import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
+import type { Static } from "typebox";
+import { findDisk } from "../../client/disk-choice.ts";
 import { queries } from "../../client/queries.ts";
-import type { AnswerOf, ClusterAnswer, QueryName } from "../../client/queries.ts";
+import type { AnswerOf, Asker, ClusterAnswer, Query, QueryName } from "../../client/queries.ts";
+import { findIscsiTarget, findShare } from "../../client/server-choice.ts";
+import { findVolume } from "../../client/volumes.ts";
 import {
   describeAffinityRule,
   describeAffinityRules,
@@ -44,6 +48,7 @@ import {
   explainRole,
 } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { isUnchanged } from "../../http/entity-tags.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import { MusterError } from "../../model/errors.ts";
 import { healthOf } from "../../model/health.ts";
@@ -68,6 +73,14 @@ type Reading<Answer> = (facade: ServiceFacade, name: string, request: FastifyReq
 /** A query that the replicated state answers. */
 function fromState<Answer>(read: (state: ClusterState, name: string) => Answer): Reading<Answer> {
   return (facade, name) => read(facade.state(), name);
+}
+
+/** A query that picks one object from the answer of another. */
+function fromList<Answer>(find: (asker: Asker, name: string, role?: string) => Promise<Answer>): Reading<Answer> {
+  return (facade, name, request) => {
+    const { role, group } = request.query as { readonly role?: string; readonly group?: string };
+    return find({ ask: async (query) => answerQuery(facade, query, "", request) }, name, role ?? group);
+  };
 }
 
 /** It starts programs, so requests that arrive meanwhile share its answer. */
@@ -108,6 +121,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "replica show": (facade, name) => replicaSetWithFigures(facade.state(), facade.rpc, name),
   "postgresql show": (facade, name) => describePostgresql(facade.state(), facade.secrets, name),
   "disk list": (facade) => disksWithSpace(facade.state(), facade.rpc),
+  "disk show": fromList(findDisk),
   "disk snapshots": (facade, name) => {
     const disk = describeDisks(facade.state()).find((one) => same(one.name, name));
     if (disk === undefined) throw new MusterError("MUSTER_DISK_NOT_FOUND", { name });
@@ -121,11 +135,14 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
   "backup status": (facade) => backupStatusWithProgress(facade.state(), facade.rpc),
   "backup list": listAllBackups,
   "share list": fromState(describeFileServers),
+  "share show": fromList(findShare),
   "iscsi list": fromState(describeIscsiTargets),
+  "iscsi show": fromList(findIscsiTarget),
   "vm list": fromState(describeVms),
   "vm show": fromState(describeVm),
   "image list": (facade) => (listing ??= listImages(facade).finally(() => (listing = null))),
   "volume list": fromState(describeVolumes),
+  "volume show": fromList(findVolume),
   "operation list": (facade) => withProgress(facade, describeOperations(facade.state())),
   "operation show": async (facade, id) => (await withProgress(facade, [describeOperation(facade.state(), id)]))[0]!,
   "update status": updateStatus,
@@ -172,9 +189,11 @@ export function answerQuery<Name extends QueryName>(
 
 /** A route for every query that is declared. */
 export function queryRoutes(server: ApiServer, facade: ServiceFacade): void {
-  for (const [queryName, { path, description }] of Object.entries(queries)) {
+  for (const [queryName, { path, description, narrowedBy }] of Object.entries<Query>(queries)) {
     const answer = readings[queryName as QueryName];
     const name = /:(\w+)/.exec(path)?.[1];
+    const isTagged = name !== undefined && queryName.endsWith(" show");
+    const role = narrowedBy && { [narrowedBy]: { ...NameSchema, description: "Its role, if several have this name." } };
     server.get(
       path,
       {
@@ -183,14 +202,16 @@ export function queryRoutes(server: ApiServer, facade: ServiceFacade): void {
           tags: [queryName.split(" ")[0]!],
           summary: description,
           ...(name === undefined ? {} : { params: Type.Object({ [name]: NameSchema }) }),
-          querystring: ReadQuerySchema,
-          response: responses(queryName as QueryName),
+          querystring: { ...ReadQuerySchema, properties: { ...ReadQuerySchema.properties, ...role } },
+          response: responses(queryName as QueryName, isTagged ? "ETag" : undefined),
         },
       },
-      async (request) => {
+      async (request, reply) => {
         const { params, query } = request;
-        await beforeReading(facade, query);
-        return answer(facade, name === undefined ? "" : (params as Readonly<Record<string, string>>)[name]!, request);
+        await beforeReading(facade, query as Static<typeof ReadQuerySchema>);
+        const about = name === undefined ? "" : (params as Readonly<Record<string, string>>)[name]!;
+        const found = await answer(facade, about, request);
+        return isTagged && isUnchanged(reply, found) ? reply.send(undefined as never) : found;
       },
     );
   }

@@ -31,7 +31,14 @@ export const ChangeQuerySchema = Type.Object(
   closed,
 );
 
+const HEADERS = {
+  Location: "The path of the new object. A dry run has none.",
+  ETag: "Changes with the object. With it in If-None-Match, an unchanged object is answered with 304.",
+};
+
 /** The responses of a route. The compiler checks its handler against the type, and /openapi.json has the schema. */
-export function responses<Name extends keyof Answers>(answer: Name) {
-  return { 200: Type.Unsafe<Answers[Name]>({ answer }), ...failures };
+export function responses<Name extends keyof Answers>(answer: Name, header?: keyof typeof HEADERS) {
+  const headers = header && { headers: { [header]: { type: "string", description: HEADERS[header] } } };
+  const unchanged = header === "ETag" && { 304: { type: "null", description: "The object has not changed." } };
+  return { 200: Type.Unsafe<Answers[Name]>({ answer, ...headers }), ...(unchanged as object), ...failures };
 }

@@ -439,7 +439,7 @@ export class Rehearsal {
     this.#index += 1;
     const result = step(
       this.#state,
-      { epoch: this.#epoch, index: this.#index, clusterTimeMs: this.#now, wallTimeMs: this.#wall },
+      { epoch: this.#epoch, index: this.#index, clusterTimeMs: this.#now, wallTimeMs: Math.round(this.#wall) },
       input,
     );
     this.#pending.push(...result.effects);

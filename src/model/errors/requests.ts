@@ -68,6 +68,12 @@ export const requestsErrors = {
     message: "Role '{role}' has no iSCSI {noun} named '{name}'.",
     next: "List them: muster iscsi target list; muster iscsi disk list",
   },
+  MUSTER_ISCSI_TARGET_NOT_FOUND: {
+    httpStatus: 404,
+    exitCode: 105,
+    message: "There is no iSCSI target named '{name}'.",
+    next: "Targets: muster iscsi target list",
+  },
   MUSTER_POOL_NOT_FOUND: {
     httpStatus: 404,
     exitCode: 105,

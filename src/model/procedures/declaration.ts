@@ -34,6 +34,8 @@ export interface Procedure {
 export interface ProcedureOutcome {
   /** The name of the object that it was about. */
   readonly name: string;
+  /** For a request that has created an object: the last part of its path. */
+  readonly id?: string;
   /** What was done, or what a dry run would do. Each is in the imperative: "Create the disk …". */
   readonly steps: readonly string[];
   /** Whole sentences. */

@@ -116,7 +116,7 @@ export const EventSchema = component(
   "Event",
   Type.Object({
     id: Type.Integer(),
-    wallTimeMs: Type.Number(),
+    wallTimeMs: Type.Integer(),
     host: HostId,
     name: Type.String(),
     code: Type.Integer(),
@@ -214,7 +214,7 @@ export const DismissalSchema = component(
   Type.Object({ hosts: Outcomes, silent: Type.Array(Type.Object({ host: HostId, name: Type.String() })) }),
 );
 
-export const TokenSchema = component("Token", Type.Object({ token: Type.String(), expiresAtWallMs: Type.Number() }));
+export const TokenSchema = component("Token", Type.Object({ token: Type.String(), expiresAtWallMs: Type.Integer() }));
 
 export const AdmissionSchema = component(
   "Admission",
