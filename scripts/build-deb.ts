@@ -6,6 +6,7 @@ import {
   existsSync,
   lstatSync,
   lutimesSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -184,12 +185,8 @@ function copyPlatform(): void {
   for (const file of ["prometheus/rules.yml", "prometheus/nlb-rules.yml", "grafana/muster.json"])
     copy(join(packaging, file), join(SHARE, file), 0o644);
   // Where Ansible looks for roles.
-  for (const part of ["defaults", "meta", "tasks"])
-    copy(
-      join(packaging, "ansible", "muster", part, "main.yml"),
-      `usr/share/ansible/roles/muster/${part}/main.yml`,
-      0o644,
-    );
+  for (const file of globSync("muster/*/*.{yml,py}", { cwd: join(packaging, "ansible") }))
+    copy(join(packaging, "ansible", file), `usr/share/ansible/roles/${file}`, 0o644);
   copy(join(packaging, "debian", "lintian-overrides"), "usr/share/lintian/overrides/muster", 0o644);
   // The program expects its compile cache in node_modules, but /usr must not be written.
   mkdirSync(join(stage, CACHE), { recursive: true });

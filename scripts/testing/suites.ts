@@ -81,6 +81,7 @@ export const DOMAIN = [
 ];
 const LAB_PROGRAMS = [
   ...DOMAIN,
+  "ansible-playbook",
   "fence_dummy",
   "cc",
   "strace",

@@ -175,6 +175,7 @@ function testOn(codename: string): void {
       ["/usr/share/fish/vendor_completions.d/muster.fish", "644"],
       ["/usr/share/man/man1/muster-role.1.gz", "644"],
       ["/usr/share/ansible/roles/muster/tasks/main.yml", "644"],
+      ["/usr/share/ansible/roles/muster/library/muster_node.py", "644"],
       ["/usr/share/muster/prometheus/rules.yml", "644"],
       ["/usr/share/muster/prometheus/nlb-rules.yml", "644"],
       ["/lib/systemd/system/muster.service", "644"],

@@ -1,6 +1,6 @@
 galaxy_info:
   role_name: muster
-  description: Keeps the configuration of a Muster cluster as a playbook specifies
+  description: Installs Muster, forms a cluster, configures it, and drains its nodes
   license: MIT
   min_ansible_version: "2.14"
   platforms:
