@@ -52,7 +52,7 @@ test("the description has a server, the media type of the metrics, and the schem
       assert.equal("requestBody" in operation, method !== "get", path);
     }
   for (const [, name] of JSON.stringify(described).matchAll(/"#\/components\/schemas\/(\w+)"/g))
-    assert.ok(name! in components.schemas, name);
+    assert.ok(Object.hasOwn(components.schemas, name!), name);
 });
 
 test("flags and whole numbers have their types, and measured durations may have a fraction", () => {
