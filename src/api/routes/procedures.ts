@@ -13,6 +13,7 @@ import { runProcedure } from "../procedures/run.ts";
 import { Work } from "../procedures/work.ts";
 import { ChangeQuerySchema, responses } from "../schemas/common.ts";
 import { effectOf } from "../waiting.ts";
+import { locate, queryOfCreated } from "./created.ts";
 
 const BODY_BYTES_MAX = 1024 ** 2;
 const FLAG = { type: "string", enum: ["true", "false"] };
@@ -24,6 +25,7 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
     const declaration: Procedure = procedures[name];
     const { method, url, inPath, inQuery, inBody } = routeOf(declaration);
     const queryFields = schemaOf(declaration, inQuery);
+    const created = queryOfCreated(declaration.api);
     server.route({
       method,
       url,
@@ -40,7 +42,7 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
         ...(inPath.length > 0 && { params: schemaOf(declaration, inPath) }),
         ...(inBody.length > 0 && { body: schemaOf(declaration, inBody) }),
         querystring: querySchema(declaration, inQuery),
-        response: responses(name),
+        response: responses(name, created && "Location"),
       },
       handler: async (request, reply) => {
         const query = request.query as Readonly<Record<string, string>>;
@@ -56,7 +58,8 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
         const { pending } = outcome;
         const { waitMs } = query;
         const effect = pending && waitMs && { effect: await effectOf(work.reader, pending, Number(waitMs), reply) };
-        return { ...outcome, ...effect } as never;
+        const id = created !== undefined && !work.dryRun && (await locate(facade, reply, created, outcome.name));
+        return { ...outcome, ...id, ...effect } as never;
       },
     });
   }
