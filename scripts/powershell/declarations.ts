@@ -1,8 +1,8 @@
-import { CORE_GROUP } from "../../src/cli/commands/core-group.ts";
 import { HOST_VERBS } from "../../src/cli/commands/nlb/control.ts";
 import { queries } from "../../src/client/queries.ts";
 import { PUBLIC_SOCKET } from "../../src/host/credentials.ts";
 import { DIRECTORY_DEFAULT } from "../../src/host/settings.ts";
+import { CORE_GROUP } from "../../src/model/core-roles.ts";
 import { AVAILABLE_STORAGE } from "../../src/model/disks.ts";
 import type { ErrorCode } from "../../src/model/errors.ts";
 import { PROCEDURE_LIMIT_MS } from "../../src/model/procedures/declaration.ts";

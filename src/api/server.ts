@@ -37,6 +37,7 @@ import { JOIN_PATH, joiningRoutes, READY_PATH } from "./routes/joining.ts";
 import { keyRoutes } from "./routes/keys.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
 import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
+import { nodeInventoryRoutes } from "./routes/node-inventory.ts";
 import { outputRoutes } from "./routes/output.ts";
 import { procedureRoutes } from "./routes/procedures.ts";
 import { queryRoutes } from "./routes/queries.ts";
@@ -114,6 +115,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       readinessRoutes(routes as ApiServer, facade);
       validationRoutes(routes as ApiServer, facade);
       unitRoutes(routes as ApiServer, facade);
+      nodeInventoryRoutes(routes as ApiServer);
       crashRoutes(routes as ApiServer, facade);
       whatIfRoutes(routes as ApiServer, facade);
       outputRoutes(routes as ApiServer, facade);

@@ -395,7 +395,7 @@ export interface Disk {
   TakeOver(): Promise<void>;
   /** Put the role of a disk on hold, so that the disk can be unmounted and repaired on its owner. */
   Suspend(): Promise<void>;
-  /** Take a disk out of maintenance. */
+  /** Release the hold of a disk. */
   Resume(): Promise<void>;
   /** Take it out of the cluster; its data stays. */
   Delete(): Promise<void>;
@@ -431,7 +431,7 @@ export interface SharedVolume {
   readonly Disk: Promise<Disk | null>;
   /** The roles that use it. */
   readonly UsedBy: Collection<ResourceGroup> & Indexed<ResourceGroup>;
-  /** Unmount a volume, and return its disk to Available Storage. Its files are kept. */
+  /** Unmount a volume, and leave its disk unused. Its files are kept. */
   Delete(): Promise<void>;
 }
 

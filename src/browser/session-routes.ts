@@ -18,6 +18,7 @@ export const SessionSchema = component(
     roles: orNull(Type.Array(text("Roles that the user may operate; null = all."))),
     cluster: Type.String(),
     node: text("The responding node."),
+    isBalancing: Type.Optional(Type.Boolean({ description: "The responding node is a load balancing host." })),
     isOnOneMachine: Type.Optional(Type.Boolean({ description: "It takes neither further nodes nor a witness." })),
     addresses: Type.Array(
       Type.Object({ node: orNull(text("null = the cluster's own address.")), url: Type.String() }),

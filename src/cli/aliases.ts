@@ -1,3 +1,4 @@
+import type { Command as Program } from "commander";
 import { cliName } from "../model/commands/nouns.ts";
 
 /** Hidden aliases for users who know Windows or other tools. The help does not list them. */
@@ -47,9 +48,20 @@ export function resolveAliases(args: readonly string[]): string[] {
   const [noun, verb, rest] = [resolveNoun(args[0]!), args[1]!, args.slice(2)];
   if (noun === "events") return args.map(resolveOption);
   if (OBJECTS.includes(noun)) return [noun, resolveVerb(verb), ...rest.map(resolveOption)];
-  return [...(COMMANDS.get(`${noun} ${verb}`)?.split(" ") ?? [noun, verb]), ...rest];
+  const name = COMMANDS.get(`${noun} ${verb}`) ?? cliName(`${noun} ${verb}`);
+  return [...(name === `${noun} ${verb}` ? [noun, verb] : name.split(" ")), ...rest];
 }
 
 function resolveOption(arg: string): string {
   return arg.replace(/^--group(?=s?(?:=|$))/, "--role");
+}
+
+const SYNONYMS: Readonly<Record<string, string>> = { add: "create", create: "add", remove: "delete", delete: "remove" };
+
+/** Replaces `add` and `create`, or `remove` and `delete`, with each other where a noun has only one of the two. */
+export function withSynonyms(parent: Program, [word, ...rest]: readonly string[]): string[] {
+  if (word === undefined) return [];
+  const find = (name: string | undefined) => parent.commands.find((one) => one.name() === name);
+  const command = find(word) ?? find(Object.hasOwn(SYNONYMS, word) ? SYNONYMS[word] : undefined);
+  return command === undefined ? [word, ...rest] : [command.name(), ...withSynonyms(command, rest)];
 }

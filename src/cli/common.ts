@@ -1,6 +1,7 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { ConnectOptions } from "../host/endpoints.ts";
+import { roleLabel } from "../model/core-roles.ts";
 import { duration, readDuration } from "../model/durations.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Plan } from "../model/explanations.ts";
@@ -109,7 +110,7 @@ export function planText(plan: Plan): string {
     parts.push(
       table(
         ["ROLE", "FROM", "TO", "WHY"],
-        plan.moves.map((move) => [move.group, move.from ?? "-", move.to ?? "-", move.reason]),
+        plan.moves.map((move) => [roleLabel(move.group), move.from ?? "-", move.to ?? "-", move.reason]),
       ),
     );
   const methods = new Set(plan.moves.flatMap(({ group, how }) => (how === undefined ? [] : [`${group}: ${how}`])));
@@ -118,7 +119,12 @@ export function planText(plan: Plan): string {
     parts.push(
       table(
         ["ROLE", "NOW", "THEN", "ON"],
-        plan.groups.map((group) => [group.group, group.before ?? "-", group.after ?? "-", group.ownerNode ?? "-"]),
+        plan.groups.map((group) => [
+          roleLabel(group.group),
+          group.before ?? "-",
+          group.after ?? "-",
+          group.ownerNode ?? "-",
+        ]),
       ),
     );
   const { outages = [] } = plan;
@@ -126,7 +132,7 @@ export function planText(plan: Plan): string {
     parts.push(
       table(
         ["ROLE", "CLIENTS WAIT"],
-        outages.map(({ group, text }) => [group, text]),
+        outages.map(({ group, text }) => [roleLabel(group), text]),
       ),
     );
   const anyway = plan.groups.filter(({ isAnyway }) => isAnyway === true).map(({ group }) => group);

@@ -67,7 +67,7 @@ function renameCommand(noun: Program, set: NamedCommand): void {
 export function declaredCommand(noun: Program, one: NamedCommand): Program {
   const { declaration, named } = one;
   const command = noun
-    .command(named.name.split(" ")[1]!, { hidden: named.isHidden === true })
+    .command(cliName(named.name).split(" ")[1]!, { hidden: named.isHidden === true })
     .description(named.description ?? declaration.description);
   const subject = subjectOf(declaration);
   const hasBags = bagsOf(declaration).length > 0;

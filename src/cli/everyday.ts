@@ -5,7 +5,7 @@ import type { Command as Program } from "commander";
 
 /** The everyday subcommands of each command that has many. Any other command lists all of its subcommands. */
 const EVERYDAY: Readonly<Record<string, string>> = {
-  muster: "status top console why what-if events role resource vm disk share cluster node validate update nlb try",
+  muster: "status top console why what-if events role vm pool share backup cluster node validate update nlb try",
   role: "list show create set delete move start stop restart log",
   resource: "list show create set delete start stop restart",
   vm: "list show create clone set delete start stop console snapshot",

@@ -144,7 +144,7 @@ Repair-ClusterNameAccount | cluster join-domain DOMAIN --user USER; role join-do
 Repair-ClusterStorageSpacesDirect | - | ${WINDOWS}
 Reset-ClusterVMMonitoredState | - | The guest keeps no such state: the services are asked at each check.
 Resume-ClusterNode | node resume NODE --failback now
-Resume-ClusterResource | disk resume DISK; volume resume VOLUME
+Resume-ClusterResource | disk release DISK; volume resume VOLUME
 Set-AccelNetManagement | - | ${WINDOWS}
 Set-AccelNetVM | - | ${WINDOWS}
 Set-ClusterAffinityRule | affinity set RULE --type same-node; affinity set RULE --disable
@@ -169,7 +169,7 @@ Stop-ClusterGroup | role stop ROLE
 Stop-ClusterNode | node stop
 Stop-ClusterResource | resource stop RESOURCE
 Suspend-ClusterNode | node drain NODE; node pause NODE | The first one moves its roles away.
-Suspend-ClusterResource | disk maintenance DISK; volume maintenance VOLUME
+Suspend-ClusterResource | disk hold DISK; volume drain VOLUME
 Test-Cluster | validate; validate --with HOSTS; disk fence-test DISK | The last one tests reservations.
 Test-ClusterResourceFailure | resource fail RESOURCE
 Test-WorkgroupCluster | validate --with HOSTS

@@ -2,7 +2,7 @@ import { CommanderError } from "commander";
 import type { Command as Program } from "commander";
 import { quoteCommandLine } from "../model/command-line.ts";
 import { MusterError } from "../model/errors.ts";
-import { resolveVerb, resolveAliases } from "./aliases.ts";
+import { resolveAliases, resolveVerb, withSynonyms } from "./aliases.ts";
 import { fullName, outputFullHelp } from "./everyday.ts";
 import { checkDirectory, withTypedPath } from "./files.ts";
 
@@ -17,8 +17,8 @@ const SUGGESTIONS_MAX = 6;
  * @throws MusterError for everything that goes wrong; nothing when help was asked for
  */
 export async function run(typed: readonly string[], create: () => Program): Promise<void> {
-  const args = resolveAliases(typed);
   const program = create();
+  const args = withSynonyms(program, resolveAliases(typed));
   const listed = fullHelpTarget(program, args);
   if (listed !== undefined) return outputFullHelp(listed);
   program.hook("preAction", (_program, command) => checkDirectory(command.opts()["directory"]));

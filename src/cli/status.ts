@@ -3,7 +3,7 @@ import type { ClusterClient } from "../client/cluster-client.ts";
 import type { ClusterAnswer, NodeAnswer } from "../client/queries.ts";
 import { stateWord, whereIs } from "../client/where.ts";
 import { quoteWord } from "../model/command-line.ts";
-import { AVAILABLE_STORAGE } from "../model/disks.ts";
+import { isCoreRole, withoutCoreRoles } from "../model/core-roles.ts";
 import { duration } from "../model/durations.ts";
 import { invalid } from "../model/errors.ts";
 import type { HealthLine, HealthView } from "../model/health.ts";
@@ -80,11 +80,11 @@ function nagiosResult(cluster: ClusterAnswer, nodes: readonly AskedNode[], group
   const broken = [...linesOf(stopLines(cluster)), ...health.broken.toSorted((a, b) => isAboutRole(b) - isAboutRole(a))];
   const risks = [...linesOf(isOnHold(cluster) ? holdLines(cluster.hold) : []), ...health.risks];
   const level = broken.length > 0 ? "broken" : risks.length > 0 ? "atRisk" : health.level;
-  const { up, roles } = countsOf(cluster, nodes, groups);
+  const { up, roles, online } = countsOf(cluster, nodes, groups);
   return pluginResult({ level, broken, risks }, headline(cluster, nodes, groups), [
     ["quorum", 1, 1],
     ["nodes_up", up, cluster.nodes],
-    ["roles_online", cluster.groupsOnline, roles],
+    ["roles_online", online, roles],
   ]);
 }
 
@@ -139,17 +139,20 @@ function stopLines({ stop = null }: Partial<Pick<ClusterAnswer, "stop">>): strin
 }
 
 function countsOf(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]) {
-  // Unused disks are offline by design.
-  const roles =
-    cluster.groups - Number(groups.some((one) => one.name === AVAILABLE_STORAGE && one.state === "Offline"));
-  return { roles, up: nodes.filter(({ state }) => state === "Up" || state === "Paused").length };
+  const core = groups.filter(({ name }) => isCoreRole(name));
+  const online = cluster.groupsOnline - core.filter(({ state }) => state === "Online").length;
+  return {
+    roles: cluster.groups - core.length,
+    online,
+    up: nodes.filter(({ state }) => state === "Up" || state === "Paused").length,
+  };
 }
 
 function headline(cluster: ClusterAnswer, nodes: readonly AskedNode[], groups: readonly GroupView[]): string {
-  const { name, answeredBy, health, groupsOnline } = cluster;
+  const { name, answeredBy, health } = cluster;
   if (answeredBy.phase !== "active") return `Cluster ${name} is not healthy: ${answeredBy.node} is in no active view.`;
-  const { up, roles } = countsOf(cluster, nodes, groups);
-  const counts = `${up} of ${cluster.nodes} nodes up, ${groupsOnline} of ${roles} roles online`;
+  const { up, roles, online } = countsOf(cluster, nodes, groups);
+  const counts = `${up} of ${cluster.nodes} nodes up, ${online} of ${roles} roles online`;
   return `Cluster ${name} ${LEVEL_LABELS[health.level]}: ${counts}.`;
 }
 
@@ -167,14 +170,20 @@ function statusText(
     headline(cluster, nodes, groups),
     tableOfStates(
       ["NODE", "STATE", "ROLES"],
-      nodes.map((node) => [node.name, stateWord(node), list(node.groups), whyOfNode(node)]),
+      nodes.map((node) => [
+        node.name,
+        stateWord(node),
+        list(node.groups.filter((name) => !isCoreRole(name))),
+        whyOfNode(node),
+      ]),
     ),
   ];
-  if (groups.length > 0)
+  const roles = withoutCoreRoles(groups);
+  if (roles.length > 0)
     parts.push(
       tableOfStates(
         ["ROLE", "STATE", "OWNER", "FOR"],
-        groups.map((group) => [
+        roles.map((group) => [
           group.name,
           stateWord(group),
           whereIs(group),

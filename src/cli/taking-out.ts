@@ -4,7 +4,6 @@ import { table } from "./output.ts";
 export const TAKING_OUT = {
   heading: ["YOU WANT TO", "COMMAND", "ITS ROLES", "UNDO WITH"],
   rows: [
-    ["keep new roles off it", "node pause N", "stay", "node resume N"],
     ["empty it, and leave its service running", "node drain N", "move away", "node resume N"],
     ["update or restart the machine", "node stop N", "move away", "node start N"],
     ["change the network without moving roles", "cluster hold", "keep running, even if cut off", "cluster release"],

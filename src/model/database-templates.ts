@@ -89,12 +89,26 @@ export function databasePart(server: DatabaseServer, programs: string, mountPoin
   };
 }
 
+/**
+ * The commands that reach a server: from any machine, and as root on its node.
+ *
+ * @param values its private properties @param address of its role; null = it has none, and no clients
+ */
+export function connectionsOfDatabase(values: PropertyBag, address: string | null) {
+  const [data, port] = [String(values[DATA_DIRECTORY]), String(values["Port"])];
+  if (values["DatabaseServer"] === "postgresql")
+    return {
+      clients: address && `psql ${quoteWord(`host=${address} port=${port} user=USER dbname=DATABASE`)}`,
+      shell: `runuser -u ${values["User"]} -- psql -h ${quoteWord(data)} -p ${port} postgres`,
+    };
+  return {
+    clients: address && `mariadb --host=${address} --port=${port} --user=USER --password`,
+    shell: `mariadb --socket=${quoteWord(`${data}/mariadb.sock`)}`,
+  };
+}
+
 /** How an administrator gets into a new server. @param values its private properties */
 export function adviceOnDatabase(values: PropertyBag): string {
-  const data = String(values[DATA_DIRECTORY]);
-  const client =
-    values["DatabaseServer"] === "postgresql"
-      ? `runuser -u ${values["User"]} -- psql -h ${quoteWord(data)} -p ${values["Port"]} postgres`
-      : `mariadb --socket=${quoteWord(`${data}/mariadb.sock`)}`;
-  return `Its data and configuration are in ${data}. To create users, run on the node that has the role: ${client}`;
+  const where = `Its data and configuration are in ${String(values[DATA_DIRECTORY])}.`;
+  return `${where} To create users, run on the node that has the role: ${connectionsOfDatabase(values, null).shell}`;
 }

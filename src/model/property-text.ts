@@ -11,6 +11,12 @@ export function isFlag({ type, minimum = 0, maximum }: PropertyDefinition): bool
   return type === "number" && minimum === 0 && maximum === 1;
 }
 
+/** The description for people, who write a flag as yes or no. The API has 1 and 0. */
+export function describeInWords(definition: PropertyDefinition): string {
+  const text = definition.description.replaceAll(" (4294967295)", "");
+  return isFlag(definition) ? text.replace(/\b1 = /, "yes = ").replace(/\b0 = /, "no = ") : text;
+}
+
 /** Durations and sizes with a unit, choices as words, lists with commas. */
 export function writeValue(value: PropertyValue, definition: PropertyDefinition | undefined): string {
   if (Array.isArray(value)) return writeList(value.map(String));

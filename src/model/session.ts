@@ -9,6 +9,8 @@ export interface SessionView {
   readonly access: Access;
   /** Names of the roles that the user may operate; null = all. */
   readonly roles: readonly string[] | null;
+  /** The responding node is also a load balancing host. */
+  readonly isBalancing?: boolean;
   readonly cluster: string;
   /** The node that answers. */
   readonly node: string;

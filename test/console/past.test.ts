@@ -106,7 +106,7 @@ test("who did that? By person and role, refusals too", async () => {
   });
   assert.equal(move.status, 403);
   await root.errand(async () => {
-    await root.navigate("Audit log");
+    await root.navigate("Activity", "Audit log");
     await root.page.getByLabel("User", { exact: true }).selectOption("ada");
     await root.reads(/^Refused: /);
   });

@@ -606,7 +606,7 @@ class Disk(Thing):
         self._run("disk maintenance", {})
 
     def Resume(self):
-        """Take a disk out of maintenance."""
+        """Release the hold of a disk."""
         self._run("disk resume", {})
 
     def Delete(self):
@@ -686,7 +686,7 @@ class SharedVolume(Thing):
         return Collection(self, ResourceGroup, "role list", reads="usedBy")
 
     def Delete(self):
-        """Unmount a volume, and return its disk to Available Storage. Its files are kept."""
+        """Unmount a volume, and leave its disk unused. Its files are kept."""
         self._run("volume remove", {})
 
 

@@ -137,6 +137,7 @@ COMMANDS = {
     "alert set": ["PATCH", "/alerts/{alert}", ["alert"], {}],
     "alert delete": ["DELETE", "/alerts/{alert}", ["alert"], {}],
     "role reload": ["POST", "/groups/{group}/reload", ["group"], {}],
+    "cluster set-address": ["PUT", "/cluster/address", [], {}],
     "replica add": ["POST", "/groups/{group}/replicas/{node}", ["group", "node"], {}],
     "replica set": ["PATCH", "/groups/{group}/replicas/{node}", ["group", "node"], {}],
     "replica remove": ["DELETE", "/groups/{group}/replicas/{node}", ["group", "node"], {}],
@@ -218,6 +219,7 @@ COMMANDS = {
 DIRECT = {
     "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
     "role reload": [["group"], []],
+    "cluster set-address": [["address"], []],
     "replica add": [["group", "node", "asynchronous"], []],
     "replica set": [["group", "node", "synchronous", "asynchronous"], []],
     "replica remove": [["group", "node"], []],

@@ -1,4 +1,5 @@
 import { backupHandlers } from "./backups/index.ts";
+import { clusterHandlers } from "./cluster.ts";
 import { diskHandlers } from "./disks/index.ts";
 import { domainHandlers } from "./domain.ts";
 import type { Handlers } from "./handlers.ts";
@@ -14,6 +15,7 @@ import { volumeHandlers } from "./volumes.ts";
 /** The code of every procedure in model/procedures. The compiler reports one that is missing. */
 export const handlers: Handlers = {
   ...roleHandlers,
+  ...clusterHandlers,
   ...replicaHandlers,
   ...vmHandlers,
   ...diskHandlers,

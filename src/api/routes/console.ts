@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
 import { sessionRoutes } from "../../browser/session-routes.ts";
@@ -102,6 +104,7 @@ function sessionOf(facade: ServiceFacade, { caller, shown }: FastifyRequest): Se
     roles: user?.roles ?? null,
     cluster: facade.configuration.clusterName,
     node: facade.nodeName,
+    isBalancing: existsSync(join(facade.directory, "nlb")),
     isOnOneMachine: facade.configuration.host === undefined,
     addresses: consoleAddresses(facade),
   };

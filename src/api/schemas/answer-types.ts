@@ -13,6 +13,7 @@ import type { ShareSession } from "../../model/file-servers.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import type { HistoryEntry, HistoryLine, OutputLine, PastView } from "../../model/history.ts";
 import type { KeysView } from "../../model/keys.ts";
+import type { NodeInventory } from "../../model/node-inventory.ts";
 import type { OverviewView } from "../../model/overview.ts";
 import type { OutcomeOf, ProcedureName } from "../../model/procedures/index.ts";
 import type { ImageAnswer } from "../../model/rbd.ts";
@@ -42,6 +43,7 @@ interface OtherAnswers {
   join: JoinAnswer;
   alertTrials: readonly AlertTrial[];
   unitFixes: readonly UnitFix[];
+  nodeInventory: NodeInventory;
   nodeTypes: readonly NodeTypes[];
   devices: readonly DisksOfNode[];
   availableDisks: readonly AvailableDisk[];

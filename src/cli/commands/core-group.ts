@@ -1,14 +1,12 @@
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { readProperties } from "../../model/commands/property-syntax.ts";
+import { CORE_ADDRESS, CORE_GROUP } from "../../model/core-roles.ts";
 import { MusterError } from "../../model/errors.ts";
 import { requireProperties, validateProperties } from "../../model/properties.ts";
 import { networkNameProperties } from "../../model/properties/network-name.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { maskOf, parseSubnet } from "../../model/subnets.ts";
 
-/** The group that the cluster's own address and name belong to (Windows: core group): it moves like any other. */
-export const CORE_GROUP = "Cluster Group";
-const CORE_ADDRESS = "Cluster IP Address";
 const CORE_NAME = "Cluster Name";
 const CLUSTER_GROUP_TYPE = 1;
 
@@ -69,7 +67,7 @@ export async function createCoreGroup(client: ClusterClient, { address, name }: 
     .catch((error: unknown) => {
       // The usual advice is to repeat the command, but the cluster exists by now.
       const { code, details } = MusterError.from(error);
-      const next = "To create the cluster again with a usable address, first run: muster cluster destroy";
+      const next = "The cluster exists. To give it another address: muster cluster set-address ADDRESS";
       throw new MusterError(code, { ...details, next }, { cause: error });
     });
   if (name !== null)

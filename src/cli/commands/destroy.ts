@@ -2,12 +2,12 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { forgetOwnMembership } from "../../host/create.ts";
 import { ownMembership, stopService } from "../../host/service-control.ts";
+import { CORE_GROUP } from "../../model/core-roles.ts";
 import { MusterError } from "../../model/errors.ts";
 import { until } from "../common.ts";
 import { connect } from "../connect.ts";
 import { requireRoot, directoryOf } from "../local-host.ts";
 import { data, json, list, printNote } from "../output.ts";
-import { CORE_GROUP } from "./core-group.ts";
 
 const OFFLINE_LIMIT_MS = 120_000;
 const EVICTED_LIMIT_MS = 60_000;

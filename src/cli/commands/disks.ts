@@ -1,6 +1,7 @@
 import type { Command as Program } from "commander";
 import { driversOf, unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
 import { stateWord } from "../../client/where.ts";
+import { userOfDisk } from "../../model/core-roles.ts";
 import { describeContent } from "../../model/disks.ts";
 import type { DiskView } from "../../model/disks.ts";
 import type { FenceTestOutcome } from "../../model/procedures/disks.ts";
@@ -37,7 +38,7 @@ async function listDisks(options: CommonOptions): Promise<void> {
   const rowOf = (disk: DiskView): string[] => [
     disk.name,
     stateWord(disk),
-    disk.role,
+    userOfDisk(disk) ?? "-",
     disk.ownerNode ?? "-",
     disk.pool === undefined ? disk.driver : `pool ${disk.pool}`,
     disk.mountPoint || "-",

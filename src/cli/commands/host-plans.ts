@@ -13,7 +13,6 @@ import { planText } from "../common.ts";
 import { connect } from "../connect.ts";
 import type { HostPlan } from "../host-plan.ts";
 import { list } from "../output.ts";
-import { CORE_GROUP } from "./core-group.ts";
 import type { CoreGroup } from "./core-group.ts";
 
 /** Dry runs of what concerns this machine: all checks that change nothing, and what would be done then. */
@@ -54,7 +53,7 @@ export function planCreate(
       ...(address === null
         ? []
         : [
-            `The role '${CORE_GROUP}' would be created and brought online: the address ` +
+            `The cluster would get the address ` +
               `${address}${core?.name == null ? "" : `, and the name ${clusterName} in DNS`}.`,
           ]),
       ...(witness === null ? [] : [`A witness of the kind ${witness} would be tried, and configured.`]),

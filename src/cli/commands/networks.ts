@@ -2,10 +2,10 @@ import type { Command as Program } from "commander";
 import { stateWord } from "../../client/where.ts";
 import { networkProperties } from "../../model/properties.ts";
 import { writeValue } from "../../model/property-text.ts";
-import type { NetworkView } from "../../model/views.ts";
+import type { NetworkInterfaceView, NetworkView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
-import { list } from "../output.ts";
+import { list, table } from "../output.ts";
 
 /** The networks between the nodes, and the nodes' adapters on them. */
 export function networkCommands(program: Program): void {
@@ -19,7 +19,12 @@ export function networkCommands(program: Program): void {
     METRIC: metricText,
     WHY: (one) => one.reason.text,
   });
-  showCommand(network, "network", "a network, and the adapters on it", networkText);
+  showCommand(network, "network", "a network, and the adapters on it", async (one, client) =>
+    networkText(
+      one,
+      (await client.ask("interface list")).filter(({ name }) => one.interfaces.includes(name)),
+    ),
+  );
   declaredCommands(network);
   const adapter = program.command("interface").description("the adapters of the nodes");
   listCommand(adapter, "interface", "the adapters of all nodes", {
@@ -31,15 +36,16 @@ export function networkCommands(program: Program): void {
   });
 }
 
-function networkText(one: NetworkView): string {
+function networkText(one: NetworkView, adapters: readonly NetworkInterfaceView[]): string {
+  const rows = adapters.map((own) => [own.name, stateWord(own), list(own.addresses), own.reason.text]);
   const description = String(one.properties["Description"] ?? "");
   return [
     headline(one),
     `Subnets: ${list(one.prefixes)}`,
     `Used by: ${usedBy(one)}; metric ${metricText(one)}`,
     ...(one.isLink ? ["It carries cluster traffic."] : []),
-    `Interfaces: ${list(one.interfaces)}`,
     ...(description === "" ? [] : [`Description: ${description}`]),
+    `\n${table(["INTERFACE", "STATE", "ADDRESSES", "WHY"], rows)}`,
     ...nextLine(one.reason),
   ].join("\n");
 }

@@ -1,9 +1,11 @@
 import type { Command as Program } from "commander";
 import type { NodeAnswer } from "../../client/queries.ts";
 import { stateWord } from "../../client/where.ts";
+import { isCoreRole } from "../../model/core-roles.ts";
 import { duration } from "../../model/durations.ts";
 import { hostKindText, UNKNOWN_HYPERVISOR } from "../../model/hypervisors.ts";
 import type { NodeInformation } from "../../model/views.ts";
+import type { NodeView } from "../../model/views.ts";
 import { declaredCommands } from "../declared.ts";
 import { isAbridged } from "../everyday.ts";
 import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
@@ -23,7 +25,7 @@ export function nodeCommands(program: Program): void {
   const columns: Record<string, (one: NodeAnswer) => string> = {
     NODE: (one) => one.name,
     STATE: stateWord,
-    ROLES: (one) => list(one.groups),
+    ROLES: (one) => rolesOf(one),
     BUILD: (one) => one.information?.build ?? "-",
     "SERVICE PID": (one) => String(one.information?.processId ?? "-"),
     "MONITOR PIDS": (one) => one.information?.monitorProcessIds.join(",") ?? "-",
@@ -61,7 +63,7 @@ function realTimeLines({ realTimeProblem = null }: Partial<NodeInformation>): st
 
 function nodeText(one: NodeAnswer): string {
   const { information } = one;
-  const lines = [headline(one), `Roles: ${list(one.groups)}`];
+  const lines = [headline(one), `Roles: ${rolesOf(one)}`];
   if (one.addresses.length > 0)
     lines.push(
       `Reached at: ${one.addresses.join(", ")}`,
@@ -87,4 +89,8 @@ function nodeText(one: NodeAnswer): string {
     );
   }
   return [...lines, ...nextLine(one.reason)].join("\n");
+}
+
+function rolesOf({ groups }: Pick<NodeView, "groups">): string {
+  return list(groups.filter((name) => !isCoreRole(name)));
 }

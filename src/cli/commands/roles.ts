@@ -2,13 +2,18 @@ import type { Command as Program } from "commander";
 import { stateWord, whereIs } from "../../client/where.ts";
 import { OF_THE_MOMENT } from "../../model/cluster-document.ts";
 import { quoteCommandLine } from "../../model/command-line.ts";
+import { withoutCoreRoles } from "../../model/core-roles.ts";
 import { definitionOf, groupProperties, resourceProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import { writeValue } from "../../model/property-text.ts";
 import { pendingLines } from "../../model/restart-pending.ts";
+import { kindOfRole } from "../../model/role-kinds.ts";
 import type { GroupView, ResourceTypeView, ResourceView } from "../../model/views.ts";
+import { asking, print } from "../common.ts";
+import type { CommonOptions } from "../common.ts";
+import { connect } from "../connect.ts";
 import { declaredCommands } from "../declared.ts";
-import { headline, listCommand, nextLine, showCommand } from "../list-show.ts";
+import { headline, nextLine, showCommand } from "../list-show.ts";
 import { list, table } from "../output.ts";
 import { crashTestCommand } from "./crash-test.ts";
 import { createCommand } from "./role-create.ts";
@@ -16,13 +21,7 @@ import { logCommand } from "./role-log.ts";
 
 export function roleCommands(program: Program): void {
   const role = program.command("role").description("roles: programs, addresses and disks that fail over together");
-  listCommand(role, "role", "all roles", {
-    ROLE: (one) => one.name,
-    STATE: stateWord,
-    OWNER: (one) => whereIs(one),
-    RESOURCES: (one) => list(one.resources),
-    WHY: (one) => one.reason.text,
-  });
+  asking(role.command("list").description("list all roles")).action(listRoles);
   showCommand(role, "role", "a role, with its resources", async (one, client) =>
     // By their names: those of one instance, such as web#2, stand in no list.
     roleText(
@@ -35,6 +34,25 @@ export function roleCommands(program: Program): void {
   declaredCommands(role, ["create"]);
   logCommand(role);
   crashTestCommand(role);
+}
+
+/** JSON is the answer of the API, which also has the core roles of Windows. */
+async function listRoles(options: CommonOptions): Promise<void> {
+  const client = await connect(options);
+  const all = await client.ask("role list");
+  const roles = withoutCoreRoles(all);
+  const isText = options.json !== true && options.output !== "name";
+  const parts = Map.groupBy(isText ? await client.ask("resource list") : [], ({ group }) => group);
+  const rowOf = (one: GroupView): string[] => [
+    one.name,
+    stateWord(one),
+    whereIs(one),
+    kindOfRole(parts.get(one.name) ?? []),
+    list(one.resources),
+    one.reason.text,
+  ];
+  const text = (): string => table(["ROLE", "STATE", "OWNER", "KIND", "RESOURCES", "WHY"], roles.map(rowOf));
+  print(options, all, text, () => roles.map(({ name }) => name));
 }
 
 /** The private properties that `role show` prints first, with their labels. */

@@ -19,7 +19,7 @@ export function volumeCommands(program: Program): void {
   );
   procedureCommands(volume, {
     "volume add": {
-      define: (command) => command.argument("[disk]", "a cluster disk in Available Storage, or with --size a new one"),
+      define: (command) => command.argument("[disk]", "an unused cluster disk, or with --size a new one"),
       fields: (options, [disk]) => {
         if (disk !== undefined && options["disk"] !== undefined) throw invalid("--disk", "the disk is given twice");
         return disk === undefined ? {} : { disk };

@@ -131,6 +131,8 @@ export interface Input {
   readonly isRequired?: boolean;
   /** It is folded away under this heading. */
   readonly group?: string | undefined;
+  /** The heading that it has on a page of settings. */
+  readonly section?: string;
   /** The field name in API errors, if it differs. */
   readonly field?: string;
   /** The option that turns a flag off. */

@@ -1,4 +1,5 @@
 import { KEEP_RULES } from "../../model/backups/records.ts";
+import { withoutCoreRoles } from "../../model/core-roles.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import { writeList } from "../../model/property-lists.ts";
 import type { Input, Outcome, Request } from "./action.ts";
@@ -60,8 +61,13 @@ async function restoreInputs(inputs: readonly Input[], { api, values }: Request)
     api.ask("pool list"),
   ]);
   return changed(inputs, {
-    role: { label: "Role", hint: "Its name in the backup.", options: namesIn(roles), isRequired: !values["all"] },
-    backup: { hint: "Its id. Default: the newest." },
+    role: {
+      label: "Role",
+      hint: "Its name in the backup.",
+      options: namesIn(withoutCoreRoles(roles)),
+      isRequired: !values["all"],
+    },
+    backup: { hint: "Default: the newest." },
     target: { label: "Target", options: namesIn(targets), group: MORE },
     "in-place": { group: undefined },
     as: { label: "As a copy" },

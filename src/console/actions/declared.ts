@@ -26,8 +26,8 @@ const LABELS: Readonly<Record<string, string>> = {
   "resource rollback": "Roll back files",
   "disk verify": "Verify copies",
   "disk cancel": "Cancel format or takeover",
-  "disk maintenance": "Start maintenance",
-  "disk resume": "Stop maintenance",
+  "disk maintenance": "Hold",
+  "disk resume": "Release",
   "operation cancel": "Cancel operation",
   "operation dismiss": "Dismiss operation",
   "update scan": "Scan for updates",
@@ -136,7 +136,7 @@ class DeclaredForm {
       ...propertyInputs(table, {
         values: current.privateProperties,
         pending: current.restartPending,
-        group: "Properties of the type",
+        group: "Settings of the type",
       }),
       ...propertyInputs(
         common.filter(({ name }) => !table.some((one) => one.name === name)),

@@ -2,6 +2,7 @@ import { parseCommandLine, quoteCommandLine } from "../../model/command-line.ts"
 import { cliName } from "../../model/commands/nouns.ts";
 import { readList, writeList } from "../../model/property-lists.ts";
 import { isFlag } from "../../model/property-text.ts";
+import { isSecretName, mapSecrets } from "../../model/secrets.ts";
 import { keyOf } from "./action.ts";
 import type { Action, Choice, Filled, Input, Values } from "./action.ts";
 
@@ -89,12 +90,39 @@ function argsOf(input: Input, values: Values): string[] {
   const { name, control, written = "option", opposite, shownAs, isRequired } = input;
   const text = textOf(input, values);
   const missing = name.toUpperCase();
-  if (written === "property") return shownAs === undefined ? pairsOf(input, text) : [`${name}=${shownAs}`];
-  if (written === "program") return ["--", ...(text === "" ? [missing] : programOf(text))];
+  if (written === "property")
+    return shownAs === undefined ? pairsOf(input, withoutSecrets(input, text)) : [`${name}=${shownAs}`];
+  if (written === "program") return ["--", ...(text === "" ? [missing] : programOf(text).map(withoutPasswords))];
+  if (control === "password" && shownAs === undefined)
+    return written === "argument" ? [missing] : [`--${name}`, missing];
   if (control === "flag") return text !== "" ? [`--${name}`] : opposite === undefined ? [] : [`--${opposite}`];
-  const word = shownAs ?? (wordOf(input, values) || (isRequired === true ? missing : ""));
+  const word = shownAs ?? (withoutPasswords(wordOf(input, values)) || (isRequired === true ? missing : ""));
   if (written === "argument") return [word];
   return (written === "repeated" ? namesOf(word) : [word]).flatMap((one) => [`--${name}`, one]);
+}
+
+const SECRET = "SECRET";
+
+/** The text of a property, without the values that the cluster would store as secrets. Those that stay are kept. */
+function withoutSecrets({ property, current = "" }: Input, text: string): string {
+  if (property?.secret === undefined) return withoutPasswords(text);
+  const isList = property.type === "stringList";
+  const hidden = mapSecrets([property], { [property.name]: isList ? linesOf(text) : text }, () => SECRET)[
+    property.name
+  ]!;
+  const isKept = (line: string): boolean => linesOf(current).includes(line);
+  return isList
+    ? linesOf(text)
+        .map((line, at) => (isKept(line) ? line : (hidden as string[])[at]))
+        .join("\n")
+    : String(hidden);
+}
+
+/** In a URL, or after the name of an option or a variable that stands for a secret. */
+function withoutPasswords(text: string): string {
+  return text
+    .replace(/(:\/\/[^\s/@:]*:)[^\s@]+@/g, `$1${SECRET}@`)
+    .replace(/([\w-]+)=(\S+)/g, (pair, name: string) => (isSecretName(name) ? `${name}=${SECRET}` : pair));
 }
 
 /** While it is being typed, a quote may not be closed yet. */

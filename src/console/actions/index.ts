@@ -3,11 +3,13 @@ import { PROCEDURE_NAMES } from "../../model/procedures/index.ts";
 import type { Action, Input, Request } from "./action.ts";
 import { backupForms } from "./backups.ts";
 import { balancingActions } from "./balancing.ts";
+import { withChoices } from "./choices.ts";
 import { clusterActions, tokenForms } from "./cluster.ts";
 import { declaredAction } from "./declared.ts";
 import type { Adaptation } from "./declared.ts";
 import { domainForms } from "./domain.ts";
 import { imageForms } from "./images.ts";
+import { changed } from "./inputs.ts";
 import { roleForms } from "./new-role.ts";
 import { procedureAction } from "./procedures.ts";
 import type { ProcedureForms } from "./procedures.ts";
@@ -63,11 +65,22 @@ const FORMS: ProcedureForms = {
   ...volumeForms,
   ...domainForms,
   ...tokenForms,
+  "cluster set-address": {
+    page: "cluster",
+    argument: "address",
+    label: "Set address",
+    inputs: (inputs) => changed(inputs, { address: { label: "IP address" } }),
+  },
 };
 
 const ofProcedures = PROCEDURE_NAMES.map((name) => procedureAction(name, FORMS[name]));
 
+function offeringChoices(action: Action): Action {
+  if (action.inputs === undefined) return action;
+  return { ...action, inputs: async (request) => withChoices(action.name, await action.inputs!(request), request) };
+}
+
 /** Every action, by its name on the command line. */
 export const actions: ReadonlyMap<string, Action> = new Map(
-  [...declared, ...ofProcedures, ...composed].map((one) => [one.name, one]),
+  [...declared, ...ofProcedures, ...composed].map((one) => [one.name, offeringChoices(one)]),
 );

@@ -1,18 +1,20 @@
 import type { Field } from "../../model/commands/field.ts";
 import { optionOf } from "../../model/commands/option-syntax.ts";
+import { withoutCoreRoles } from "../../model/core-roles.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { writeDuration } from "../../model/durations.ts";
 import { WINDOWS_HEARTBEAT_PROPERTIES } from "../../model/heartbeat.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
 import { writeList } from "../../model/property-lists.ts";
-import { isFlag, writeValue } from "../../model/property-text.ts";
+import { describeInWords, isFlag, writeValue } from "../../model/property-text.ts";
 import type { PendingChange } from "../../model/restart-pending.ts";
 import type { Api, Input, Option } from "./action.ts";
+import { settingsOf } from "./setting-labels.ts";
 
 /** The fields of forms, made from the declarations of commands and properties. */
 
 export const MORE = "More options";
-export const PROPERTIES = "Properties";
+export const PROPERTIES = "Settings";
 
 export const optionsOf = (values: readonly string[]): Option[] => values.map((value) => ({ value, label: value }));
 export const namesIn = (all: readonly { readonly name: string }[]): Option[] => optionsOf(all.map(({ name }) => name));
@@ -64,7 +66,7 @@ export async function availableDisks(api: Api): Promise<Option[]> {
 }
 
 export const nodeNames = async (api: Api): Promise<Option[]> => namesIn(await api.ask("node list"));
-const roleNames = async (api: Api): Promise<Option[]> => namesIn(await api.ask("role list"));
+export const roleNames = async (api: Api): Promise<Option[]> => namesIn(withoutCoreRoles(await api.ask("role list")));
 const siteNames = async (api: Api): Promise<Option[]> => namesIn(await api.ask("site list"));
 
 /** The objects that a field can name, by the name of the field. */
@@ -141,8 +143,10 @@ interface PropertyOptions {
 /** An input for each property that can be written. */
 export function propertyInputs(table: PropertyTable, options: PropertyOptions = {}): Input[] {
   const { values = {}, pending = [], group = PROPERTIES } = options;
+  const settingOf = settingsOf(table);
   return table
     .filter(({ readOnly }) => readOnly !== true)
+    .toSorted((left, right) => settingOf(left.name).rank - settingOf(right.name).rank)
     .map((property) => {
       const { name, required, secret } = property;
       const stored = values[name] ?? (required === true ? undefined : property.default);
@@ -151,8 +155,9 @@ export function propertyInputs(table: PropertyTable, options: PropertyOptions = 
       const value = isUnused ? undefined : stored;
       return {
         name,
-        label: name,
-        hint: propertyHint(property),
+        label: settingOf(name).label,
+        section: settingOf(name).section,
+        hint: sentenceCase(describeInWords(property).replace(/^Muster's own: /, "")),
         written: "property",
         ...controlOf(property),
         current: value === undefined ? undefined : propertyText(value, property),
@@ -165,20 +170,14 @@ export function propertyInputs(table: PropertyTable, options: PropertyOptions = 
     });
 }
 
-/** A flag is stored as 1 or 0, and shown as yes or no. */
-function propertyHint(property: PropertyDefinition): string {
-  const text = property.description.replace(/^Muster's own: /, "");
-  return sentenceCase(isFlag(property) ? text.replace(/\b1 = /, "yes = ").replace(/\b0 = /, "no = ") : text);
-}
-
 function controlOf(property: PropertyDefinition): Pick<Input, "control" | "options"> {
   const { type, oneOf, words: choices, secret, default: standard } = property;
   if (type === "stringList") return { control: "lines" };
   if (oneOf !== undefined) return { control: "select", options: optionsOf([...new Set([String(standard), ...oneOf])]) };
   if (choices !== undefined) {
-    // A number without a word, as of a priority, has to be typed.
+    // A number without a word has to be typed. The words of a priority are enough.
     const { minimum = 0, maximum = Infinity } = property;
-    const isComplete = new Set(Object.values(choices)).size >= maximum - minimum;
+    const isComplete = new Set(Object.values(choices)).size >= maximum - minimum || property.name === "Priority";
     return { control: isComplete ? "select" : "text", options: optionsOf(Object.keys(choices)) };
   }
   if (type === "boolean" || isFlag(property)) return { control: "select", options: optionsOf(["yes", "no"]) };

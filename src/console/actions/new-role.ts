@@ -10,7 +10,7 @@ import { groupProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/property-definition.ts";
 import { applyTemplate } from "../../model/role-templates.ts";
 import { readRoleDisk } from "../../model/role-workloads.ts";
-import { serviceTemplateOf, serviceTemplates } from "../../model/service-templates.ts";
+import { serviceTemplateOf } from "../../model/service-templates.ts";
 import type { Api, Input, Request } from "./action.ts";
 import { namesOf } from "./filling.ts";
 import { availableDisks, fieldInput, flag, input, MORE, nameInput, namesIn, optionsOf } from "./inputs.ts";
@@ -76,7 +76,6 @@ async function tableOf(request: Request): Promise<PropertyTable> {
 async function partInputs(api: Api, kind: string): Promise<Input[]> {
   const required = { isRequired: true };
   const port = input("port", "Optional. Used for health checks; without it, only the process is monitored.");
-  const units = optionsOf(serviceTemplates.map((one) => one.units[0]!));
   switch (kind) {
     case "service":
       return [
@@ -84,7 +83,6 @@ async function partInputs(api: Api, kind: string): Promise<Input[]> {
           ...required,
           label: "Service",
           field: "ServiceName",
-          options: units,
         }),
         flag("fix", "Stop and disable the service on all nodes first, so that only the cluster starts it.", {
           label: "Take over from systemd",
@@ -161,8 +159,8 @@ async function inputs(request: Request): Promise<Input[]> {
     ...(isTemplate ? [] : [{ ...(await fieldInput(api, "instances", instances)), group: MORE }]),
     ...(isInDomain ? domain : []),
     flag("force", "Even if no node can run it.", { group: MORE }),
-    ...propertyInputs(table, { values, group: "Properties of the resource" }),
-    ...propertyInputs(groupProperties, { group: "Properties of the role" }),
+    ...propertyInputs(table, { values, group: "Settings of what it runs" }),
+    ...propertyInputs(groupProperties, { group: "Settings of the role" }),
   ];
 }
 

@@ -147,6 +147,6 @@ export const volumeForms: ProcedureForms = {
     isSlow: false,
     inputs: (inputs) => changed(inputs, { to: { label: "Node" } }),
   },
-  "volume maintenance": { label: "Start maintenance", isDestructive: true, isSlow: false },
-  "volume resume": { label: "Stop maintenance", isFrequent: true, isSlow: false },
+  "volume maintenance": { label: "Drain", isDestructive: true, isSlow: false },
+  "volume resume": { label: "Resume", isFrequent: true, isSlow: false },
 };

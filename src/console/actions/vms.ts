@@ -68,7 +68,7 @@ async function placeInput({ api, values }: Request, pools: readonly Option[]): P
   if (values["storage"] === "path") return { name: "path", label: "Directory", hint: undefined, isRequired: true };
   if (values["storage"] === "rbd") return { name: "rbd", label: IN_CEPH.label, hint: undefined, isRequired: true };
   if (values["storage"] === "cluster-disk")
-    return select("cluster-disk", "One of Available Storage.", await availableDisks(api));
+    return select("cluster-disk", "A disk that no role uses.", await availableDisks(api));
   const volumes = namesIn(await api.ask("volume list"));
   return select("volume", volumes.length === 0 ? "There is none yet. Add one under Storage." : "", volumes);
 }

@@ -32,7 +32,9 @@ interface Props {
 
 export function Sidebar({ who, current, isOpen }: Props) {
   const [variant, word] = HEALTH[level.value];
-  const isOffered = ({ isForFull }: Section): boolean => isForFull !== true || who.access === "Full";
+  const isOffered = (section: Section): boolean =>
+    (section.isForFull !== true || who.access === "Full") &&
+    (section.isForBalancing !== true || who.isBalancing !== false || section === current);
   return (
     <nav id="sidebar" class={isOpen ? "sidebar open" : "sidebar"} aria-label="Sections">
       <Brand />

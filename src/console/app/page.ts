@@ -12,6 +12,8 @@ export interface Section {
   readonly inside: readonly Page[];
   /** Only users with full access may read it. */
   readonly isForFull?: true;
+  /** The sidebar lists it only on a node that balances load. The search always finds it. */
+  readonly isForBalancing?: true;
 }
 
 /** A page of the console. */

@@ -1,5 +1,6 @@
-import { batch, signal } from "@preact/signals";
+import { batch, computed, signal } from "@preact/signals";
 import type { ClusterChange } from "../../model/changes.ts";
+import { withoutCoreRoles } from "../../model/core-roles.ts";
 import type { OverviewNews, OverviewNode, OverviewRole, OverviewView } from "../../model/overview.ts";
 import { setClocks } from "./clock.ts";
 import { merged } from "./merged.ts";
@@ -19,7 +20,9 @@ export const connection = signal<Connection>({ kind: "opening" });
 export const overview = signal<Omit<OverviewView, "nodes" | "roles" | "gone"> | null>(null);
 /** In the order of their names. */
 export const nodes = signal<readonly OverviewNode[]>([]);
-export const roles = signal<readonly OverviewRole[]>([]);
+/** Also the two that lists leave out. A problem may name them. */
+export const allRoles = signal<readonly OverviewRole[]>([]);
+export const roles = computed(() => withoutCoreRoles(allRoles.value));
 
 /** Receives changes, for pages that show more than nodes and roles. */
 type Listener = (changes: ClusterChange | null) => void;
@@ -114,6 +117,6 @@ function show({ nodes: someNodes, roles: someRoles, gone, ...rest }: OverviewVie
     setClocks(rest.nowMs, rest.wallTimeMs);
     overview.value = rest;
     nodes.value = merged(rest.isWhole ? [] : nodes.peek(), someNodes, gone);
-    roles.value = merged(rest.isWhole ? [] : roles.peek(), someRoles, gone);
+    allRoles.value = merged(rest.isWhole ? [] : allRoles.peek(), someRoles, gone);
   });
 }

@@ -10,6 +10,8 @@ import type { Form } from "./use-form.ts";
 
 /** More suggestions than these are not buttons, but a list that opens while typing. */
 const BUTTONS_MAX = 12;
+/** Of a list, from which several are chosen: one for each node of the largest cluster, and for "all". */
+const NAMES_MAX = 65;
 const ROWS_MAX = 8;
 /** Longer values, such as command lines, get more than one line. */
 const ONE_LINE_MAX = 40;
@@ -23,7 +25,10 @@ export function Field({ form, input }: { readonly form: Form; readonly input: In
   const set = (value: string): void => form.set(keyOf(input), value);
   if (control === "hidden") return null;
   return (
-    <div class={`field ${control ?? "text"}${form.changed.includes(input) ? " edited" : ""}`}>
+    <div
+      class={`field ${control ?? "text"}${form.changed.includes(input) ? " edited" : ""}`}
+      data-property={input.property?.name}
+    >
       <label htmlFor={id} class={isRequired === true ? "required" : ""}>
         {label}
       </label>
@@ -62,12 +67,14 @@ interface ControlProps {
 }
 
 function Default({ input: { property, label }, text, set }: Pick<ControlProps, "input" | "text" | "set">) {
-  if (property === undefined || property.required === true) return null;
+  if (property === undefined) return null;
+  const name = <code class="property-name">{property.name}</code>;
+  if (property.required === true) return <p>{name}</p>;
   const standard = propertyText(property.default, property);
   const hasRange = property.type === "number" && !isFlag(property) && property.words === undefined;
   return (
     <p>
-      Default: {standard === "" ? "empty" : <code>{standard}</code>}.{" "}
+      {name} Default: {standard === "" ? "empty" : <code>{standard}</code>}.{" "}
       {hasRange && `${sentenceCase(describeRange(property))}. `}
       {property.type === "stringList" && "One item on each line. "}
       {text !== standard && (
@@ -94,10 +101,16 @@ function Control({ id, input, text, set, isInvalid }: ControlProps) {
   if (control === "password") return <input {...typed} type="password" autocomplete="new-password" onInput={onInput} />;
   if (control === "lines") {
     const rows = Math.min(ROWS_MAX, text.split("\n").length + 1);
-    return <textarea {...typed} rows={rows} onInput={onInput} />;
+    return (
+      <>
+        <textarea {...typed} rows={rows} onInput={onInput} />
+        <Suggestions input={input} text={text} set={set} />
+      </>
+    );
   }
   if (control === "select") {
-    const mayBeEmpty = text === "" || input.empty !== undefined || (!isRequired && !(current ?? preset));
+    const isOptional = text === "" || input.empty !== undefined || (!isRequired && !(current ?? preset));
+    const mayBeEmpty = isOptional && !options.some(({ value }) => value === "");
     return (
       <select {...common} value={text} onChange={onInput}>
         {mayBeEmpty && (
@@ -116,7 +129,9 @@ function Control({ id, input, text, set, isInvalid }: ControlProps) {
     return (
       <textarea {...typed} rows={Math.min(ROWS_MAX, 1 + Math.ceil(text.length / ONE_LINE_MAX))} onInput={onInput} />
     );
-  const hasButtons = input.property === undefined && options.length <= BUTTONS_MAX;
+  const hasButtons =
+    (control === "names" && options.length <= NAMES_MAX) ||
+    (input.property?.words === undefined && options.length <= BUTTONS_MAX);
   return (
     <>
       <input
@@ -141,7 +156,9 @@ function Control({ id, input, text, set, isInvalid }: ControlProps) {
 /** Buttons that enter a value; in a list, they add or remove it. */
 function Suggestions({ input: { options = [], control }, text, set }: Pick<ControlProps, "input" | "text" | "set">) {
   if (options.length === 0) return null;
-  const chosen = control === "names" ? namesOf(text) : [text];
+  const chosen = control === "names" ? namesOf(text) : text.split("\n").filter((line) => line !== "");
+  const after = (value: string): string =>
+    control === "names" ? writeList(toggled(value)) : control === "lines" ? toggled(value).join("\n") : value;
   const toggled = (value: string): string[] => {
     if (chosen.includes(value)) return chosen.filter((one) => one !== value);
     return value === "all" ? [value] : [...chosen.filter((one) => one !== "all"), value];
@@ -149,12 +166,7 @@ function Suggestions({ input: { options = [], control }, text, set }: Pick<Contr
   return (
     <div class="suggestions">
       {options.map(({ value, label }) => (
-        <button
-          key={value}
-          type="button"
-          aria-pressed={chosen.includes(value)}
-          onClick={() => set(control === "names" ? writeList(toggled(value)) : value)}
-        >
+        <button key={value} type="button" aria-pressed={chosen.includes(value)} onClick={() => set(after(value))}>
           {label}
         </button>
       ))}

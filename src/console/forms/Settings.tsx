@@ -4,6 +4,7 @@ import type { Choice, Input } from "../actions/action.ts";
 import { actions } from "../actions/index.ts";
 import { propertyText } from "../actions/inputs.ts";
 import { mayRun } from "../actions/offered.ts";
+import { GENERAL, isAdvanced, sectionRank } from "../actions/setting-labels.ts";
 import { guardUnsaved } from "../app/router.ts";
 import { showNotice } from "../data/notices.ts";
 import { session } from "../data/session.ts";
@@ -25,12 +26,14 @@ export function Settings({ choice }: { readonly choice: Choice }) {
 
 const COMPATIBILITY = "Kept for compatibility with Windows; they have no effect";
 
-/** Changed settings come first. An edit does not move a field. */
-function sectionOf({ property, current, group }: Input): string {
-  if (property === undefined) return "General";
-  if (!OF_THE_MOMENT.includes(property.name) && current !== propertyText(property.default, property))
-    return "Changed from the default";
-  return property.stored === true ? COMPATIBILITY : (group ?? "General");
+function sectionOf({ property, section = GENERAL }: Input): string {
+  return property?.stored === true ? COMPATIBILITY : section;
+}
+
+/** The stored value counts, so that an edit does not fold a section. */
+function differs({ property, current }: Input): boolean {
+  const isSet = property !== undefined && current !== undefined && !OF_THE_MOMENT.includes(property.name);
+  return isSet && current !== propertyText(property.default, property);
 }
 
 function SettingsForm({ choice, reset }: { readonly choice: Choice; readonly reset: () => void }) {
@@ -44,13 +47,16 @@ function SettingsForm({ choice, reset }: { readonly choice: Choice; readonly res
   if (inputs === null) return <Waiting of={{ refusal: problem && { message: problem.text, next: "" } }} />;
   const mayChange = mayRun(session.value!, actions.get(choice.name)!);
   const shown = inputs.filter(
-    (one) => changed.includes(one) || isFound([one.label, one.hint ?? "", one.current ?? ""]),
+    (one) => changed.includes(one) || isFound([one.label, one.name, one.hint ?? "", one.current ?? ""]),
   );
-  const order = ["Changed from the default", "General"];
   const sections = Map.groupBy(shown, sectionOf);
-  const titles = [...new Set([...order, ...sections.keys()])].filter(
-    (one) => sections.has(one) && one !== COMPATIBILITY,
-  );
+  const rankOf = (title: string): number => (title === COMPATIBILITY ? Infinity : sectionRank(title));
+  const titles = [...sections.keys()].sort((left, right) => rankOf(left) - rankOf(right));
+  // What was changed, or has been searched for, is never folded away.
+  const isFolded = (title: string): boolean =>
+    (title === COMPATIBILITY || isAdvanced(title)) &&
+    shown.length === inputs.length &&
+    !sections.get(title)!.some(differs);
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     form.submit();
@@ -60,13 +66,14 @@ function SettingsForm({ choice, reset }: { readonly choice: Choice; readonly res
       {inputs.length >= FIND_FROM && <Find label="Find a setting" shown={shown.length} all={inputs.length} />}
       {!mayChange && <p class="quiet">Changing settings needs full access.</p>}
       <fieldset disabled={!mayChange || step.kind === "running"}>
-        {titles.map((title) => (
-          <Card key={title} title={title}>
-            <Fields form={form} inputs={sections.get(title)!} />
-          </Card>
-        ))}
-        {sections.has(COMPATIBILITY) && (
-          <FoldedFields form={form} inputs={sections.get(COMPATIBILITY)!} title={COMPATIBILITY} />
+        {titles.map((title) =>
+          isFolded(title) ? (
+            <FoldedFields key={title} form={form} inputs={sections.get(title)!} title={title} />
+          ) : (
+            <Card key={title} title={title}>
+              <Fields form={form} inputs={sections.get(title)!} />
+            </Card>
+          ),
         )}
       </fieldset>
       {changed.length > 0 && (

@@ -8,12 +8,9 @@ import {
   HardDrive,
   KeyRound,
   LayoutDashboard,
-  LayoutGrid,
-  ListChecks,
   Monitor,
   Network,
   RefreshCw,
-  ScrollText,
   Server,
   Settings,
   Split,
@@ -70,10 +67,7 @@ function section(title: string, icon: LucideIcon, pages: Page[], inside: Page[] 
 
 /** By their headings in the sidebar. */
 export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
-  "": [
-    section("Overview", LayoutDashboard, [page("/", "Overview", overview.View)]),
-    section("Map", LayoutGrid, [page("/map", "Map", map.View)]),
-  ],
+  "": [section("Overview", LayoutDashboard, [page("/", "Overview", overview.View)])],
   Workloads: [
     section(
       "Roles",
@@ -103,13 +97,13 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       ],
       [one("share", later("SharesOne"))],
     ),
-    section("Load balancing", Split, [list("nlb", "Load balancing", balancing.View)]),
+    { ...section("Load balancing", Split, [list("nlb", "Load balancing", balancing.View)]), isForBalancing: true },
   ],
   Infrastructure: [
     section(
       "Nodes",
       Server,
-      [list("node", "Nodes", nodes.List), list("site", "Sites", sites.List)],
+      [list("node", "Nodes", nodes.List), page("/map", "Map", map.View), list("site", "Sites", sites.List)],
       [one("node", node.One), one("site", sites.One)],
     ),
     section(
@@ -127,11 +121,16 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section("Networks", Network, [list("network", "Networks", networks.List)], [one("network", networks.One)]),
     section("Quorum", Vote, [list("witness", "Quorum", quorum.View)]),
   ],
-  Activity: [
+  Monitoring: [
     section(
-      "Events",
+      "Activity",
       Activity,
-      [page("/events", "Events", events.View), list("alert", "Alerts", alerts.List)],
+      [
+        page("/events", "Events", events.View),
+        list("operation", "Operations", operations.List),
+        page("/audit", "Audit log", audit.View),
+        list("alert", "Alerts", alerts.List),
+      ],
       [one("alert", alerts.One)],
     ),
     section(
@@ -140,8 +139,6 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       [page("/timeline", "Timeline", Timeline), page("/failovers", "Failovers", failovers.View)],
       [page("/failovers/:id/:name", "Failover", failover.View)],
     ),
-    section("Operations", ListChecks, [list("operation", "Operations", operations.List)]),
-    section("Audit log", ScrollText, [page("/audit", "Audit log", audit.View)]),
   ],
   Administration: [
     {
@@ -154,8 +151,8 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     ]),
     section("Access", KeyRound, [list("user", "Users", users.List)], [one("user", users.One)]),
     section("Cluster settings", Settings, [
-      list("cluster", "Properties", cluster.List),
-      list("configuration", "Backup", later("BackupList")),
+      list("cluster", "Settings", cluster.List),
+      list("configuration", "Configuration file", later("BackupList")),
       list("domain", "Active Directory", later("DomainList")),
       list("database", "Database", later("DatabaseList")),
     ]),

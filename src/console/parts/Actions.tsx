@@ -34,8 +34,10 @@ interface ButtonProps {
 export function ActionButton({ choice, variant = "", text, role }: ButtonProps) {
   const action = actions.get(choice.name)!;
   if (!mayRun(session.value!, action, role)) return null;
+  // Nothing leads the eye to a button that destroys something.
+  const shown = variant === "primary" && action.isDestructive === true ? "" : variant;
   return (
-    <button type="button" class={variant} onClick={() => choose(choice)}>
+    <button type="button" class={shown} onClick={() => choose(choice)}>
       {text ?? choice.label ?? action.label}
     </button>
   );

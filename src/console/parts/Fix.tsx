@@ -1,14 +1,15 @@
 import { fixOf } from "../actions/fixes.ts";
 import { actions } from "../actions/index.ts";
 import type { Kind } from "../actions/kinds.ts";
+import { inWords } from "../actions/setting-labels.ts";
 import { place } from "../app/router.ts";
-import { nodes, roles } from "../data/live.ts";
+import { allRoles, nodes } from "../data/live.ts";
 import { ActionButton } from "./Actions.tsx";
 import { CommandLine } from "./CommandLine.tsx";
 
 function kindOf(name: string): Kind {
   if (nodes.peek().some((one) => one.name === name)) return "node";
-  return roles.peek().some((one) => one.name === name) ? "role" : "resource";
+  return allRoles.peek().some((one) => one.name === name) ? "role" : "resource";
 }
 
 interface Props {
@@ -34,7 +35,10 @@ export function Fix({ command, label, variant = "primary" }: Props) {
   const action = actions.get(name)!;
   const properties = Object.keys(values).flatMap((key) => (key.endsWith("=") ? key.slice(0, -1) : []));
   const text =
-    label ?? (properties.length > 0 ? `Change ${properties.join(" and ")}` : [action.label, ...subjects].join(" "));
+    label ??
+    (properties.length > 0
+      ? `Change ${properties.map((one) => `“${inWords(one)}”`).join(" and ")}`
+      : [action.label, ...subjects].join(" "));
   return (
     <ActionButton
       choice={fix.choice}

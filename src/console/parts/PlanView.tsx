@@ -1,3 +1,4 @@
+import { roleLabel } from "../../model/core-roles.ts";
 import type { Plan } from "../../model/explanations.ts";
 import { StateMark } from "./StateMark.tsx";
 
@@ -23,7 +24,7 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
           return (
             <li key={group}>
               <StateMark state={before === "Failed" ? "Pending" : (after ?? "Offline")} isBare />
-              <strong>{group}</strong>
+              <strong>{roleLabel(group)}</strong>
               <span>
                 {after === null
                   ? "would be deleted"
@@ -43,7 +44,7 @@ export function PlanView({ plan }: { readonly plan: Plan }) {
       )}
       {outages.slice(0, ROLES_MAX).map(({ group, text }) => (
         <p key={group}>
-          Clients of <strong>{group}</strong> wait. {text}
+          Clients of <strong>{roleLabel(group)}</strong> wait. {text}
         </p>
       ))}
       {outages.length > ROLES_MAX && <p class="quiet">and those of {outages.length - ROLES_MAX} more</p>}

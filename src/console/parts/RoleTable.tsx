@@ -44,11 +44,14 @@ const sinceColumn: Column<OverviewRole> = {
   isMinor: true,
 };
 
+/** That a role is online needs no reason. */
+function detailsOf({ reason }: OverviewRole): string {
+  return reason.startsWith("All its resources are online") ? "" : reason;
+}
+
 /** Roles, with where they are and why. */
 export function RoleTable({ roles, empty, more = [], isPart = false }: Props) {
-  const rest = isPart
-    ? [sinceColumn]
-    : [nodeColumn, ...more, sinceColumn, reasonColumn<OverviewRole>((one) => one.reason)];
+  const rest = isPart ? [sinceColumn] : [nodeColumn, ...more, sinceColumn, reasonColumn(detailsOf)];
   return (
     <Table<OverviewRole>
       name="Roles"

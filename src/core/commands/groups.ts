@@ -87,7 +87,7 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
     forgetGroup(context, group, resources, set);
     logChanged(context, group.name, `Role '${group.name}' was deleted.`);
     if (replicas !== null) return whereDataStay(replicas);
-    return disks.length === 0 ? null : `Returned to ${AVAILABLE_STORAGE}, with the data on it: ${quoted(disks)}.`;
+    return disks.length === 0 ? null : `Now unused, with the data on it: ${quoted(disks)}.`;
   };
 }
 

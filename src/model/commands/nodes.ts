@@ -39,6 +39,7 @@ export const nodeCommands = {
       },
       {
         name: "node pause",
+        isHidden: true,
         description: "Keep new roles off a node; its current roles stay",
         sets: { drain: false },
         without: ["target", "force", "retry"],

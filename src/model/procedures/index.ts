@@ -1,5 +1,6 @@
 import type { ValuesOf } from "../commands/field.ts";
 import { backupProcedures } from "./backups.ts";
+import { clusterProcedures } from "./cluster.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
 import { diskProcedures } from "./disks.ts";
 import { domainProcedures } from "./domain.ts";
@@ -16,6 +17,7 @@ import { volumeProcedures } from "./volumes.ts";
 /** Every procedure, by its name on the command line. */
 export const procedures = {
   ...roleProcedures,
+  ...clusterProcedures,
   ...replicaProcedures,
   ...vmProcedures,
   ...imageProcedures,

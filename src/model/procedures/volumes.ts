@@ -52,7 +52,7 @@ export const volumeProcedures = {
   }),
   "volume remove": procedure({
     api: "POST /volumes/:volume/removal",
-    description: "Unmount a volume, and return its disk to Available Storage. Its files are kept",
+    description: "Unmount a volume, and leave its disk unused. Its files are kept",
     fields: { volume },
   }),
 };

@@ -16,7 +16,7 @@ export const clusterProperties = propertyTable([
     maximum: 3,
     words: { low: 1, medium: 2, high: 3 },
     description:
-      "The balancer acts on nodes whose load exceeds this share of NodeCapacity: 1 = 80 %, 2 = 70 %, 3 = 60 %.",
+      "The balancer acts on nodes whose load exceeds this share of NodeCapacity: low = 80 %, medium = 70 %, high = 60 %.",
   },
   {
     name: "AutoBalancerMode",
@@ -25,7 +25,8 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     words: { off: 0, onJoin: 1, always: 2 },
-    description: "Moves roles that have AutoBalance: 0 never, 1 after a node has joined, 2 also every 30 minutes.",
+    description:
+      "Moves roles that have AutoBalance: off, onJoin = after a node has joined, always = also every 30 minutes.",
   },
   {
     name: "ClusterEnforcedAntiAffinity",
@@ -163,7 +164,7 @@ export const clusterProperties = propertyTable([
     readOnly: true,
     computed: true,
     description:
-      "Where the cluster has a name: 0 nowhere, 1 in Active Directory and DNS (muster cluster join-domain), 2 in DNS " +
+      "Where the cluster has a name: nowhere, in Active Directory and DNS (muster cluster join-domain), or in DNS " +
       "only (muster cluster create --dns).",
   },
   {
@@ -219,7 +220,7 @@ export const clusterProperties = propertyTable([
     maximum: 5,
     stored: true,
     words: { off: 0, errors: 1, warnings: 2, information: 3, verbose: 4, debug: 5 },
-    description: "0 off, 1 errors, 2 warnings, 3 information, 4 verbose, 5 debug.",
+    description: "How much the log contains.",
   },
   {
     name: "ClusterLogSize",
@@ -290,7 +291,7 @@ export const clusterProperties = propertyTable([
     minimum: 0,
     maximum: 3,
     words: { none: 0, cluster: 1, clients: 2, both: 3 },
-    description: "Role of networks that are found: 0 none, 1 cluster, 2 clients, 3 both.",
+    description: "Role of networks that are found: who may use them.",
   },
   { name: "Description", type: "string", default: "", description: "Free text." },
   {

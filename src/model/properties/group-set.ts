@@ -31,7 +31,7 @@ export const groupSetProperties = propertyTable([
     minimum: 0,
     maximum: UNSET,
     unit: "s",
-    description: "With StartupSetting 1: time after the start of its roles.",
+    description: "With StartupSetting=delay: time after the start of its roles.",
   },
   {
     name: "StartupSetting",
@@ -41,8 +41,8 @@ export const groupSetProperties = propertyTable([
     maximum: 4,
     words: { delay: 1, online: 2, heartbeat: 3, application: 4 },
     description:
-      "When a member is ready: 1 StartupDelay after its start, 2 online, 3 its guest answers, 4 its application " +
-      "reports that it is ready.",
+      "When a member is ready: delay = StartupDelay after its start, online, heartbeat = its guest answers, " +
+      "application = its application reports that it is ready.",
   },
   {
     name: "StatusInformation",

@@ -41,7 +41,7 @@ export const groupProperties = propertyTable([
     minimum: 0,
     maximum: 1,
     words: { prevent: 0, allow: 1 },
-    description: "1 = it goes back to its most preferred owner when that is up again.",
+    description: "With allow, it goes back to its most preferred owner when that is up again.",
   },
   {
     name: "ColdStartSetting",
@@ -50,7 +50,7 @@ export const groupProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     words: { always: 0, never: 1, asBefore: 2 },
-    description: "When the whole cluster starts: 0 start always, 1 do not start, 2 start if it was online.",
+    description: "Whether it starts when the whole cluster does: always, never, or asBefore = if it was online.",
   },
   {
     name: "DefaultOwner",
@@ -193,7 +193,7 @@ export const groupProperties = propertyTable([
     minimum: 0,
     maximum: 4999,
     words: PRIORITIES,
-    description: "Start and preemption priority: 3000 high, 2000 medium, 1000 low, 0 no automatic start.",
+    description: "Start and preemption priority: high, medium, low, or none = no automatic start.",
   },
   {
     name: "ReadsFrom",

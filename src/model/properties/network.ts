@@ -68,6 +68,6 @@ export const networkProperties = propertyTable([
     minimum: 0,
     maximum: 3,
     words: { none: 0, cluster: 1, both: 3 },
-    description: "0 none, 1 cluster only, 3 cluster and clients; 2, clients only, is not supported.",
+    description: "Who uses it: none, only the cluster, or both the cluster and clients.",
   },
 ]);

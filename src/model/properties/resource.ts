@@ -45,7 +45,7 @@ export const resourceProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     words: { ignore: 0, log: 1, recover: 2 },
-    description: "The application inside failed: 0 ignore it, 1 log it, 2 recover as from a failure.",
+    description: "The application inside failed: ignore it, log it, or recover as from a failure.",
   },
   {
     name: "HealthCheckThreshold",
@@ -136,7 +136,8 @@ export const resourceProperties = propertyTable([
     minimum: 0,
     maximum: 2,
     words: { none: 0, restart: 1, failover: 2 },
-    description: "0 stay failed, 1 restart on this node only, 2 restart, then fail the group over.",
+    description:
+      "With none it stays failed. With restart it restarts on its node only. With failover its role then moves.",
   },
   {
     name: "RestartDelay",
@@ -200,7 +201,7 @@ export const resourceProperties = propertyTable([
     maximum: 2,
     words: { no: 0, yes: 1, afterCrash: 2 },
     description:
-      "1 = a monitor process of its own, from its next start on; 2 = the same, set by the cluster because a call " +
+      "With yes it has a monitor process of its own, from its next start on. The cluster sets afterCrash when a call " +
       "into the resource crashed or blocked a shared monitor.",
   },
   {

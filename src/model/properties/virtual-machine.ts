@@ -126,7 +126,7 @@ export const virtualMachineProperties = propertyTable([
     words: { "turn-off": 0, save: 1, "shut-down": 2, "force-shut-down": 3 },
     live: true,
     description:
-      "How it is stopped: 0 = turn off, 1 = save, 2 = shut down within PendingTimeout, 3 = shut down within " +
+      "How it is stopped: turn-off, save, shut-down within PendingTimeout, or force-shut-down within " +
       "StopTimeout. A guest that is late is turned off.",
   },
   {
@@ -146,7 +146,7 @@ export const virtualMachineProperties = propertyTable([
     maximum: 1,
     words: { offline: 0, fail: 1 },
     live: true,
-    description: "When the guest powers itself off: 0 = its role is set to offline, 1 = it has failed.",
+    description: "When the guest powers itself off: offline = its role is set to offline, fail = it has failed.",
   },
   {
     name: "HeartbeatTimeout",

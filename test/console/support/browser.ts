@@ -65,9 +65,11 @@ export class Visitor {
     await this.page.locator(".tabs, .segments").getByRole("link", { name, exact: true }).click();
   }
 
-  /** The field with this label: in the dialog, if one is open. */
+  /** The field with this label, or of this property: in the dialog, if one is open. */
   field(label: string): Locator {
-    return this.page.locator("dialog[open], body:not(:has(dialog[open]))").getByLabel(label, { exact: true });
+    const form = this.page.locator("dialog[open], body:not(:has(dialog[open]))");
+    const ofProperty = form.locator(`[data-property="${label}"] :is(input, select, textarea)`);
+    return form.getByLabel(label, { exact: true }).or(ofProperty);
   }
 
   /** Types or selects, by the labels of the fields. */

@@ -83,7 +83,7 @@ async function correctSetting({ site, root }: Desk): Promise<void> {
   await root.enter({ StopTimeout: "30", Port: "5433" });
   await root.page
     .locator(".field", { hasText: "30 needs a unit" })
-    .getByLabel("StopTimeout", { exact: true })
+    .getByLabel("Stop timeout", { exact: true })
     .waitFor();
   await root.accessible();
   await root.enter({ StopTimeout: "30s" });

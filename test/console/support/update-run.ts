@@ -29,7 +29,7 @@ export function runUpdate(meanwhile: (root: Visitor) => Promise<void>): Promise<
         await summary.getByText("2 updates installed").waitFor();
         assert.equal(await site.installedVersion(name, "lab-app"), 2);
       }
-      await root.navigate("Operations");
+      await root.navigate("Activity", "Operations");
       await root.page.getByRole("table", { name: "Operations" }).getByText("Succeeded").waitFor();
       assert.deepEqual(root.complaints, []);
     }),

@@ -167,7 +167,7 @@ async function addAndFormat(
   await (inPool?.create() ?? work.command(command));
   // A disk that fails to start stays, because `disk take-over` and `disk format` need it.
   work.keep();
-  const stays = `The disk stays in ${AVAILABLE_STORAGE}`;
+  const stays = "The disk stays in the cluster";
   work.undo(
     () => work.command(stop).then(() => `${stays}, offline. To take it out: muster disk remove ${quoted}`),
     `${stays}, and may still come online. Before you use it, run: muster resource stop ${quoted}`,

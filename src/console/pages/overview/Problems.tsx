@@ -1,7 +1,7 @@
 import type { HealthLine, HealthView, RiskLine } from "../../../model/health.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { fromCluster } from "../../data/clock.ts";
-import { nodes, roles } from "../../data/live.ts";
+import { allRoles, nodes } from "../../data/live.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
 import { Age } from "../../parts/Age.tsx";
 import { Card } from "../../parts/Card.tsx";
@@ -51,7 +51,7 @@ function Lines({ title, variant, lines }: { title: string; variant: Variant; lin
 
 function Problem({ line: { text, command, accept } }: { readonly line: Line }) {
   const [, noun, name = "", rest] = /^(Role|Node) (.+?) is (.+)$/s.exec(text) ?? [];
-  const about = (noun === "Role" ? roles : nodes).value.find((one) => one.name === name);
+  const about = (noun === "Role" ? allRoles : nodes).value.find((one) => one.name === name);
   // Its log shows why it failed. With that fixed, it has to be started.
   const needsStart = noun === "Role" && about?.state === "Failed" && command?.startsWith("muster role start") !== true;
   return (

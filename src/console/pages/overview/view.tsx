@@ -8,6 +8,7 @@ import { NodeTable } from "../../parts/NodeTable.tsx";
 import { Notice } from "../../parts/Notice.tsx";
 import { OperationTable, useOperations } from "../../parts/Operations.tsx";
 import { StateIcon } from "../../parts/StateMark.tsx";
+import { MissingSteps } from "./MissingSteps.tsx";
 import { Problems } from "./Problems.tsx";
 
 const VERDICTS = {
@@ -55,6 +56,7 @@ export function View() {
         <div class="stack">
           <Problems health={shown} />
           <Running />
+          <MissingSteps cluster={cluster.id} />
           {nodes.value.length <= NODES_MAX && (
             <Card title="Nodes" tools={<a href="/map">Show map</a>}>
               <NodeTable isPart />

@@ -25,7 +25,10 @@ export function addressOf({ privateProperties }: ResourceView): string | undefin
 }
 
 export function essentialsOf({ privateProperties, type }: ResourceView): Fact[] {
+  // The template of a database writes its commands.
+  const isDatabase = (privateProperties["DatabaseServer"] ?? "none") !== "none";
   const facts = Object.entries(ESSENTIALS).flatMap(([name, label]): Fact[] => {
+    if (isDatabase && name.includes("Command")) return [];
     const value = privateProperties[name];
     const text = Array.isArray(value) ? writeList(value) : value ? String(value) : "";
     return text === "" ? [] : [[label, <code key={name}>{text}</code>]];

@@ -1,12 +1,13 @@
 import { isFileServer } from "../../../model/file-servers.ts";
 import { POSTGRESQL_SERVER } from "../../../model/postgresql.ts";
+import { kindOfRole } from "../../../model/role-kinds.ts";
 import type { GroupView, ResourceView } from "../../../model/views.ts";
 import { VIRTUAL_MACHINE } from "../../../model/vms.ts";
 import { pathOf } from "../../actions/kinds.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useFresh } from "../../data/answers.ts";
 import { ask } from "../../data/api.ts";
-import { roles } from "../../data/live.ts";
+import { allRoles } from "../../data/live.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
 import { Card, Facts } from "../../parts/Card.tsx";
 import { RecentEvents } from "../../parts/Events.tsx";
@@ -18,6 +19,7 @@ import { roleSubject } from "../../parts/RoleTable.tsx";
 import { SettingsOfParts } from "../../parts/SettingsOfParts.tsx";
 import { Usage } from "../../parts/Usage.tsx";
 import { BackupsOfRole } from "../backups/tasks.tsx";
+import { Connect } from "./Connect.tsx";
 import { essentialsOf } from "./essentials.tsx";
 import { Placement, Status, useWhy, Where } from "./Placement.tsx";
 import { Replicas } from "./Replicas.tsx";
@@ -31,7 +33,7 @@ async function read(name: string) {
 /** The page of a role: its settings, placement and resources. */
 export function One({ params: { name = "", tab } }: PageProps) {
   const answer = useFresh(() => read(name), name, { on: ["role", "resource", "node"], restMs: 300 });
-  const live = roles.value.find(({ id }) => id === answer.value?.role.id);
+  const live = allRoles.value.find(({ id }) => id === answer.value?.role.id);
   if (answer.value === null || live === undefined) return <Missing kind="role" name={name} of={answer} />;
   const { role, resources } = answer.value;
   const parts = [
@@ -73,11 +75,13 @@ function Overview({ role, resources }: { readonly role: GroupView; readonly reso
     <>
       <Status why={why} />
       <RestartPending changes={role.restartPending} role={name} />
+      <Connect resources={resources} />
       {resources.some(({ type }) => type === POSTGRESQL_SERVER) && <Replicas role={name} />}
       <div class="columns">
         <Card title="Configuration" tools={edit}>
           <Facts
             of={[
+              ["Kind", kindOfRole(resources)],
               ["Description", String(properties["Description"] ?? "")],
               ["Virtual machine", isVm && <Link key="vm" kind="vm" name={name} />],
               ...resources.flatMap(essentialsOf),

@@ -1,5 +1,6 @@
 import { HardDrive } from "lucide-preact";
 import { shownState } from "../../../model/conditions.ts";
+import { userOfDisk } from "../../../model/core-roles.ts";
 import { AVAILABLE_STORAGE } from "../../../model/disks.ts";
 import type { CopyState, CopyView, DisksOfNode, DiskView } from "../../../model/disks.ts";
 import { roundedSize } from "../../../model/sizes.ts";
@@ -33,7 +34,7 @@ const DRIVERS: Readonly<Record<string, string>> = {
   drbd: "Replicated (DRBD)",
   rbd: "Ceph RBD",
   nvme: "NVMe reservations",
-  plain: "No fence",
+  plain: "Shared, without a fence",
 };
 
 function subjectOf({ name, state, role, copies, pool }: DiskView): Subject {
@@ -65,7 +66,7 @@ export function copiesOf({ copies }: Pick<DiskView, "copies">) {
 
 function spaceColumn(name: string, field: "sizeBytes" | "freeBytes"): Column<DiskView> {
   const cell = ({ [field]: bytes }: DiskView) => (bytes === null ? <span class="quiet">–</span> : roundedSize(bytes));
-  return { name, value: (disk) => disk[field] ?? -1, cell, isMinor: true };
+  return { name, value: (disk) => disk[field] ?? -1, cell, isMinor: field === "sizeBytes" };
 }
 
 export function List() {
@@ -82,7 +83,7 @@ export function List() {
         columns={[
           nameColumn("disk"),
           stateColumn(shownState),
-          linkColumn("Role", "role", ({ role }) => role),
+          linkColumn("Role", "role", userOfDisk),
           linkColumn("Node", "node", ({ ownerNode }) => ownerNode),
           { name: "Type", value: ({ driver }) => DRIVERS[driver] ?? driver, isMinor: true },
           { name: "Mount point", value: ({ mountPoint }) => mountPoint, isMinor: true },
@@ -129,7 +130,7 @@ export function One({ params: { name = "", tab } }: PageProps) {
         <Card title="Configuration">
           <Facts
             of={[
-              ["Role", <Link key="role" kind="role" name={role} />],
+              ["Role", role === AVAILABLE_STORAGE ? "None: it is unused" : <Link key="role" kind="role" name={role} />],
               ["Type", DRIVERS[driver] ?? driver],
               ["Pool", disk.pool !== undefined && <Link key="pool" kind="pool" name={disk.pool} />],
               ["ID", <code key="id">{id}</code>],

@@ -1,0 +1,23 @@
+import { connectionsOfDatabase } from "../../../model/database-templates.ts";
+import type { ResourceView } from "../../../model/views.ts";
+import { Card, Facts } from "../../parts/Card.tsx";
+import { CommandLine } from "../../parts/CommandLine.tsx";
+import { addressOf } from "./essentials.tsx";
+
+/** How to reach a database on a cluster disk. Nothing for other roles. */
+export function Connect({ resources }: { readonly resources: readonly ResourceView[] }) {
+  const server = resources.find(({ privateProperties }) => (privateProperties["DatabaseServer"] ?? "none") !== "none");
+  if (server === undefined) return null;
+  const [address] = resources.flatMap((one) => addressOf(one) ?? []);
+  const { clients, shell } = connectionsOfDatabase(server.privateProperties, address ?? null);
+  return (
+    <Card title="Connect">
+      <Facts
+        of={[
+          ["Clients", clients !== null && <CommandLine key="clients" line={clients} />],
+          [`As root on ${server.ownerNode ?? "its node"}`, <CommandLine key="shell" line={shell} />],
+        ]}
+      />
+    </Card>
+  );
+}
