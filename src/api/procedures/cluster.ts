@@ -1,4 +1,5 @@
 import { addressOfRole } from "../../client/new-role.ts";
+import { normalizeAddress } from "../../model/addresses.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { CORE_ADDRESS, CORE_GROUP } from "../../model/core-roles.ts";
 import { addressResource } from "../../model/new-role.ts";
@@ -10,7 +11,7 @@ import type { Handlers } from "./handlers.ts";
 export const clusterHandlers: Handlers<keyof typeof clusterProcedures> = {
   /** It creates whatever is missing, so it also completes an earlier attempt. */
   "cluster set-address": async (work, input) => {
-    const Address = (await addressOfRole(work.reader, input.address))!;
+    const Address = normalizeAddress((await addressOfRole(work.reader, input.address))!, "address");
     const group = (await work.reader.ask("role list")).find(({ name }) => name === CORE_GROUP);
     const present = group?.resources.includes(CORE_ADDRESS)
       ? await work.reader.ask("resource show", CORE_ADDRESS)

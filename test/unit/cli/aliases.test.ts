@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { resolveAliases } from "../../../src/cli/aliases.ts";
+import { resolveAliases, withSynonyms } from "../../../src/cli/aliases.ts";
+import { createProgram } from "../../../src/cli/program.ts";
 
 const resolved = (line: string): string => resolveAliases(line.split(" ")).join(" ");
 
@@ -39,4 +40,24 @@ test("other commands are unchanged", () => {
 test("the user's program after -- is unchanged", () => {
   assert.equal(resolved("group create shop -- p --group=a -- ls"), "role create shop -- p --group=a -- ls");
   assert.equal(resolved("try -- group list"), "try -- group list");
+});
+
+test("add and create, and remove and delete, stand for each other unless a noun has both", () => {
+  const program = createProgram();
+  for (const [typed, meant = typed] of [
+    ["role add web -- sh create", "role create web -- sh create"],
+    ["share user create add", "share user add add"],
+    ["backup target delete nas", "backup target remove nas"],
+    ["pool remove main", "pool delete main"],
+    ["disk add data /dev/sdb"],
+    ["disk create data --size 1G"],
+    ["role constructor"],
+  ])
+    assert.equal(withSynonyms(program, typed!.split(" ")).join(" "), meant);
+});
+
+test("the maintenance commands of release 0.4.0 keep working", () => {
+  assert.equal(resolved("disk maintenance data"), "disk hold data");
+  assert.equal(resolved("disk resume data"), "disk release data");
+  assert.equal(resolved("volume maintenance data"), "volume drain data");
 });

@@ -25,7 +25,7 @@ test("a refused cluster address is not answered with --force, which cluster crea
   context.mock.method(client, "run", async (name: string) => {
     if (name === "resource create") throw invalid("Address", "it is in use");
   });
-  await assert.rejects(createCoreGroup(client, core), { message: /in use/, next: /muster cluster destroy/ });
+  await assert.rejects(createCoreGroup(client, core), { message: /in use/, next: /muster cluster set-address/ });
 });
 
 test("heartbeat properties that are set to their defaults are explained", async (context) => {

@@ -51,7 +51,7 @@ test("help offers one way to rename, and set --rename still works", async () => 
 });
 
 test("a verb without its noun suggests complete commands", async () => {
-  assert.match(await muster("drain n1"), /^ {2}muster node drain n1\n {2}muster nlb host drain n1$/m);
+  assert.match(await muster("drain n1"), /^ {2}muster node drain n1$[^]*^ {2}muster nlb host drain n1$/m);
   assert.match(await muster("move 'the web' --to n2"), /^ {2}muster role move 'the web' --to n2$/m);
   assert.doesNotMatch(await muster("move web --to n2"), /resource move/);
   assert.match(await muster("logs web"), /muster role log web$/m);

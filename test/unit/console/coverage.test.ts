@@ -29,6 +29,7 @@ const READING = anyOf(
 const DONE_BY: Readonly<Record<string, string>> = {
   "vm start": "role start",
   "vm stop": "role stop",
+  "node pause": "node drain",
   "node clear-quarantine": "node resume",
   "nlb host dedicated": "nlb host set",
 };

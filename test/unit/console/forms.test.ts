@@ -55,8 +55,8 @@ test("only what was changed is sent, and a secret that stays is not sent again",
 
 test("an error is shown at the field that it is about", async () => {
   for (const [name, subjects, values, label] of [
-    ["role set", ["web"], { "FailoverPeriod=": "30" }, "FailoverPeriod"],
-    ["role set", ["web"], { "FailbackWindowEnd=": "99" }, "FailbackWindowEnd"],
+    ["role set", ["web"], { "FailoverPeriod=": "30" }, "Count failovers for"],
+    ["role set", ["web"], { "FailbackWindowEnd=": "99" }, "Fail back until this hour"],
     ["role set", ["web"], { "preferred-owners": "n9" }, "Preferred owners"],
     ["role set", ["web"], { rename: "mail" }, "Name"],
     ["role move", ["web"], { to: "n9" }, "Node"],

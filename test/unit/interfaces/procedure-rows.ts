@@ -408,7 +408,15 @@ const imageRows: Rows = {
   ],
 };
 
+const addressRow = (address: string, error?: RegExp): Row => ({
+  line: address,
+  form: [null, { address }],
+  input: { address },
+  error,
+});
+
 const otherRows: Rows = {
+  "cluster set-address": [addressRow("192.0.2.50"), addressRow("none", /address/)],
   ...imageRows,
   ...roleRows,
   ...replicaRows,

@@ -2,7 +2,7 @@ import { copiesToCreate } from "../../../client/copy-choice.ts";
 import type { Scan } from "../../../client/copy-choice.ts";
 import { commandToAdd, findDisk, findShared } from "../../../client/disk-choice.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
-import { AVAILABLE_STORAGE, diskDrivers } from "../../../model/disks.ts";
+import { diskDrivers } from "../../../model/disks.ts";
 import type { DisksOfNode } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
