@@ -71,6 +71,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "replicated PostgreSQL": { files: ["failover", "traps"], needs: REPLICATED_PROGRAMS },
   backups: { files: ["files"], needs: BACKUP_PROGRAMS },
   metrics: null,
+  containers: null,
   PowerShell: { files: ["module"] },
   console: { files: ["documentation", "errands", "pages"] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [] },

@@ -412,6 +412,13 @@ export const SUITES: readonly Suite[] = [
     needs: [...HOST_PROGRAMS, "curl", "prometheus", "promtool"],
   },
   {
+    name: "containers",
+    covers: "roles that run containers, with Debian's Podman and a real registry",
+    command: nodeTest(1, "test/containers/*.test.ts"),
+    needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "mkfs.ext4", "podman", "busybox", "docker-registry"],
+    isBuilt: true,
+  },
+  {
     name: "PowerShell",
     covers: "scripts for Windows' cmdlets, with a real PowerShell from conda-forge",
     command: nodeTest(1, "test/powershell/*.test.ts"),

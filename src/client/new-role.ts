@@ -2,6 +2,8 @@ import { commands } from "../model/commands/index.ts";
 import type { Command } from "../model/commands/index.ts";
 import { findProperty, splitPair } from "../model/commands/property-syntax.ts";
 import { readBags } from "../model/commands/syntax.ts";
+import { containerPart } from "../model/containers.ts";
+import type { ContainerImage } from "../model/containers.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
 import { volumesOfRole } from "../model/new-role.ts";
@@ -21,21 +23,31 @@ import { findVolume } from "./volumes.ts";
  * Resolves the disks, the address and the properties that the input names.
  *
  * @param postgresql the newest installed version, for its template
+ * @param pin looks up the digest of an image; absent = a container is taken for a program
  * @throws MusterError naming the field
  */
 export async function roleOf(
   reader: Asker,
   input: InputOf<"role create">,
   postgresql: string | undefined,
+  pin?: (image: string) => Promise<ContainerImage>,
 ): Promise<NewRole> {
   const { name, template, user, port, settings = [], volumes = [], preferredOwners, instances, force } = input;
-  const workload = workloadOf(input);
+  const { image } = input;
+  if (
+    image !== undefined &&
+    (template ?? user ?? input.unit ?? input.agent ?? input.script ?? input.commandLine) !== undefined
+  )
+    throw invalid("--image", "it defines what runs: leave out --template, --user and any other workload");
+  const workload = workloadOf(image === undefined ? input : { ...input, program: ["podman"] });
   if (input.pool !== undefined && input.sizeBytes === undefined) throw invalid("--size", "--pool needs a size");
   const existing = await Promise.all((input.disks ?? []).map((word) => availableDisk(reader, word)));
   const disks = input.sizeBytes === undefined ? existing : [newDiskOf(name), ...existing];
   const named = { name, address: await addressOfRole(reader, input.address), disks, volumes };
   const templated = template === undefined ? null : applyTemplate(template, named, postgresql);
-  const part = templated?.part ?? workload;
+  const container =
+    image !== undefined && pin !== undefined && containerPart(await pin(image), named, input.program ?? []);
+  const part = container || (templated?.part ?? workload);
   // Properties of the role stay with it; the others are those of what it runs.
   const isOwn = (pair: string) => part === null || findProperty(splitPair(pair).name, groupProperties) !== undefined;
   const { properties } = readBags(commands["group.create"], settings.filter(isOwn), undefined);

@@ -8,7 +8,16 @@ import { VOLUME_ACCESS, volumesNamedIn } from "./volumes.ts";
 /** The future resource that a role runs in addition to its address. */
 export interface RolePart {
   /** Its name is the role's with this word behind it. */
-  readonly word: "program" | "service" | "agent" | "script" | "database" | "server" | "machine" | "resource";
+  readonly word:
+    | "program"
+    | "container"
+    | "service"
+    | "agent"
+    | "script"
+    | "database"
+    | "server"
+    | "machine"
+    | "resource";
   readonly type: string;
   readonly properties?: PropertyBag;
   readonly privateProperties: PropertyBag;

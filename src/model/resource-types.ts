@@ -1,3 +1,4 @@
+import { containerProperties } from "./containers.ts";
 import { databaseProperties } from "./database-templates.ts";
 import { PHYSICAL_DISK } from "./disks.ts";
 import { unitMsOf } from "./durations.ts";
@@ -74,6 +75,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
       ...programPlaceProperties,
       ...portProperties,
       ...databaseProperties,
+      ...containerProperties,
       ...healthCheckProperties,
       {
         name: "StopTimeout",

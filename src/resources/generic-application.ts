@@ -11,6 +11,7 @@ import { LimitWatch, limitsOf } from "./application-limits.ts";
 import type { ReachedLimit } from "./application-limits.ts";
 import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
+import { containerCommand, isContainer, removeContainer, validateContainer, whyNoImage } from "./container.ts";
 import { prepareDataDirectory, validateDataDirectory } from "./data-directory.ts";
 import { foreignListener } from "./foreign-listener.ts";
 import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks } from "./health-checks.ts";
@@ -46,13 +47,14 @@ export const genericApplication = defineResourceType<Application>({
       throw invalid("CommandLine", "it does not name a program");
     validateHealthChecks(values);
     validateDataDirectory(values);
+    validateContainer(values);
     environmentOf(values);
     parseCommandLine(text(values, "StopCommand"), "StopCommand");
     if (text(values, "User") !== "" && process.getuid?.() !== 0)
       throw invalid("User", "the service must run as root to start programs as another user");
   },
 
-  whyNotHere,
+  whyNotHere: async (values, place) => (await whyNotHere(values, place)) ?? whyNoImage(values, place),
 
   isAliveLimitMs: healthChecksLimitMs,
 
@@ -74,8 +76,10 @@ export const genericApplication = defineResourceType<Application>({
 
   async online(context, application) {
     await prepareDataDirectory(context, application.user);
+    const [command = "", ...args] = isContainer(context.values)
+      ? await containerCommand(context)
+      : parseCommandLine(text(context.values, "CommandLine"));
     if (application.isStopping) return;
-    const [command = "", ...args] = parseCommandLine(text(context.values, "CommandLine"));
     const child = context.spawn(command, args, {
       ...placeOf(context, application.user),
       limits: limitsOf(context.values),
@@ -124,6 +128,8 @@ export const genericApplication = defineResourceType<Application>({
       clearInterval(progress);
     }
   },
+
+  clear: (context) => (isContainer(context.values) ? removeContainer(context) : null),
 });
 
 /** @returns false when there is no such command, or it failed: then the signal is the way */

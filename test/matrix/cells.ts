@@ -1,5 +1,6 @@
 import { backup } from "./deployments/backup.ts";
 import { ceph, tpm } from "./deployments/ceph.ts";
+import { container } from "./deployments/container.ts";
 import { drbd } from "./deployments/drbd.ts";
 import { iscsi } from "./deployments/iscsi.ts";
 import { threeReplicas, twoReplicas } from "./deployments/postgresql.ts";
@@ -8,7 +9,16 @@ import type { Fault } from "./faults.ts";
 import type { Deployment } from "./site.ts";
 import type { Victim } from "./victims.ts";
 
-export const DEPLOYMENTS: readonly Deployment[] = [drbd, iscsi, ceph, threeReplicas, twoReplicas, backup, tpm];
+export const DEPLOYMENTS: readonly Deployment[] = [
+  drbd,
+  iscsi,
+  ceph,
+  threeReplicas,
+  twoReplicas,
+  backup,
+  tpm,
+  container,
+];
 
 export interface Cell {
   /** DEPLOYMENT/VICTIM/FAULT */

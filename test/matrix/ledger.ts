@@ -5,7 +5,7 @@ import type { Site, Workload } from "./site.ts";
 
 /** A role whose program is programs/ledger.py. */
 
-const PROGRAM = fileURLToPath(new URL("programs/ledger.py", import.meta.url));
+export const PROGRAM = fileURLToPath(new URL("programs/ledger.py", import.meta.url));
 
 export function ledger(role: string, address: string, startAllowanceMs: number): Workload {
   const runs: Workload["runs"] = ({ shared }) =>

@@ -21,6 +21,7 @@ import { installedVersions } from "../../platform/installed-versions.ts";
 import { checkRoleName, joinRole } from "../../service/domain/joining.ts";
 import { runnerOf } from "../callers.ts";
 import { fixUnitsOnNodes } from "../units.ts";
+import { pinImage, setImage } from "./containers.ts";
 import type { Handlers } from "./handlers.ts";
 import { planDisk } from "./pools/disks.ts";
 import type { PlannedDisk } from "./pools/disks.ts";
@@ -34,6 +35,7 @@ type Input = InputOf<"role create">;
 
 export const roleHandlers: Handlers<keyof typeof roleProcedures> = {
   "role create": createRole,
+  "role set-image": setImage,
   "role reload": reloadRole,
 };
 
@@ -45,7 +47,7 @@ async function createRole(work: Work, input: Input): Promise<ProcedureOutcome> {
     throw invalid("--size", "replicas keep their data on the disks of their nodes. Leave out --size or --replicas");
   if (isReplicated) return createReplicatedRole(work, input);
   const [postgresql] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
-  const role = await roleOf(work.reader, input, postgresql);
+  const role = await roleOf(work.reader, input, postgresql, (image) => pinImage(work, image));
   const all = newRole(role);
   const start = commandsToStart(name, all);
   const joinsDomain = await checkDomain(work, role, input);

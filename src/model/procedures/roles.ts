@@ -49,6 +49,7 @@ export const roleProcedures = {
         ),
       ),
       unit: optional(line("run this systemd service")),
+      image: optional(shownAs("image", line("run this container image with Podman; its arguments follow after --"))),
       agent: optional(line("run this OCF agent")),
       script: optional(shownAs("path", line("run this control script"))),
       template: optional(line(`run a server that Muster sets up: ${TEMPLATE_NAMES.join(", ")}`)),
@@ -77,8 +78,15 @@ export const roleProcedures = {
   muster role create db --address 10.0.0.70 --template postgresql --size 50G
   muster role create orders --address 10.0.0.70 --template postgresql --replicas 2
   muster role create files --address 10.0.0.61 --template file-server --disk data
+  muster role create app --address 10.0.0.63 --image docker.io/library/nginx:1.27 --size 10G
   muster role create cache --address 10.0.0.61 --unit redis-server
   muster role create web --address 10.0.0.62 --agent nginx configfile=/srv/nginx.conf`,
+  }),
+  "role set-image": procedure({
+    api: "PUT /groups/:group/image",
+    description: "Set the image of a role's container. All nodes fetch it, and the next start uses it",
+    arguments: ["group", "image"],
+    fields: { group: name("the role"), image: shownAs("image", line("such as docker.io/library/nginx:1.28")) },
   }),
   "role reload": procedure({
     api: "POST /groups/:group/reload",

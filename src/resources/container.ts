@@ -1,0 +1,133 @@
+import { mkdir, readdir, readFile } from "node:fs/promises";
+import { parseCommandLine } from "../model/command-line.ts";
+import { IMAGE, IMAGE_REFERENCE, isInRegistry, isPinned } from "../model/containers.ts";
+import { invalid } from "../model/errors.ts";
+import { DATA_DIRECTORY } from "../model/references.ts";
+import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
+import { monotonicMs } from "../platform/clock.ts";
+import { fetchImage, hasImage, PODMAN } from "../platform/podman.ts";
+import { runTool, TOOL_PATH } from "../platform/run.ts";
+import { environmentOf, text } from "./application-place.ts";
+
+/** What a Generic Application does in addition when it has an Image (docs/safety.md, "Containers"). */
+
+/** With these, the container would leave the control group or lose the mark of its role, or outlive its client. */
+const ESCAPES =
+  /^(-[a-z]*d[a-z]*|--(detach|cgroups|cgroup-parent|pod|pod-id-file|restart|name|pull|rm|remote)(=.*)?|(--ulimit=)?(locks=.*|host))$/;
+const REMOVE_LIMIT_MS = 60_000;
+const FETCH_PAUSE_MS = 60_000;
+
+export function isContainer(values: PrivateValues): boolean {
+  return text(values, IMAGE) !== "";
+}
+
+function partsOf(values: PrivateValues): { readonly options: string[]; readonly args: string[] } {
+  const [program, verb, ...words] = parseCommandLine(text(values, "CommandLine"));
+  const at = words.indexOf(IMAGE_REFERENCE);
+  if (program !== PODMAN || verb !== "run" || at < 0)
+    throw invalid("CommandLine", `with an ${IMAGE}, it is: podman run [OPTIONS] ${IMAGE_REFERENCE} [ARGUMENTS]`);
+  return { options: words.slice(0, at), args: words.slice(at + 1) };
+}
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT */
+export function validateContainer(values: PrivateValues): void {
+  if (!isContainer(values)) return;
+  if (!isPinned(text(values, IMAGE)))
+    throw invalid(IMAGE, "all nodes must run the same digest. To set one: muster role set-image ROLE IMAGE");
+  if (text(values, "User") !== "") throw invalid("User", "give the container's user in CommandLine, with --user");
+  const { options } = partsOf(values);
+  const escape = options.find((word, at) => ESCAPES.test(word) && (/^-/.test(word) || options[at - 1] === "--ulimit"));
+  if (escape !== undefined)
+    throw invalid("CommandLine", `leave out ${escape}: the cluster starts and stops the container`);
+}
+
+/** By image: the download of this process, or its failure. */
+const downloads = new Map<string, { problem: string | null; retryAtMs: number }>();
+
+/** Why this node cannot run the image yet, as a clause; null = it can. A missing image is fetched in the background. */
+export async function whyNoImage(
+  values: PrivateValues,
+  { isReadinessCheck, probe }: Examining,
+): Promise<string | null> {
+  const image = text(values, IMAGE);
+  // A new role is not refused for an image that its nodes are about to fetch.
+  if (image === "" || !isReadinessCheck || (await probe.once(`image ${image}`, () => hasImage(image)))) return null;
+  if (!isInRegistry(image))
+    return `${IMAGE}: this node lacks it. Copy it from a node that has it: podman save ${image} | ssh NODE podman load`;
+  let download = downloads.get(image);
+  if (download === undefined || monotonicMs() >= download.retryAtMs) {
+    const started = (download = { problem: download?.problem ?? null, retryAtMs: Infinity });
+    downloads.set(image, started);
+    void fetchImage(image).then((problem) => {
+      if (problem === null) downloads.delete(image);
+      else [started.problem, started.retryAtMs] = [problem, monotonicMs() + FETCH_PAUSE_MS];
+    });
+  }
+  return `${IMAGE}: ${download.problem === null ? "this node is still fetching it" : `it cannot be fetched: ${download.problem}`}`;
+}
+
+function nameOf({ clusterId, resource }: ResourceContext): string {
+  return `muster-${clusterId}-${resource.id}`.replace(/[^\w.-]/g, "_");
+}
+
+/** After a kill, Podman still has a record of the container, and its root file system is still mounted. */
+function removalOf(context: ResourceContext): string[] {
+  return ["rm", "--force", "--ignore", "--time=0", "--volumes", nameOf(context)];
+}
+
+/** Prepares the container's directories, and notes how to remove it. @returns the command that runs it */
+export async function containerCommand(context: ResourceContext): Promise<string[]> {
+  const { values } = context;
+  const { options, args } = partsOf(values);
+  const environment = { PATH: TOOL_PATH };
+  context.noteRemainder({
+    command: PODMAN,
+    words: removalOf(context),
+    environment,
+    limitMs: REMOVE_LIMIT_MS,
+    goodCodes: [0],
+  });
+  const hasNetwork = options.some((word) => /^--net(work)?(=|$)/.test(word));
+  return [
+    PODMAN,
+    "run",
+    ...["--rm", "--replace", `--name=${nameOf(context)}`, "--pull=never"],
+    // Otherwise Podman moves the container into a control group of its own, which the role does not freeze.
+    "--cgroups=disabled",
+    // The role has the output already.
+    "--log-driver=none",
+    ...(hasNetwork ? [] : ["--network=host"]),
+    ...(await limitOptions(values)),
+    // By name only, so that secrets are not in the list of processes.
+    ...Object.keys(environmentOf(values)).map((name) => `--env=${name}`),
+    ...(await Promise.all(options.map((word) => prepared(word, text(values, DATA_DIRECTORY))))),
+    text(values, IMAGE),
+    ...args,
+  ];
+}
+
+/** Podman raises two limits above those of its caller, and fails where that is not permitted. */
+async function limitOptions(values: PrivateValues): Promise<string[]> {
+  const limits = await readFile("/proc/self/limits", "utf8");
+  const hard = (name: string): string => new RegExp(`^Max ${name} +\\S+ +(\\d+)`, "m").exec(limits)?.[1] ?? "-1";
+  const files = Number(values["LimitNOFILE"]) || hard("open files");
+  return [`--ulimit=nofile=${files}:${files}`, `--ulimit=nproc=${hard("processes")}:${hard("processes")}`];
+}
+
+/** Creates the source of a volume below DataDirectory. An empty one is given to the image's user (option U). */
+async function prepared(word: string, data: string): Promise<string> {
+  const [source = "", , options] = word.split(":");
+  if (data === "" || !`${source}/`.startsWith(`${data}/`) || !word.includes(":")) return word;
+  await mkdir(source, { recursive: true });
+  return (await readdir(source)).length > 0 ? word : `${word}${options === undefined ? ":" : ","}U`;
+}
+
+/** Call it when the processes of the container have exited. @returns what is left, as a clause; null = nothing */
+export async function removeContainer(context: ResourceContext): Promise<string | null> {
+  const removal = runTool(PODMAN, removalOf(context), REMOVE_LIMIT_MS);
+  // Without Podman there is no container.
+  const { code, errors } = await removal.catch(() => ({ code: 0, errors: "" }));
+  if (code !== 0) return `its container cannot be removed (${errors}). See: podman ps --all`;
+  context.noteRemainder(null);
+  return null;
+}
