@@ -34,12 +34,7 @@ export async function roleOf(
 ): Promise<NewRole> {
   const { name, template, user, port, settings = [], volumes = [], preferredOwners, instances, force } = input;
   const { image } = input;
-  if (
-    image !== undefined &&
-    (template ?? user ?? input.unit ?? input.agent ?? input.script ?? input.commandLine) !== undefined
-  )
-    throw invalid("--image", "it defines what runs: leave out --template, --user and any other workload");
-  const workload = workloadOf(image === undefined ? input : { ...input, program: ["podman"] });
+  const workload = workloadOf(input);
   if (input.pool !== undefined && input.sizeBytes === undefined) throw invalid("--size", "--pool needs a size");
   const existing = await Promise.all((input.disks ?? []).map((word) => availableDisk(reader, word)));
   const disks = input.sizeBytes === undefined ? existing : [newDiskOf(name), ...existing];

@@ -30,6 +30,12 @@ export function workloadKindOf(fields: Fields, chosen?: WorkloadKind): WorkloadK
 
 /** The workload without the NAME=VALUE settings; null = none, or a template. @throws MusterError naming the option */
 export function workloadOf({ commandLine, ...fields }: Fields): RolePart | null {
+  if (fields.image !== undefined) {
+    if ((fields.template ?? fields.user ?? fields.unit ?? fields.agent ?? fields.script ?? commandLine) !== undefined)
+      throw invalid("--image", "it defines what runs: leave out --template, --user and any other workload");
+    // Until its digest is known, a container is a program like any other.
+    return workloadOf({ ...fields, image: undefined, program: ["podman"] });
+  }
   if (commandLine !== undefined) {
     if (fields.program !== undefined) throw invalid("commandLine", "give either it or program");
     return workloadOf({ ...fields, program: parseCommandLine(commandLine, "commandLine") });

@@ -6,7 +6,7 @@ import { DATA_DIRECTORY } from "../model/references.ts";
 import type { Examining, PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { fetchImage, hasImage, PODMAN } from "../platform/podman.ts";
-import { runTool, TOOL_PATH } from "../platform/run.ts";
+import { runTool } from "../platform/run.ts";
 import { environmentOf, text } from "./application-place.ts";
 
 /** What a Generic Application does in addition when it has an Image (docs/safety.md, "Containers"). */
@@ -14,7 +14,7 @@ import { environmentOf, text } from "./application-place.ts";
 /** With these, the container would leave the control group or lose the mark of its role, or outlive its client. */
 const ESCAPES =
   /^(-[a-z]*d[a-z]*|--(detach|cgroups|cgroup-parent|pod|pod-id-file|restart|name|pull|rm|remote)(=.*)?|(--ulimit=)?(locks=.*|host))$/;
-const REMOVE_LIMIT_MS = 60_000;
+const REMOVE_LIMIT_MS = 10_000;
 const FETCH_PAUSE_MS = 60_000;
 
 export function isContainer(values: PrivateValues): boolean {
@@ -70,23 +70,10 @@ function nameOf({ clusterId, resource }: ResourceContext): string {
   return `muster-${clusterId}-${resource.id}`.replace(/[^\w.-]/g, "_");
 }
 
-/** After a kill, Podman still has a record of the container, and its root file system is still mounted. */
-function removalOf(context: ResourceContext): string[] {
-  return ["rm", "--force", "--ignore", "--time=0", "--volumes", nameOf(context)];
-}
-
-/** Prepares the container's directories, and notes how to remove it. @returns the command that runs it */
+/** Prepares the container's directories. @returns the command that runs it */
 export async function containerCommand(context: ResourceContext): Promise<string[]> {
   const { values } = context;
   const { options, args } = partsOf(values);
-  const environment = { PATH: TOOL_PATH };
-  context.noteRemainder({
-    command: PODMAN,
-    words: removalOf(context),
-    environment,
-    limitMs: REMOVE_LIMIT_MS,
-    goodCodes: [0],
-  });
   const hasNetwork = options.some((word) => /^--net(work)?(=|$)/.test(word));
   return [
     PODMAN,
@@ -122,12 +109,12 @@ async function prepared(word: string, data: string): Promise<string> {
   return (await readdir(source)).length > 0 ? word : `${word}${options === undefined ? ":" : ","}U`;
 }
 
-/** Call it when the processes of the container have exited. @returns what is left, as a clause; null = nothing */
-export async function removeContainer(context: ResourceContext): Promise<string | null> {
-  const removal = runTool(PODMAN, removalOf(context), REMOVE_LIMIT_MS);
-  // Without Podman there is no container.
-  const { code, errors } = await removal.catch(() => ({ code: 0, errors: "" }));
-  if (code !== 0) return `its container cannot be removed (${errors}). See: podman ps --all`;
-  context.noteRemainder(null);
-  return null;
+/**
+ * After a kill, Podman still has a record of the container, and its root file system is still mounted. Neither uses the
+ * role's disks, so no other node waits for this, and the next start replaces what a killed monitor has left.
+ */
+export async function removeContainer(context: ResourceContext): Promise<void> {
+  const args = ["rm", "--force", "--ignore", "--time=0", "--volumes", nameOf(context)];
+  const { code, errors } = await runTool(PODMAN, args, REMOVE_LIMIT_MS).catch(() => ({ code: 0, errors: "" }));
+  if (code !== 0) context.log(`its container was not removed: ${errors}`);
 }

@@ -129,7 +129,7 @@ export const genericApplication = defineResourceType<Application>({
     }
   },
 
-  clear: (context) => (isContainer(context.values) ? removeContainer(context) : null),
+  close: (context) => (isContainer(context.values) ? removeContainer(context) : undefined),
 });
 
 /** @returns false when there is no such command, or it failed: then the signal is the way */

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { ReadinessView } from "../../src/model/readiness.ts";
 import type { ResourceView } from "../../src/model/views.ts";
@@ -49,26 +48,34 @@ test("a container is a role", (context) =>
       );
     const untilProblems = (pattern: RegExp) =>
       cluster.until(`readiness is ${pattern}`, async () => pattern.test((await problems()).join("\n")));
-    const serverOn = (node: string) => cluster.host(node).processId(/^busybox httpd/);
+    const serverOn = (node: string) => sh(cluster.host(node), "pgrep --oldest --full '^busybox httpd' || :");
     const publish = async (version: number): Promise<void> => {
       await build(site, image, version);
       await sh(cluster.host("n1"), `podman push --quiet ${image}; podman rmi ${image}`);
     };
+    // The hosts' /var/lib is an overlay, on which Podman cannot have its own.
+    for (const host of cluster.lab.hosts)
+      await sh(host, "mkdir -p /var/lib/containers; mount -t tmpfs lab /var/lib/containers");
     for (const host of cluster.lab.hosts) await site.disk("data").attach(host);
     await muster(`disk add data ${site.disk("data").id}`);
     await publish(1);
+    // Each step needs the one before it.
+    const step = (title: string, body: () => Promise<void>) => body().then(() => context.diagnostic(title));
 
-    await context.test("it starts with its data on the role's disk, and in the role's control group", async () => {
+    await step("it starts with its data on the role's disk, and in the role's control group", async () => {
       const options = `--image ${image} --disk data --address ${address} --port 8080 --preferred-owners ${NODES}`;
       assert.match(await muster(`role create app ${options} --dry-run`), /app/);
       await muster(`role create app ${options} Environment=DB_PASSWORD=hunter2`);
       assert.equal(await starts(), "n1 1 hunter2");
       assert.match(String((await resource()).privateProperties["Image"]), /\/app:1@sha256:[0-9a-f]{64}$/);
-      assert.match(readFileSync(`/proc/${serverOn("n1")}/cgroup`, "utf8"), /^0::.*muster-.*\.freezer$/m);
+      assert.match(
+        await sh(cluster.host("n1"), `cat /proc/${await serverOn("n1")}/cgroup`),
+        /^0::.*muster-.*\.freezer$/m,
+      );
       assert.doesNotMatch(await sh(cluster.host("n1"), "ps -eo args"), /hunter2/);
     });
 
-    await context.test("the other nodes fetch the same digest, also after the tag has moved", async () => {
+    await step("the other nodes fetch the same digest, also after the tag has moved", async () => {
       await untilProblems(/^$/);
       await publish(2);
       await sh(cluster.host("n2"), "podman rmi --all; podman images --quiet | wc -l | grep -x 0");
@@ -82,7 +89,7 @@ test("a container is a role", (context) =>
       assert.equal(await sh(cluster.host("n1"), "podman ps --all --quiet"), "");
     });
 
-    await context.test("a new image is used from the next start on", async () => {
+    await step("a new image is used from the next start on", async () => {
       await muster(`role set-image app ${image}`);
       await untilProblems(/^$/);
       assert.match(await starts(), / 1 hunter2$/);
@@ -90,13 +97,13 @@ test("a container is a role", (context) =>
       assert.match(await starts(), /\nn2 2 hunter2$/);
     });
 
-    await context.test("it does not outlive its client, or the lease of its node", async () => {
-      const before = serverOn("n2");
+    await step("it does not outlive its client, or the lease of its node", async () => {
+      const before = await serverOn("n2");
       process.kill(cluster.host("n2").processId(/^podman run/)!, "SIGKILL");
-      await cluster.until("it is restarted", async () => ![before, null].includes(serverOn("n2")));
-      assert.throws(() => readFileSync(`/proc/${before}/cmdline`));
+      await cluster.until("it is restarted", async () => ![before, ""].includes(await serverOn("n2")));
+      await sh(cluster.host("n2"), `test ! -e /proc/${before}`);
       await cluster.lab.cut("n2");
-      await cluster.until("it is killed", async () => serverOn("n2") === null);
+      await cluster.until("it is killed", async () => (await serverOn("n2")) === "");
       await cluster.until(
         "it is removed",
         async () => (await sh(cluster.host("n2"), "podman ps --all --quiet")) === "",
@@ -105,7 +112,7 @@ test("a container is a role", (context) =>
       await cluster.untilUp("n1", 3);
     });
 
-    await context.test("what would take it out of the cluster's control is refused", async () => {
+    await step("what would take it out of the cluster's control is refused", async () => {
       for (const [pair, message] of [
         ["CommandLine=podman run -d %IMAGE%", /leave out -d/],
         ["CommandLine=podman run --cgroups=split %IMAGE%", /leave out --cgroups/],
@@ -115,7 +122,7 @@ test("a container is a role", (context) =>
         assert.match((await cluster.refused("n1", "resource", "set", "app container", pair)).message, message);
     });
 
-    await context.test("a node that lacks an image of no registry is not ready, and names the command", async () => {
+    await step("a node that lacks an image of no registry is not ready, and names the command", async () => {
       await build(site, "localhost/own:1", 3);
       await muster("role set-image app own:1");
       await untilProblems(/n2: Image: this node lacks it.*podman save sha256:\w+ \| ssh/);

@@ -41,7 +41,7 @@ export function createCommand(role: Program): void {
       // Empty roles need one command each, and several can be created at once.
       if (
         workloadOf(fields) === null &&
-        (fields.template ?? fields.image ?? fields.address ?? fields.disks ?? fields.volumes) === undefined
+        (fields.template ?? fields.address ?? fields.disks ?? fields.volumes) === undefined
       )
         return runArgs(namedCommands.get("role create")!, given, options);
       if (names.length !== 1) throw invalid("role", "what runs, and its address, belong to one role: give one name");

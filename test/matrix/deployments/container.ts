@@ -39,13 +39,20 @@ export const container: Deployment = {
     program("podman", /^podman run/, RESOURCE),
     program("conmon", /^\S*conmon /, RESOURCE),
   ],
+  // The hosts' /var/lib is an overlay, on which Podman cannot have its own.
+  prepare: (host) =>
+    sh(
+      host,
+      "mkdir -p /var/lib/containers /var/lib/muster/containers; mount --bind /var/lib/muster/containers /var/lib/containers",
+    ),
   async setUp(site) {
     const { shared } = site;
     await buildImage(site);
     for (const name of site.nodes.slice(1))
       await sh(site.lab.host(name), `podman load --quiet --input ${shared}/image.tar`);
     mkdirSync(join(shared, "data"));
-    const line = `podman run --uts=host --volume ${shared}:${shared} %IMAGE% ${ledgerCommand(site, APP, join(shared, "data"))}`;
+    // The lab finds its victims by the names and the processes of a host.
+    const line = `podman run --uts=host --pid=host --volume ${shared}:${shared} %IMAGE% ${ledgerCommand(site, APP, join(shared, "data"))}`;
     await site.muster(`role create ${ledgerOptions(APP)} --image ${IMAGE} 'CommandLine=${line}'`);
   },
 };
