@@ -55,6 +55,7 @@ export function programPart(program: readonly string[], currentDirectory: string
 }
 
 const GROUP_TYPES: Partial<Record<RolePart["word"], number>> = {
+  container: GroupType.GenericApplication,
   program: GroupType.GenericApplication,
   service: GroupType.GenericService,
   script: GroupType.GenericScript,

@@ -45,7 +45,7 @@ export async function setImage(work: Work, { group, image }: InputOf<"role set-i
   if (containers.length !== 1)
     throw invalid("group", `role '${role.name}' has ${containers.length} containers, not one`);
   const { name: resource, privateProperties } = containers[0]!;
-  const { pinned } = await pinImage(work, image);
+  const pinned = isPinned(image) ? image : (await pinImage(work, image)).pinned;
   if (pinned === privateProperties[IMAGE] && !work.dryRun)
     return work.outcome(role.name, { message: `It has this image already: ${pinned}` });
   const change = { verb: "resource.set", resource, privateProperties: { [IMAGE]: pinned } } as const;

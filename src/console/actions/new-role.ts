@@ -13,7 +13,7 @@ import { readRoleDisk } from "../../model/role-workloads.ts";
 import { serviceTemplateOf } from "../../model/service-templates.ts";
 import type { Api, Input, Request } from "./action.ts";
 import { namesOf } from "./filling.ts";
-import { availableDisks, fieldInput, flag, input, MORE, nameInput, namesIn, optionsOf } from "./inputs.ts";
+import { availableDisks, changed, fieldInput, flag, input, MORE, nameInput, namesIn, optionsOf } from "./inputs.ts";
 import { propertyInputs, select } from "./inputs.ts";
 import type { ProcedureForms } from "./procedures.ts";
 
@@ -31,6 +31,7 @@ const APPLICATION = "Generic Application";
 const KINDS: Readonly<Record<string, Runs>> = {
   service: { label: "systemd service", type: "Generic Service", sets: ["ServiceName", "Port"] },
   program: { label: "Your own program", type: APPLICATION, sets: ["CommandLine", "Port"] },
+  container: { label: "Container", type: APPLICATION, sets: ["CommandLine", "Port", "Image", "User"] },
   agent: { label: "OCF agent" },
   script: { label: "Script", type: "Generic Script", sets: ["ScriptFilepath"] },
   empty: { label: "Empty role" },
@@ -97,6 +98,12 @@ async function partInputs(api: Api, kind: string): Promise<Input[]> {
           field: "CommandLine",
           written: "program",
         }),
+        port,
+      ];
+    case "container":
+      return [
+        input("image", "Such as docker.io/library/nginx:1.27. Every node needs Podman.", required),
+        input("program", "Optional. For the image's entry point.", { label: "Arguments", written: "program" }),
         port,
       ];
     case "agent":
@@ -169,7 +176,7 @@ async function settingsOf(request: Request): Promise<RolePart["privateProperties
   const { name = "", address, disk, volume, unit = "", port } = request.values;
   const kind = kindOf(request);
   if (isReplicated(request)) return {};
-  if (kind === "program") return { CurrentDirectory: "/" };
+  if (kind === "program" || kind === "container") return { CurrentDirectory: "/" };
   if (kind in KINDS) return (kind === "service" && !port && serviceTemplateOf(unit)?.settings) || {};
   const role = {
     name,
@@ -182,6 +189,7 @@ async function settingsOf(request: Request): Promise<RolePart["privateProperties
 }
 
 export const roleForms: ProcedureForms = {
+  "role set-image": { label: "Change image", inputs: (all) => changed(all, { image: { label: "Image" } }) },
   "role create": {
     isSlow: false,
     inputs: (_generated, request) => inputs(request),

@@ -22,6 +22,7 @@ export interface Condition {
   /** A disk has copies, a role is a file server, a network carries cluster traffic. */
   readonly isReplicated?: boolean;
   readonly isFileServer?: boolean;
+  readonly isContainer?: boolean;
   readonly isLink?: boolean;
   readonly hasCheckpoints?: boolean;
   /** The witness or domain is configured, or an update run is in progress. */
@@ -51,6 +52,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   "vm wake": ({ conditions = [] }) => conditions.some(({ kind }) => kind === "guestAsleep"),
   "role move": ({ node }) => node !== null,
   "role cancel": ({ movingTo }) => movingTo !== null,
+  "role set-image": ({ isContainer }) => isContainer === true,
   "role join-domain": ({ isFileServer }) => isFileServer === true,
   "role leave-domain": ({ isFileServer }) => isFileServer === true,
   "resource rollback": ({ hasCheckpoints }) => hasCheckpoints === true,

@@ -69,7 +69,7 @@ export function whyNoFamily(wanted: string, { main, parts, pulledIn }: UnitFamil
   for (const { name, commands, stopCommands } of [main, ...parts]) {
     const client = [...commands, ...stopCommands].flatMap(programsOf).find((program) => ENGINE_CLIENTS.has(program));
     if (client === undefined) continue;
-    const agent = /^(docker|podman)$/.test(client) ? `--type ocf:heartbeat:${client}` : "an OCF agent";
+    const agent = /^(docker|podman)$/.test(client) ? "--image IMAGE" : "an OCF agent";
     return (
       `${name} runs ${client}, whose workload runs outside the unit and would keep running when the unit is killed. ` +
       `Use ${agent} instead, or a unit that runs the program itself`

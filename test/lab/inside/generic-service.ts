@@ -149,7 +149,7 @@ describe("a service of systemd in a role", () => {
     assert.match((await problem("enabled")) ?? "", /starts with the machine.*disable --now enabled\.service/);
     assert.match((await problem("beside")) ?? "", /runs without the cluster.*disable --now beside\.service/);
     unit("container", "ExecStart=/bin/sh -c 'exec docker run --rm web'");
-    assert.match((await problem("container")) ?? "", /runs docker.*--type ocf:heartbeat:docker/);
+    assert.match((await problem("container")) ?? "", /runs docker.*--image IMAGE/);
     assert.match((await start(service("container"))) ?? "", /runs docker/);
     // What runs where the cluster starts it is restarted.
     const taken = service("beside");

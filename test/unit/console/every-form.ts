@@ -17,7 +17,7 @@ const SUBJECTS: Partial<Record<Kind, string>> = {
 
 /** Choices after which a form has other fields. */
 const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
-  "role create": ["program", "agent", "script", "file-server", "postgresql"].map((template) => ({
+  "role create": ["program", "container", "agent", "script", "file-server", "postgresql"].map((template) => ({
     template,
     size: "1G",
   })),

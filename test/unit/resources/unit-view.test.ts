@@ -189,7 +189,7 @@ describe("the units that do the work of a service", () => {
   });
 
   test("a unit whose work a container engine does is refused, with what to use instead", async () => {
-    assert.match(await refusal({ commands: runs("/usr/bin/docker", "run", "x") }), /--type ocf:heartbeat:docker/);
+    assert.match(await refusal({ commands: runs("/usr/bin/docker", "run", "x") }), /--image IMAGE/);
     assert.match(await refusal({ commands: runs("/bin/sh", "-c", "cd /x;/usr/bin/podman run x") }), /runs podman/);
     assert.match(await refusal({ stopCommands: runs("/usr/bin/docker-compose", "down") }), /an OCF agent/);
     const part = { "part.service": { commands: runs("/usr/bin/env", "nerdctl", "run") } };

@@ -7,6 +7,7 @@ const ESSENTIALS = {
   Address: "Address",
   DnsName: "DNS name",
   ServerName: "Server name",
+  Image: "Image",
   CommandLine: "Command line",
   ServiceName: "Service",
   ScriptFilepath: "Script",
