@@ -15,6 +15,7 @@ export interface ProcessIdentity {
 
 const START_TICKS_FIELD = 22;
 const STATE_FIELD = 3;
+const PARENT_FIELD = 4;
 
 /** @returns null when there is no such process */
 export function identify(processId: number): ProcessIdentity | null {
@@ -83,11 +84,20 @@ export function allProcesses(): readonly number[] {
     .sort((a, b) => a - b);
 }
 
-/** Processes in the process namespace of the given one, itself left out; a zombie no longer has a namespace. */
+/**
+ * Processes in the process namespace of the given one, itself left out, and in the containers that they have started. A
+ * zombie no longer has a namespace.
+ */
 export function processesBeside(processId: number): readonly number[] {
   const wanted = namespaceOf(processId);
   if (wanted === null) return [];
-  return allProcesses().filter((candidate) => candidate !== processId && namespaceOf(candidate) === wanted);
+  const own = namespaceOf(process.pid);
+  const isInside = (candidate: number): boolean => {
+    const namespace = namespaceOf(candidate);
+    if (namespace === wanted || namespace === null || namespace === own) return namespace === wanted;
+    return isInside(Number(statField(candidate, PARENT_FIELD)));
+  };
+  return allProcesses().filter((candidate) => candidate !== processId && isInside(candidate));
 }
 
 function namespaceOf(processId: number): string | null {

@@ -51,8 +51,8 @@ export const container: Deployment = {
     for (const name of site.nodes.slice(1))
       await sh(site.lab.host(name), `podman load --quiet --input ${shared}/image.tar`);
     mkdirSync(join(shared, "data"));
-    // The lab finds its victims by the names and the processes of a host.
-    const line = `podman run --uts=host --pid=host --volume ${shared}:${shared} %IMAGE% ${ledgerCommand(site, APP, join(shared, "data"))}`;
+    // The program names its heartbeats after its host.
+    const line = `podman run --uts=host --volume ${shared}:${shared} %IMAGE% ${ledgerCommand(site, APP, join(shared, "data"))}`;
     await site.muster(`role create ${ledgerOptions(APP)} --image ${IMAGE} 'CommandLine=${line}'`);
   },
 };
