@@ -14,7 +14,7 @@ const RESOURCE = `${APP.role} container`;
 async function buildImage({ lab, shared }: Site): Promise<void> {
   const libraries = "$(ldd /usr/bin/python3 | grep -o '/[^ ]*')";
   const files = `/usr/bin/python3 /usr/lib/python3.*/ ${libraries} ${PROGRAM}`;
-  const archive = `tar --create --dereference --exclude=test --exclude='config-*' --ignore-failed-read ${files} 2> /dev/null`;
+  const archive = `tar --create --dereference --exclude='config-*' --ignore-failed-read ${files} 2> /dev/null`;
   await sh(
     lab.host("n1"),
     `${archive} | podman import --quiet - ${IMAGE}; podman save --output ${shared}/image.tar ${IMAGE}`,
