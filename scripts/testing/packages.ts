@@ -55,7 +55,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "ocf-tester": "resource-agents",
   pg_createcluster: "postgresql",
   ping: "iputils-ping",
-  podman: "podman crun",
+  podman: "podman crun catatonit",
   promtool: "prometheus",
   psql: "postgresql",
   "qemu-img": "qemu-utils",

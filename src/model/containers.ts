@@ -1,6 +1,7 @@
 import { quoteCommandLine } from "./command-line.ts";
 import { invalid } from "./errors.ts";
 import type { NewRole, RolePart } from "./new-role.ts";
+import { STOP_SIGNALS } from "./properties/program-place.ts";
 import { propertyTable } from "./property-definition.ts";
 import { quoteWord } from "./quote.ts";
 import { DATA_DIRECTORY, DATA_REFERENCE } from "./references.ts";
@@ -33,7 +34,14 @@ export interface ContainerImage {
   readonly pinned: string;
   /** The directories that it declares for data. */
   readonly volumes: readonly string[];
+  /** The program that it starts; "" = not known. */
+  readonly program: string;
+  /** The name of the signal that it asks for; "" = none. */
+  readonly stopSignal: string;
 }
+
+/** Such as s6 and systemd, which refuse to run under another init. */
+const OWN_INIT = /(^|\/)(init|systemd|s6-svscan)$/;
 
 export function isPinned(image: string): boolean {
   return PINNED.test(image);
@@ -56,7 +64,7 @@ export function checkImageName(image: string): void {
  * @param args for the image's entry point
  */
 export function containerPart(
-  { pinned, volumes }: ContainerImage,
+  { pinned, volumes, program, stopSignal }: ContainerImage,
   { disks = [], volumes: shared = [] }: Pick<NewRole, "disks" | "volumes">,
   args: readonly string[],
 ): RolePart {
@@ -67,7 +75,13 @@ export function containerPart(
     ...(first === undefined ? [] : paths.map((path) => `"${DATA_REFERENCE}"${quoteWord(`${path}:${path}`)}`)),
     ...same.map((path) => quoteWord(`${path}:${path}`)),
   ];
-  const line = ["podman run", ...mounts.map((mount) => `--volume ${mount}`), IMAGE_REFERENCE, quoteCommandLine(args)];
+  // The first process of a container gets no signal that it has no handler for, so each stop would wait for the kill.
+  const line = [
+    OWN_INIT.test(program) ? "podman run" : "podman run --init",
+    ...mounts.map((mount) => `--volume ${mount}`),
+    IMAGE_REFERENCE,
+    quoteCommandLine(args),
+  ];
   return {
     word: "container",
     type: "Generic Application",
@@ -77,6 +91,7 @@ export function containerPart(
       CurrentDirectory: "/",
       // As long as Podman and Docker wait.
       StopTimeout: 10_000,
+      ...(STOP_SIGNALS.includes(stopSignal) && { StopSignal: stopSignal }),
       ...(first && { [DATA_DIRECTORY]: `${first.mountPoint}/container` }),
     },
   };

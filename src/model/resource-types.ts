@@ -14,7 +14,7 @@ import { networkNameProperties } from "./properties/network-name.ts";
 import { physicalDiskProperties } from "./properties/physical-disk.ts";
 import { portProperties } from "./properties/port.ts";
 import { programLimitProperties } from "./properties/program-limits.ts";
-import { programPlaceProperties } from "./properties/program-place.ts";
+import { programPlaceProperties, STOP_SIGNALS } from "./properties/program-place.ts";
 import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
 import { virtualMachineProperties } from "./properties/virtual-machine.ts";
 import { volumeAccessProperties, volumeServerProperties } from "./properties/volumes.ts";
@@ -90,7 +90,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
         name: "StopSignal",
         type: "string",
         default: "SIGTERM",
-        oneOf: ["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"],
+        oneOf: STOP_SIGNALS,
         description: "The signal that stops it when it is taken offline; PostgreSQL needs SIGINT, nginx SIGQUIT.",
       },
       {

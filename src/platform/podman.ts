@@ -12,8 +12,13 @@ export interface InspectedImage {
   /** Of the manifest or the list of manifests that it was fetched by. */
   readonly Digest: string;
   readonly RepoTags: readonly string[] | null;
-  readonly RepoDigests: readonly string[] | null;
-  readonly Config: { readonly Volumes?: Readonly<Record<string, unknown>> };
+  readonly Config: {
+    readonly Volumes?: Readonly<Record<string, unknown>>;
+    readonly Entrypoint?: readonly string[];
+    readonly Cmd?: readonly string[];
+    /** A name or a number. */
+    readonly StopSignal?: string;
+  };
 }
 
 /** @throws Error if Podman is not installed */

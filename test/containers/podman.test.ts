@@ -8,10 +8,9 @@ import { shWith } from "../support/sh.ts";
 const sh = shWith({ stopsAtError: true });
 const NODES = ["n1", "n2", "n3"];
 
-/** It runs as an ordinary user, notes each start in its volume, and serves that. */
+/** It runs as an ordinary user, notes each start in its volume, and serves that. It has no handler for SIGTERM. */
 const ENTRY_POINT = `echo "$(busybox hostname) $(busybox cat /version) $DB_PASSWORD" >> /var/www/starts
-trap exit TERM
-busybox httpd -f -p "$PORT" -h /var/www & wait`;
+exec busybox httpd -f -p "$PORT" -h /var/www`;
 
 async function build(site: Site, image: string, version: number): Promise<void> {
   const changes = ["USER 1234", "VOLUME /var/www", "CMD /entry"].map((one) => `--change '${one}'`).join(" ");
@@ -85,6 +84,7 @@ test("a container is a role", (context) =>
       await sh(cluster.host("n3"), "systemctl kill --signal CONT registry");
       await untilProblems(/^$/);
       await muster("role move app --to n2");
+      assert.deepEqual(await site.events("n1", "ResourceKilled"), []);
       assert.match(await starts(), /\nn2 1 hunter2$/);
       assert.equal(await sh(cluster.host("n1"), "podman ps --all --quiet"), "");
     });

@@ -1,3 +1,4 @@
+import { constants } from "node:os";
 import { checkImageName, IMAGE, isPinned } from "../../model/containers.ts";
 import type { ContainerImage } from "../../model/containers.ts";
 import { invalid } from "../../model/errors.ts";
@@ -5,6 +6,7 @@ import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import type { InputOf } from "../../model/procedures/index.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { fetchImage, inspectImage } from "../../platform/podman.ts";
+import type { InspectedImage } from "../../platform/podman.ts";
 import type { Work } from "./work.ts";
 
 /** A tag can name another image tomorrow, so a role stores the digest that it names on this node now. */
@@ -13,6 +15,12 @@ import type { Work } from "./work.ts";
 const UNKNOWN_DIGEST = `sha256:${"0".repeat(64)}`;
 
 const isLocal = (name: string): boolean => name.startsWith("localhost/") || /^(sha256:)?[0-9a-f]{12,64}$/.test(name);
+
+function describe(pinned: string, found: InspectedImage | null): ContainerImage {
+  const { Volumes = {}, Entrypoint = [], Cmd = [], StopSignal: signal = "" } = found?.Config ?? {};
+  const stopSignal = Object.entries(constants.signals).find(([, number]) => String(number) === signal)?.[0] ?? signal;
+  return { pinned, volumes: Object.keys(Volumes).sort(), program: Entrypoint[0] ?? Cmd[0] ?? "", stopSignal };
+}
 
 /** Fetches the image unless it was built here, or is here with the digest given. @throws MusterError naming `image` */
 export async function pinImage(work: Work, image: string): Promise<ContainerImage> {
@@ -26,7 +34,7 @@ export async function pinImage(work: Work, image: string): Promise<ContainerImag
     image;
   if (isLocal(name)) {
     if (found === null) throw invalid("image", `${node} has no image ${image}. See: podman images`);
-    return { pinned: `sha256:${found.Id}`, volumes: Object.keys(found.Config.Volumes ?? {}).sort() };
+    return describe(`sha256:${found.Id}`, found);
   }
   if (found === null || !isPinned(image)) {
     work.step(`Fetch ${name} on ${node}`);
@@ -35,7 +43,7 @@ export async function pinImage(work: Work, image: string): Promise<ContainerImag
     found = await inspectImage(name);
   }
   const pinned = isPinned(image) ? image : `${name}@${found?.Digest ?? UNKNOWN_DIGEST}`;
-  return { pinned, volumes: Object.keys(found?.Config.Volumes ?? {}).sort() };
+  return describe(pinned, found);
 }
 
 export async function setImage(work: Work, { group, image }: InputOf<"role set-image">): Promise<ProcedureOutcome> {

@@ -1,5 +1,7 @@
 import { propertyTable } from "../property-definition.ts";
 
+export const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"];
+
 /** Where and as whom the programs of a resource run. */
 export const programPlaceProperties = propertyTable([
   {

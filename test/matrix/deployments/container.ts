@@ -52,7 +52,7 @@ export const container: Deployment = {
       await sh(site.lab.host(name), `podman load --quiet --input ${shared}/image.tar`);
     mkdirSync(join(shared, "data"));
     // The program names its heartbeats after its host.
-    const line = `podman run --uts=host --volume ${shared}:${shared} %IMAGE% ${ledgerCommand(site, APP, join(shared, "data"))}`;
+    const line = `podman run --init --uts=host --volume ${shared}:${shared} %IMAGE% ${ledgerCommand(site, APP, join(shared, "data"))}`;
     await site.muster(`role create ${ledgerOptions(APP)} --image ${IMAGE} 'CommandLine=${line}'`);
   },
 };
