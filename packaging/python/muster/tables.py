@@ -136,6 +136,7 @@ COMMANDS = {
     "alert add": ["POST", "/alerts", [], {}],
     "alert set": ["PATCH", "/alerts/{alert}", ["alert"], {}],
     "alert delete": ["DELETE", "/alerts/{alert}", ["alert"], {}],
+    "role set-image": ["PUT", "/groups/{group}/image", ["group"], {}],
     "role reload": ["POST", "/groups/{group}/reload", ["group"], {}],
     "cluster set-address": ["PUT", "/cluster/address", [], {}],
     "replica add": ["POST", "/groups/{group}/replicas/{node}", ["group", "node"], {}],
@@ -217,7 +218,8 @@ COMMANDS = {
 
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
-    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
+    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
+    "role set-image": [["group", "image"], []],
     "role reload": [["group"], []],
     "cluster set-address": [["address"], []],
     "replica add": [["group", "node", "asynchronous"], []],

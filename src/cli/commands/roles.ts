@@ -56,7 +56,14 @@ async function listRoles(options: CommonOptions): Promise<void> {
 }
 
 /** The private properties that `role show` prints first, with their labels. */
-const FACTS = { Address: "Address", Port: "Port", Image: "Image", CommandLine: "Command", ServiceName: "Service", User: "User" };
+const FACTS = {
+  Address: "Address",
+  Port: "Port",
+  Image: "Image",
+  CommandLine: "Command",
+  ServiceName: "Service",
+  User: "User",
+};
 
 function factsOf({ privateProperties }: ResourceView): string[] {
   return Object.entries(FACTS).flatMap(([name, label]) =>

@@ -313,7 +313,11 @@ const reloadRow = (settings: readonly string[], error?: RegExp) => ({
 const pinnedImage = (digit: string): string => `example.org/app:1@sha256:${digit.repeat(64)}`;
 const imageRow = (image: string, error?: RegExp): Row => ({
   before: ({ client }) =>
-    client.procedure("role create", { name: "app", commandLine: "podman run %IMAGE%", settings: [`Image=${pinnedImage("1")}`] }),
+    client.procedure("role create", {
+      name: "app",
+      commandLine: "podman run %IMAGE%",
+      settings: [`Image=${pinnedImage("1")}`],
+    }),
   line: `app ${image}`,
   form: ["app", { image }],
   input: { group: "app", image },

@@ -43,7 +43,11 @@ export function One({ params: { name = "", tab } }: PageProps) {
   return (
     <ObjectPage
       kind="role"
-      subject={{ ...roleSubject(live), isContainer: kindOfRole(resources) === "Container", isFileServer: resources.some(({ type }) => isFileServer(type)) }}
+      subject={{
+        ...roleSubject(live),
+        isContainer: kindOfRole(resources) === "Container",
+        isFileServer: resources.some(({ type }) => isFileServer(type)),
+      }}
       tab={tab}
       where={<Where role={live} />}
       settings={
