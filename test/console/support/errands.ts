@@ -66,7 +66,7 @@ async function createDatabase(desk: Desk): Promise<void> {
   await root.accessible();
   await root.confirm("Create role", /online on n\d/);
   await root.seesState("Online");
-  await root.reads(/postgres -D/);
+  await root.reads(`host=${DATABASE} port=5432`);
   const { ownerNode } = await site.cluster.untilOnline("n1", "db");
   const query = "cd /; runuser -u postgres -- psql -XAt -h /srv/data/postgresql postgres -c 'select 6 * 7'";
   assert.equal(await sh(site.cluster.host(ownerNode!), query), "42");

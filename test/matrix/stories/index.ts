@@ -21,6 +21,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/migration/own-nfs": "migration-file-server.ts nfs",
   "stories/migration/own-smb": "migration-file-server.ts smb",
   "stories/guest-vlans": "guest-vlans.ts",
+  "stories/console-journey": "console-journey.ts",
   "stories/pool/rebuild": "pool-rebuild.ts",
   "stories/pool/interruptions": "pool-interruptions.ts",
   "stories/pool/ceph": "pool-ceph.ts",
