@@ -140,7 +140,9 @@ COMMANDS = {
     "alert add": ["POST", "/alerts", [], {}],
     "alert set": ["PATCH", "/alerts/{alert}", ["alert"], {}],
     "alert delete": ["DELETE", "/alerts/{alert}", ["alert"], {}],
+    "role set-image": ["PUT", "/groups/{group}/image", ["group"], {}],
     "role reload": ["POST", "/groups/{group}/reload", ["group"], {}],
+    "cluster set-address": ["PUT", "/cluster/address", [], {}],
     "replica add": ["POST", "/groups/{group}/replicas/{node}", ["group", "node"], {}],
     "replica set": ["PATCH", "/groups/{group}/replicas/{node}", ["group", "node"], {}],
     "replica remove": ["DELETE", "/groups/{group}/replicas/{node}", ["group", "node"], {}],
@@ -220,8 +222,10 @@ COMMANDS = {
 
 # Those that the node carries out itself, within WORK_LIMIT_S: their fields, and those for the query string.
 DIRECT = {
-    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
+    "role create": [["name", "properties", "preferredOwners", "instances", "address", "disks", "sizeBytes", "pool", "volumes", "port", "user", "program", "commandLine", "unit", "image", "agent", "script", "template", "replicas", "readAddress", "adopt", "settings", "ou", "domain", "fix", "force"], []],
+    "role set-image": [["group", "image"], []],
     "role reload": [["group"], []],
+    "cluster set-address": [["address"], []],
     "replica add": [["group", "node", "asynchronous"], []],
     "replica set": [["group", "node", "synchronous", "asynchronous"], []],
     "replica remove": [["group", "node"], []],

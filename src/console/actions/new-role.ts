@@ -10,10 +10,10 @@ import { groupProperties } from "../../model/properties.ts";
 import type { PropertyTable } from "../../model/property-definition.ts";
 import { applyTemplate } from "../../model/role-templates.ts";
 import { readRoleDisk } from "../../model/role-workloads.ts";
-import { serviceTemplateOf, serviceTemplates } from "../../model/service-templates.ts";
+import { serviceTemplateOf } from "../../model/service-templates.ts";
 import type { Api, Input, Request } from "./action.ts";
 import { namesOf } from "./filling.ts";
-import { availableDisks, fieldInput, flag, input, MORE, nameInput, namesIn, optionsOf } from "./inputs.ts";
+import { availableDisks, changed, fieldInput, flag, input, MORE, nameInput, namesIn, optionsOf } from "./inputs.ts";
 import { propertyInputs, select } from "./inputs.ts";
 import type { ProcedureForms } from "./procedures.ts";
 
@@ -31,6 +31,7 @@ const APPLICATION = "Generic Application";
 const KINDS: Readonly<Record<string, Runs>> = {
   service: { label: "systemd service", type: "Generic Service", sets: ["ServiceName", "Port"] },
   program: { label: "Your own program", type: APPLICATION, sets: ["CommandLine", "Port"] },
+  container: { label: "Container", type: APPLICATION, sets: ["CommandLine", "Port", "Image", "User"] },
   agent: { label: "OCF agent" },
   script: { label: "Script", type: "Generic Script", sets: ["ScriptFilepath"] },
   empty: { label: "Empty role" },
@@ -76,7 +77,6 @@ async function tableOf(request: Request): Promise<PropertyTable> {
 async function partInputs(api: Api, kind: string): Promise<Input[]> {
   const required = { isRequired: true };
   const port = input("port", "Optional. Used for health checks; without it, only the process is monitored.");
-  const units = optionsOf(serviceTemplates.map((one) => one.units[0]!));
   switch (kind) {
     case "service":
       return [
@@ -84,7 +84,6 @@ async function partInputs(api: Api, kind: string): Promise<Input[]> {
           ...required,
           label: "Service",
           field: "ServiceName",
-          options: units,
         }),
         flag("fix", "Stop and disable the service on all nodes first, so that only the cluster starts it.", {
           label: "Take over from systemd",
@@ -99,6 +98,12 @@ async function partInputs(api: Api, kind: string): Promise<Input[]> {
           field: "CommandLine",
           written: "program",
         }),
+        port,
+      ];
+    case "container":
+      return [
+        input("image", "Such as docker.io/library/nginx:1.27. Every node needs Podman.", required),
+        input("program", "Optional. For the image's entry point.", { label: "Arguments", written: "program" }),
         port,
       ];
     case "agent":
@@ -161,8 +166,8 @@ async function inputs(request: Request): Promise<Input[]> {
     ...(isTemplate ? [] : [{ ...(await fieldInput(api, "instances", instances)), group: MORE }]),
     ...(isInDomain ? domain : []),
     flag("force", "Even if no node can run it.", { group: MORE }),
-    ...propertyInputs(table, { values, group: "Properties of the resource" }),
-    ...propertyInputs(groupProperties, { group: "Properties of the role" }),
+    ...propertyInputs(table, { values, group: "Settings of what it runs" }),
+    ...propertyInputs(groupProperties, { group: "Settings of the role" }),
   ];
 }
 
@@ -171,7 +176,7 @@ async function settingsOf(request: Request): Promise<RolePart["privateProperties
   const { name = "", address, disk, volume, unit = "", port } = request.values;
   const kind = kindOf(request);
   if (isReplicated(request)) return {};
-  if (kind === "program") return { CurrentDirectory: "/" };
+  if (kind === "program" || kind === "container") return { CurrentDirectory: "/" };
   if (kind in KINDS) return (kind === "service" && !port && serviceTemplateOf(unit)?.settings) || {};
   const role = {
     name,
@@ -184,6 +189,7 @@ async function settingsOf(request: Request): Promise<RolePart["privateProperties
 }
 
 export const roleForms: ProcedureForms = {
+  "role set-image": { label: "Change image", inputs: (all) => changed(all, { image: { label: "Image" } }) },
   "role create": {
     isSlow: false,
     inputs: (_generated, request) => inputs(request),

@@ -310,7 +310,22 @@ const reloadRow = (settings: readonly string[], error?: RegExp) => ({
   error,
 });
 
+const pinnedImage = (digit: string): string => `example.org/app:1@sha256:${digit.repeat(64)}`;
+const imageRow = (image: string, error?: RegExp): Row => ({
+  before: ({ client }) =>
+    client.procedure("role create", {
+      name: "app",
+      commandLine: "podman run %IMAGE%",
+      settings: [`Image=${pinnedImage("1")}`],
+    }),
+  line: `app ${image}`,
+  form: ["app", { image }],
+  input: { group: "app", image },
+  error,
+});
+
 const roleRows: Rows = {
+  "role set-image": [imageRow(pinnedImage("2")), imageRow("a,b", /write it as/)],
   "role reload": [
     reloadRow(["ReloadSignal=SIGHUP"]),
     reloadRow([], /cannot reload/),
@@ -408,7 +423,15 @@ const imageRows: Rows = {
   ],
 };
 
+const addressRow = (address: string, error?: RegExp): Row => ({
+  line: address,
+  form: [null, { address }],
+  input: { address },
+  error,
+});
+
 const otherRows: Rows = {
+  "cluster set-address": [addressRow("192.0.2.50"), addressRow("none", /address/)],
   ...imageRows,
   ...roleRows,
   ...replicaRows,

@@ -7,6 +7,7 @@ const ESSENTIALS = {
   Address: "Address",
   DnsName: "DNS name",
   ServerName: "Server name",
+  Image: "Image",
   CommandLine: "Command line",
   ServiceName: "Service",
   ScriptFilepath: "Script",
@@ -25,7 +26,10 @@ export function addressOf({ privateProperties }: ResourceView): string | undefin
 }
 
 export function essentialsOf({ privateProperties, type }: ResourceView): Fact[] {
+  // The template of a database writes its commands.
+  const isDatabase = (privateProperties["DatabaseServer"] ?? "none") !== "none";
   const facts = Object.entries(ESSENTIALS).flatMap(([name, label]): Fact[] => {
+    if (isDatabase && name.includes("Command")) return [];
     const value = privateProperties[name];
     const text = Array.isArray(value) ? writeList(value) : value ? String(value) : "";
     return text === "" ? [] : [[label, <code key={name}>{text}</code>]];
