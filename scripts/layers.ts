@@ -161,6 +161,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform", "network"],
     about: "Active Directory: tickets, computer accounts and secure DNS updates, by the programs of Samba and Kerberos",
   },
+  login: {
+    uses: ["model", "platform"],
+    about: "asks LDAP directories and OpenID providers about a user, and limits the attempts to log in",
+  },
   "file-server": {
     uses: ["model", "platform", "monitor", "storage", "domain"],
     about: "Samba, CTDB and nfs-ganesha for a role: their configuration, their processes and their clients",
@@ -370,6 +374,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform", "core", "domain", "security"],
     about: "the accounts of the cluster and its roles in Active Directory, and their names in DNS",
   },
+  "service/logins": {
+    uses: ["model", "platform", "core", "domain", "login", "security"],
+    about: "the realms of the cluster with their secrets, and the sessions that depend on them",
+  },
   service: {
     uses: [
       "model",
@@ -450,6 +458,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "service/*",
       "http",
       "browser",
+      "login",
       "client",
       "support",
       "updating",

@@ -58,6 +58,7 @@ const COMPONENTS: Readonly<Record<string, string>> = {
   UpdateRunView: "UpdateReport",
   UpdateStatus: "UpdateStatus",
   UsageView: "Usage",
+  RealmView: "Realm",
   UserView: "User",
   VolumeView: "Volume",
 };

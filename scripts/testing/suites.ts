@@ -436,7 +436,7 @@ export const SUITES: readonly Suite[] = [
     name: "console",
     covers: "the pages in a real browser, at a real cluster",
     command: nodeTest(2, "test/console/*.test.ts"),
-    needs: ["chromium", ...HOST_PROGRAMS, ...CONSOLE_PROGRAMS],
+    needs: ["chromium", ...HOST_PROGRAMS, ...CONSOLE_PROGRAMS, ...DOMAIN, "slapd"],
     isBuilt: true,
   },
   {
@@ -456,7 +456,7 @@ export const SUITES: readonly Suite[] = [
     name: "end to end",
     covers: "whole clusters that are started, killed and stopped",
     command: nodeTest(2, "test/endtoend/*.test.ts"),
-    needs: ["ansible-playbook", "python3", "nginx", "named", "nsupdate"],
+    needs: ["ansible-playbook", "python3", "nginx", "named", "nsupdate", "slapd"],
     isBuilt: true,
   },
   {

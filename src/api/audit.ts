@@ -4,6 +4,7 @@ import { auditedAs } from "../core/index.ts";
 import { addressOf, toMusterError } from "../http/http-server.ts";
 import type { ApiServer } from "../http/http-server.ts";
 import { askedText } from "../model/asked.ts";
+import type { AskedChange } from "../model/asked.ts";
 import { auditText, BATCH_TEXT } from "../model/audit.ts";
 import type { AuditReport, Requester } from "../model/audit.ts";
 import { invalid, MusterError } from "../model/errors.ts";
@@ -180,6 +181,14 @@ class AuditReporter {
     this.#facade.history.events.own("Asked", askedText(change));
     const reports = [{ ...change, role: null, count: 1, refusedIds: [] }];
     await this.#facade.command({ verb: "audit.record", reports }, REPORT_TIMEOUT_MS);
+  }
+
+  /** Records a login, or its refusal. An unknown client can cause only a bounded number of entries and events. */
+  onLogin(change: AskedChange): void {
+    const entry = { ...change, what: auditText(change.what), refusal: change.refusal && auditText(change.refusal) };
+    if (entry.refusal === null || this.#mayReportRefusal(entry.who))
+      this.#facade.history.events.own("Asked", askedText(entry));
+    this.#add({ ...entry, role: null, count: 1, refusedIds: [] });
   }
 
   /** @param refusal why the batch was refused; null = it was not */

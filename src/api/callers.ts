@@ -1,12 +1,14 @@
 import type { FastifyRequest } from "fastify";
-import { checkAccess, rolesTouchedSliced, userWith } from "../core/index.ts";
+import { checkAccess, rolesTouchedSliced, userOfIdentity, userWith, viewOfUser } from "../core/index.ts";
 import type { ApiServer, Caller, Shown } from "../http/http-server.ts";
 import { MusterError } from "../model/errors.ts";
 import type { Command } from "../model/inputs.ts";
+import type { UserRecord } from "../model/objects.ts";
 import { quoteWord } from "../model/quote.ts";
 import type { RunSliced } from "../model/sliced.ts";
 import { hashOfToken } from "../security/user-token.ts";
 import type { ServiceFacade } from "../service/facade.ts";
+import type { RealmSessions } from "../service/logins/realm-sessions.ts";
 import { QueryBudget } from "./query-budget.ts";
 
 /** Identifies API callers, checks their permissions, and limits the time that their queries take. */
@@ -22,7 +24,28 @@ const JSON_BYTES_MAX = 1024 * 1024;
 const XML_BYTES_MAX = 64 * 1024;
 
 /** @throws MusterError MUSTER_NO_QUORUM while the node is between two incarnations */
-export function callerOf(facade: ServiceFacade, { token, certificate, login }: Shown): Caller | null {
+export function callerOf(facade: ServiceFacade, realms: RealmSessions, shown: Shown): Caller | null {
+  const found = userOf(facade, realms, shown);
+  if (found === null) return null;
+  const { name, rights } = found;
+  return {
+    name,
+    isRestricted: rights.access !== "Full" && rights.roles !== null,
+    isAdministrator: rights.access === "Full",
+    rights: () => viewOfUser(facade.state(), rights),
+    check: (needs, names) => checkAccess(facade.state(), rights, { ...names, needs }, name),
+  };
+}
+
+function userOf(
+  facade: ServiceFacade,
+  realms: RealmSessions,
+  { token, certificate, login, identity }: Shown,
+): { readonly name: string; readonly rights: UserRecord } | null {
+  if (identity !== undefined) {
+    const current = identity.kind === "realm" ? realms.current(identity) : identity;
+    return current && userOfIdentity(facade.state(), current);
+  }
   const shown = {
     ...(token === "" ? {} : { tokenHash: hashOfToken(token) }),
     ...(certificate === null ? {} : { certificate }),
@@ -30,13 +53,7 @@ export function callerOf(facade: ServiceFacade, { token, certificate, login }: S
   };
   if (Object.keys(shown).length === 0) return null;
   const user = userWith(facade.state(), shown, Date.now());
-  if (user === null) return null;
-  return {
-    name: user.name,
-    isRestricted: user.access !== "Full" && user.roles !== null,
-    isAdministrator: user.access === "Full",
-    check: (needs, names) => checkAccess(facade.state(), user, { ...names, needs }),
-  };
+  return user && { name: user.name, rights: user };
 }
 
 export function isAdministrator({ caller }: FastifyRequest): boolean {
@@ -90,7 +107,7 @@ export async function checkEffects(
     throw new MusterError("MUSTER_FORBIDDEN", {
       user: caller.name,
       problem: "may operate only some roles, and so may not ignore the rules that protect others",
-      change: `muster user set ${quoteWord(caller.name)} --roles all`,
+      change: `muster user set ${quoteWord(caller.rights().name)} --roles all`,
     });
   await facade.read(timeoutMs);
   for (const group of await runnerOf(request)(rolesTouchedSliced(facade.state(), command)))

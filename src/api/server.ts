@@ -17,6 +17,7 @@ import { auditRequests } from "./audit.ts";
 import { callerOf, limitCallers } from "./callers.ts";
 import { consoleAddresses } from "./console-addresses.ts";
 import { withNearest } from "./nearest.ts";
+import { realmSessions } from "./realm-sessions.ts";
 import { alertRoutes } from "./routes/alerts.ts";
 import { auditRoutes } from "./routes/audit.ts";
 import { backupRoutes } from "./routes/backup.ts";
@@ -35,6 +36,7 @@ import { historyRoutes } from "./routes/history.ts";
 import { imageUploadRoutes } from "./routes/image-uploads.ts";
 import { JOIN_PATH, joiningRoutes, READY_PATH } from "./routes/joining.ts";
 import { keyRoutes } from "./routes/keys.ts";
+import { loginRoutes } from "./routes/logins.ts";
 import { metricsRoutes } from "./routes/metrics.ts";
 import { nlbProxyRoutes } from "./routes/nlb-proxy.ts";
 import { outputRoutes } from "./routes/output.ts";
@@ -81,10 +83,12 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
     has: (login) => isLoginRevoked(facade.state(), login),
     add: async (login) => void (await facade.command({ verb: "login.revoke", login }, REVOKE_TIMEOUT_MS)),
   });
-  const server = createHttpServer({
+  const realms = realmSessions(facade, (change) => server.audit.onLogin(change));
+  const server: ApiServer = createHttpServer({
     token,
     sessions,
-    callerOf: (shown) => callerOf(facade, shown),
+    callerOf: (shown) => callerOf(facade, realms, shown),
+    confirm: async (identity) => (identity.kind === "realm" && (await realms.confirmed(identity))) || identity,
     onWrongTokens: (address) =>
       facade.history.events.own("WrongTokens", `${address} keeps sending wrong tokens to ${facade.nodeName}.`),
     isOpen: (url) => [JOIN_PATH, READY_PATH, SHARED_KEYS_PATH].includes(url),
@@ -135,6 +139,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       documentRoutes(routes as ApiServer, facade);
       backupRoutes(routes as ApiServer, facade);
       consoleRoutes(routes as ApiServer, facade, { sessions, token });
+      loginRoutes(routes as ApiServer, facade, { sessions, realms, token });
     },
     { prefix: "/v1" },
   );

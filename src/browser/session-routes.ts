@@ -59,7 +59,13 @@ export function sessionRoutes(server: ApiServer, options: SessionOptions): void 
         response: { 200: session, ...failures },
       },
     },
-    async (request) => sessionOf(request),
+    async (request, reply) => {
+      // The cookie takes the newest confirmation of a realm along to other nodes.
+      const { shown, caller } = request;
+      if (shown?.identity?.kind === "realm")
+        setCookie(request, reply, sessions.begin(shown, caller!.name), SESSION_MS / 1_000);
+      return sessionOf(request);
+    },
   );
   server.post(
     "/session",
@@ -134,7 +140,7 @@ function codeRoutes(server: ApiServer, { sessions, token, url: urlOf }: SessionO
 }
 
 /** Scripts cannot read it, and other sites cannot send it. Without TLS only this machine is reached. */
-function setCookie(request: FastifyRequest, reply: FastifyReply, cookie: string, seconds: number): void {
+export function setCookie(request: FastifyRequest, reply: FastifyReply, cookie: string, seconds: number): void {
   const isSecure = request.protocol === "https";
   void reply.header(
     "set-cookie",

@@ -117,7 +117,8 @@ export class ConsoleSessions implements Sessions {
     const untilWallMs = Date.now() + CODE_MS;
     this.#keys();
     this.#codes.set(code, { ...shown, untilWallMs });
-    const callerOf = ({ token, certificate, login }: Shown): string => JSON.stringify([token, certificate, login]);
+    const callerOf = ({ token, certificate, login, browser }: Shown): string =>
+      JSON.stringify([token, certificate, login, browser?.who]);
     const own = [...this.#codes].filter(([, kept]) => callerOf(kept) === callerOf(shown));
     if (own.length > CODES_PER_CALLER_MAX) this.#codes.delete(own[0]![0]);
     for (const [one, kept] of this.#codes) if (kept.untilWallMs < Date.now()) this.#codes.delete(one);
@@ -142,7 +143,7 @@ export class ConsoleSessions implements Sessions {
 
   #valid(kept: Kept | null): Shown | null {
     if (kept === null || Date.now() >= kept.untilWallMs || this.isRevoked(kept)) return null;
-    const { token, certificate, login, browser } = kept;
-    return { token, certificate, login, ...(browser && { browser }) };
+    const { token, certificate, login, browser, identity } = kept;
+    return { token, certificate, login, ...(browser && { browser }), ...(identity && { identity }) };
   }
 }

@@ -26,6 +26,7 @@ import { operationCommands } from "./commands/operations.ts";
 import { placementCommands } from "./commands/placement.ts";
 import { poolCommands } from "./commands/pools.ts";
 import { quorumCommands } from "./commands/quorum.ts";
+import { realmCommands } from "./commands/realms.ts";
 import { replicaCommands } from "./commands/replicas.ts";
 import { resourceCommands, typeCommands } from "./commands/resources.ts";
 import { roleCommands } from "./commands/roles.ts";
@@ -114,6 +115,7 @@ export function createProgram(): Program {
   validateCommand(program);
   updateCommands(program);
   userCommands(program);
+  realmCommands(program);
   alertCommands(program);
   networkCommands(program);
   quorumCommands(program);

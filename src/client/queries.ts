@@ -12,6 +12,7 @@ import type { OperationView } from "../model/operations.ts";
 import type { DiskSnapshotView, PoolView } from "../model/pools.ts";
 import type { PostgresqlView } from "../model/postgresql.ts";
 import type { ReadinessView } from "../model/readiness.ts";
+import type { RealmView } from "../model/realms.ts";
 import type { ReplicaSetView } from "../model/replica-views.ts";
 import type { UpdateRunSummary, UpdateRunView, UpdateStatus } from "../model/updates.ts";
 import type { NodeUsage, UsageView } from "../model/usage.ts";
@@ -115,6 +116,7 @@ export const queries = {
   "site show": query<FaultDomainView>("/fault-domains/:domain", "One site, rack or chassis"),
   "user list": query<readonly UserView[]>("/users", "Who may use the cluster, beside root on its nodes"),
   "user show": query<UserView>("/users/:user", "One user"),
+  "realm list": query<readonly RealmView[]>("/realms", "The directories and providers whose users may log in"),
   "alert list": query<readonly AlertView[]>("/alerts", "Where events are sent"),
   "alert show": query<AlertView>("/alerts/:alert", "One alert"),
   "network list": query<readonly NetworkView[]>("/networks", "All networks: subnets that nodes share"),

@@ -63,8 +63,11 @@ export {
   describeRoles,
 } from "./answers/roles.ts";
 export { describeAlert, describeAlerts, isIncidentOver } from "./answers/alerts.ts";
-export { alertingNode, alertsNow, findAlert, isAwaited } from "./state/alerts.ts";
-export { checkAccess, describeUser, describeUsers, userWith } from "./answers/access.ts";
+export { alertingNode, alertsNow, findAlert, isAwaited, mailSettings } from "./state/alerts.ts";
+export { checkAccess, describeUser, describeUsers, userWith, viewOfUser } from "./answers/access.ts";
+export { describeRealms, loginMethods, rightsOfMember, userOfIdentity } from "./answers/realms.ts";
+export { findRealm, groupsOfRealm, realmNamed } from "./state/realms.ts";
+export { userNamed } from "./state/users.ts";
 export type { Credentials, AccessRequest } from "./answers/access.ts";
 export { auditedAs, describeAudit, isLoginRevoked } from "./answers/audit.ts";
 export { describeDomain, domainMemberOf, domainMembers, domainOf, ownAddresses } from "./answers/domain.ts";

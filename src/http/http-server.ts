@@ -16,8 +16,10 @@ import type {
 import Fastify from "fastify";
 import type { TSchema } from "typebox";
 import { MusterError } from "../model/errors.ts";
+import type { Identity } from "../model/logins.ts";
 import type { BrowserLogin } from "../model/session.ts";
 import type { Access } from "../model/states.ts";
+import type { UserView } from "../model/users.ts";
 import { markAuthenticated } from "../platform/connection-limits.ts";
 import { Attempts } from "./attempts.ts";
 import type { ApiOutline, GeneratedSchemas } from "./description.ts";
@@ -48,6 +50,8 @@ export interface Shown {
   readonly login: string | null;
   /** The login of a browser that this comes from; absent = it was shown directly. */
   readonly browser?: BrowserLogin;
+  /** Who has logged in with a password or by OpenID Connect. Only a session has it. */
+  readonly identity?: Identity;
 }
 
 /** A caller and its permissions. */
@@ -56,6 +60,8 @@ export interface Caller {
   readonly isAdministrator: boolean;
   /** The caller may operate only some roles. */
   readonly isRestricted: boolean;
+  /** For a user of a realm, they have the name of a group. */
+  rights(): Pick<UserView, "name" | "access" | "roles">;
   /** @throws MusterError MUSTER_FORBIDDEN */
   check(needs: Access, names: Readonly<Record<string, string>>): void;
 }
@@ -108,6 +114,8 @@ export interface HttpServerOptions {
   /** Identifies other callers; null = the credentials match no user. */
   readonly callerOf?: (shown: Shown) => Caller | null;
   readonly sessions?: Sessions;
+  /** Brings the identity of a session up to date, which may have to wait for its realm. */
+  readonly confirm?: (identity: Identity) => Promise<Identity>;
   /** An address keeps sending wrong tokens. */
   readonly onWrongTokens?: (address: string) => void;
   /** A machine that wants to join has a token of another kind; it is checked there, and the exchange is encrypted. */
@@ -264,7 +272,8 @@ async function authorize(request: FastifyRequest, options: HttpServerOptions, at
   const login = (await logins.get(from.socket)) ?? null;
   if (login === "root") return;
   const address = login ?? from.socket.remoteAddress ?? "";
-  const session = sessionOf(from, options);
+  let session = sessionOf(from, options);
+  if (session?.identity !== undefined) session = { ...session, identity: await options.confirm?.(session.identity) };
   const shown = session ?? { token: tokenOf(from), certificate: fingerprintOf(connection), login };
   request.shown = shown;
   if (shown.token !== "" && isSame(shown.token, token())) return markAuthenticated(from.socket);

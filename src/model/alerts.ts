@@ -3,6 +3,7 @@ import { invalid } from "./errors.ts";
 import type { EventLevel } from "./events.ts";
 import type { EventId } from "./identifiers.ts";
 import type { Incident } from "./incidents.ts";
+import { recipientsOf } from "./mail.ts";
 
 /** Encrypted, an address is a third longer than the API takes. */
 const TARGET_LENGTH_MAX = 4_096;
@@ -16,11 +17,11 @@ export interface Subscription {
   readonly query: string;
 }
 
-/** The target of an alert: a URL, or a program on the nodes. */
+/** The target of an alert: a URL, mail addresses, or a program on the nodes. */
 export interface AlertRecord {
   readonly id: string;
   readonly name: string;
-  /** An address that begins with http:// or https://, or a command line. It may hold a secret. */
+  /** A URL, mail addresses with commas, or a command line. It may hold a secret. */
   readonly to: string;
   /** Events of this level and worse. */
   readonly level: EventLevel;
@@ -72,6 +73,7 @@ const PROGRAM = /^((?:"[^"]*"|'[^']*'|[^\s"'])+\s+)([^]+)$/;
 
 /** Changes what may be secret in it. */
 export function changeTarget(to: string, change: (secret: string) => string): string {
+  if (recipientsOf(to) !== null) return to;
   const each = (text: string): string => (text === "" ? "" : change(text));
   const [, scheme, login, host = "", path = ""] = ADDRESS.exec(to) ?? [];
   if (scheme !== undefined) return `${scheme}${login === undefined ? "" : `${each(login)}@`}${host}${each(path)}`;
@@ -83,13 +85,17 @@ export function changeTarget(to: string, change: (secret: string) => string): st
 export function checkTarget(to: string): string {
   if (to.length > TARGET_LENGTH_MAX) throw invalid("to", `it has more than ${TARGET_LENGTH_MAX} characters`);
   if (to.includes("…")) throw invalid("to", "it is shortened: … hides a possible secret. Enter the full value");
+  if (recipientsOf(to) !== null) return to;
   if (isWebAddress(to)) {
     if (!URL.canParse(to)) throw invalid("to", "it is not a URL such as https://HOST/PATH");
     return to;
   }
   const [program = ""] = parseCommandLine(to, "to");
   if (!program.startsWith("/"))
-    throw invalid("to", "it must be a URL such as https://HOST/PATH, or the absolute path of a program");
+    throw invalid(
+      "to",
+      "it must be a mail address, a URL such as https://HOST/PATH, or the absolute path of a program",
+    );
   return to;
 }
 

@@ -2,6 +2,7 @@ import type { Subscription } from "./alerts.ts";
 import type { Command } from "./commands/index.ts";
 import type { EventLevel } from "./events.ts";
 import type { PropertyBag } from "./property-definition.ts";
+import type { RealmDocument } from "./realms.ts";
 import type { PendingChange } from "./restart-pending.ts";
 import type { Access, AffinityRuleType, FaultDomainType, WitnessKind } from "./states.ts";
 
@@ -24,6 +25,7 @@ export interface ClusterDocument {
   readonly roles?: ByName<RoleDocument>;
   readonly orders?: ByName<OrderDocument>;
   readonly rules?: ByName<RuleDocument>;
+  readonly realms?: ByName<RealmDocument>;
   readonly users?: ByName<UserDocument>;
   readonly alerts?: ByName<AlertDocument>;
 }
@@ -91,6 +93,11 @@ export interface UserDocument {
   readonly roles?: readonly string[];
   readonly login?: string;
   readonly certificate?: string;
+  /** The realm and the group whose members have these rights. */
+  readonly realm?: string;
+  readonly membersOf?: string;
+  /** Only in backups, encrypted. A user that exists keeps the present password. */
+  readonly passwordHash?: string;
 }
 
 export interface AlertDocument {

@@ -1,6 +1,7 @@
 import { clusterErrors } from "./errors/cluster.ts";
 import { domainErrors } from "./errors/domain.ts";
 import { hostErrors } from "./errors/host.ts";
+import { loginErrors } from "./errors/logins.ts";
 import { networkErrors } from "./errors/network.ts";
 import { nlbErrors } from "./errors/nlb.ts";
 import { requestsErrors } from "./errors/requests.ts";
@@ -18,6 +19,7 @@ export const ErrorCatalogue = {
   ...nlbErrors,
   ...networkErrors,
   ...domainErrors,
+  ...loginErrors,
   ...hostErrors,
   ...toolErrors,
 } as const;

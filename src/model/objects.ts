@@ -134,6 +134,11 @@ export interface UserRecord {
   readonly certificate?: string;
   /** With this login name on a node no token is needed there; absent = one is. */
   readonly login?: string;
+  /** The scrypt hash, encrypted. Sessions are valid only for their revision. Absent = there is none. */
+  readonly password?: { readonly hash: string; readonly revision: string };
+  /** With these, the record has the rights of all members of a group in a realm, and no credentials of its own. */
+  readonly realm?: string;
+  readonly membersOf?: string;
 }
 
 /** A site, rack or chassis (Windows: fault domains). */

@@ -11,4 +11,8 @@ export interface UserView {
   readonly tokenUntilMs: number | null;
   readonly certificate: string | null;
   readonly login: string | null;
+  readonly hasPassword: boolean;
+  /** The realm and the group whose members have these rights; null = it is a local user. */
+  readonly realm: string | null;
+  readonly membersOf: string | null;
 }

@@ -128,6 +128,12 @@ export class RpcHandlers implements Rpc {
       crash: crashSoon,
       validate: async (_incarnation, step) => (await options.examiner()).answer(step),
       testAlert: (_incarnation, about) => alerts().testHere(about),
+      testRealm: async ({ node }, { realm, account }) =>
+        (await import("./logins/realms.ts")).testRealm(
+          { secrets, state: () => node.stateMachine.state },
+          realm,
+          account,
+        ),
     };
   }
 

@@ -6,7 +6,7 @@ import {
   refusalOf,
   whatIfSliced,
 } from "../core/index.ts";
-import { checkedUpgrade, domainMembers, refuseLiveHost } from "../core/index.ts";
+import { checkedUpgrade, domainMembers, mailSettings, refuseLiveHost } from "../core/index.ts";
 import type { ClusterState, StepResult } from "../core/index.ts";
 import { cutUnder, leaseParameters } from "../lease/rules/parameters.ts";
 import type { LogEntry, LogStatus } from "../log/types.ts";
@@ -231,7 +231,11 @@ export class ClusterService implements ServiceFacade {
       known: (query) => this.history.events.known(query),
       command: (command, timeoutMs) => this.command(command, timeoutMs),
       indicationOf: this.#options.indicationOf,
-      deliver: (to, ...what) => deliver(openTarget(this.secrets, to), ...what),
+      deliver: (to, message, indication, mail = mailSettings(this.state())) =>
+        deliver(openTarget(this.secrets, to), message, indication, {
+          ...mail,
+          SmtpPassword: this.secrets.read(mail.SmtpPassword),
+        }),
     });
   }
 
@@ -508,7 +512,7 @@ export class ClusterService implements ServiceFacade {
         refuseAboveLevel(state, command, carriedCore);
         check(state, command);
         if (!mayExamine) return;
-        if (/^(alert|node|cluster|quorum)\./.test(command.verb))
+        if (/^(alert|node|cluster|quorum|realm)\./.test(command.verb))
           this.#check(openCommand(state, this.secrets, command), state);
         proposals.set(command, proposedBy(state, command));
       }),

@@ -28,6 +28,7 @@ const TABLES = [
   "networks",
   "networkInterfaces",
   "users",
+  "realms",
   "alerts",
   "keys",
 ] as const;

@@ -3,6 +3,7 @@ import { diskHandlers } from "./disks/index.ts";
 import { domainHandlers } from "./domain.ts";
 import type { Handlers } from "./handlers.ts";
 import { iscsiHandlers } from "./iscsi.ts";
+import { loginHandlers } from "./logins.ts";
 import { poolHandlers } from "./pools/index.ts";
 import { replicaHandlers } from "./postgresql/index.ts";
 import { roleHandlers } from "./roles.ts";
@@ -24,4 +25,5 @@ export const handlers: Handlers = {
   ...backupHandlers,
   ...domainHandlers,
   ...tokenHandlers,
+  ...loginHandlers,
 };

@@ -2,7 +2,7 @@ import type { FastifyRequest } from "fastify";
 import * as Type from "typebox";
 import { sessionRoutes } from "../../browser/session-routes.ts";
 import type { ConsoleSessions } from "../../browser/sessions.ts";
-import { describeUser, shareState } from "../../core/index.ts";
+import { shareState } from "../../core/index.ts";
 import { failures } from "../../http/answers.ts";
 import { openEventStream } from "../../http/event-stream.ts";
 import type { ApiServer } from "../../http/http-server.ts";
@@ -94,9 +94,9 @@ export function consoleRoutes(server: ApiServer, facade: ServiceFacade, around: 
 }
 
 function sessionOf(facade: ServiceFacade, { caller, shown }: FastifyRequest): SessionView {
-  const user = caller === null ? null : describeUser(facade.state(), caller.name);
+  const user = caller?.rights();
   return {
-    user: user?.name ?? null,
+    user: caller?.name ?? null,
     isByCertificate: shown?.token === "" && shown.certificate !== null,
     access: user?.access ?? "Full",
     roles: user?.roles ?? null,

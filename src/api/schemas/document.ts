@@ -14,6 +14,7 @@ import { poolCommands } from "../../model/commands/pools.ts";
 import { EVENT_LEVELS } from "../../model/events.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
+import { REALM_SETTINGS, REALM_TYPES } from "../../model/realms.ts";
 import { Access, AffinityRuleType, FaultDomainType, WitnessKinds } from "../../model/states.ts";
 import { NameSchema } from "./common.ts";
 
@@ -102,6 +103,15 @@ export const ClusterDocumentSchema = component(
             closed,
           ),
         ),
+        realms: byName(
+          Type.Object(
+            {
+              type: choice(REALM_TYPES),
+              ...Object.fromEntries(REALM_SETTINGS.map((name) => [name, Type.Optional(Type.String())])),
+            },
+            closed,
+          ),
+        ),
         users: byName(
           Type.Object(
             {
@@ -109,6 +119,9 @@ export const ClusterDocumentSchema = component(
               roles: rolesOf,
               login: Type.Optional(Type.String()),
               certificate: Type.Optional(Type.String()),
+              realm: Type.Optional(NameSchema),
+              membersOf: Type.Optional(Type.String()),
+              passwordHash: Type.Optional(Type.String()),
             },
             closed,
           ),

@@ -7,6 +7,7 @@ import { NAME_LENGTH_MAX } from "../../model/commands/field.ts";
 import type { Command } from "../../model/commands/index.ts";
 import { namedCommands, readField } from "../../model/commands/syntax.ts";
 import { MusterError } from "../../model/errors.ts";
+import { recipientsOf } from "../../model/mail.ts";
 import { asking, changing, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -27,7 +28,7 @@ const create = namedCommands.get("alert add")!;
 
 /** `muster alert`: manages where events are sent. */
 export function alertCommands(program: Program): void {
-  const alert = program.command("alert").description("alerts: send events to a webhook or a program");
+  const alert = program.command("alert").description("alerts: send events by mail, to a webhook or to a program");
   listCommand(alert, "alert", "alerts and their destinations", {
     ALERT: (one) => one.name,
     TO: (one) => one.to,
@@ -39,12 +40,12 @@ export function alertCommands(program: Program): void {
   changing(
     alert
       .command("add")
-      .argument("<where...>", "a URL, or a program with its arguments; - reads it from standard input")
+      .argument("<where...>", "mail addresses, a URL, or a program with its arguments; - reads it from standard input")
       .usage("<address> [options]\n       muster alert add [options] -- PROGRAM ARGUMENT...")
       .description(create.declaration.description),
   )
     .option("--level <word>", "events of this level and worse: critical, error, warning (default), information, audit")
-    .option("--name <name>", "its name; default: the host or the program")
+    .option("--name <name>", "its name; default: the mailbox, the host or the program")
     .option("--to <text>", "the destination, if the argument is the name of the alert")
     .action(add);
   declaredCommands(alert, ["add"]);
@@ -68,12 +69,14 @@ async function add(args: readonly string[], options: AddOptions): Promise<void> 
 
 function targetOf(args: readonly string[]): string {
   const [first = ""] = args;
-  if (args.length > 1) return quoteCommandLine(args);
+  if (args.length > 1) return recipientsOf(args.join(","))?.join(",") ?? quoteCommandLine(args);
   return first === "-" ? readSecret("-", "where") : first;
 }
 
 async function freeName(client: ClusterClient, to: string): Promise<string> {
-  const whole = isWebAddress(to) && URL.canParse(to) ? new URL(to).hostname : parseCommandLine(to, "where")[0];
+  const whole =
+    recipientsOf(to)?.[0]!.split("@")[0] ??
+    (isWebAddress(to) && URL.canParse(to) ? new URL(to).hostname : parseCommandLine(to, "where")[0]);
   const last = (whole ?? "")
     .split("/")
     .at(-1)!

@@ -36,6 +36,7 @@ const READS: Readonly<Record<string, Read>> = {
   "rule set": ({ api, subject }) => api.ask("rule show", subject),
   "site set": ({ api, subject }) => api.ask("site show", subject),
   "user set": ({ api, subject }) => api.ask("user show", subject),
+  "realm set": async ({ api, subject }) => (await api.ask("realm list")).find(({ name }) => name === subject) ?? {},
   "alert set": ({ api, subject }) => api.ask("alert show", subject),
   "pool set": async ({ api, subject }) => (await api.ask("pool show", subject)).settings,
   "update set": updateOptions,

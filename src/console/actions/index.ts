@@ -1,5 +1,6 @@
 import { namedCommands } from "../../model/commands/syntax.ts";
 import { PROCEDURE_NAMES } from "../../model/procedures/index.ts";
+import { accessAdaptations, accessForms } from "./access.ts";
 import type { Action, Input, Request } from "./action.ts";
 import { backupForms } from "./backups.ts";
 import { balancingActions } from "./balancing.ts";
@@ -29,6 +30,7 @@ async function withoutForeignOptions(inputs: readonly Input[], { api, subjects }
 }
 
 const ADAPTATIONS: Readonly<Record<string, Adaptation>> = {
+  ...accessAdaptations,
   "role move": { inputs: withoutForeignOptions },
   "role stop": { inputs: withoutForeignOptions },
   "node declare-off": {
@@ -63,6 +65,7 @@ const FORMS: ProcedureForms = {
   ...volumeForms,
   ...domainForms,
   ...tokenForms,
+  ...accessForms,
 };
 
 const ofProcedures = PROCEDURE_NAMES.map((name) => procedureAction(name, FORMS[name]));

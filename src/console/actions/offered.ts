@@ -24,6 +24,8 @@ export interface Condition {
   readonly isFileServer?: boolean;
   readonly isLink?: boolean;
   readonly hasCheckpoints?: boolean;
+  /** A user stands for a group of a realm. */
+  readonly isGroup?: boolean;
   /** The witness or domain is configured, or an update run is in progress. */
   readonly exists?: boolean;
 }
@@ -69,6 +71,8 @@ const RULES: Readonly<Record<string, Rule>> = {
   "network unlink": ({ isLink }) => isLink !== false,
   "operation cancel": isIn("running"),
   "operation dismiss": isIn("failed"),
+  "user token": ({ isGroup }) => isGroup !== true,
+  "user password": ({ isGroup }) => isGroup !== true,
   "witness remove": ({ exists }) => exists !== false,
   "cluster leave-domain": ({ exists }) => exists !== false,
   "cluster change-domain-password": ({ exists }) => exists !== false,

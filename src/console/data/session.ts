@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { OPENID_RETURN_PATH } from "../../model/realms.ts";
 import type { SessionView } from "../../model/session.ts";
 import { call, Refusal } from "./api.ts";
 
@@ -9,6 +10,18 @@ import { call, Refusal } from "./api.ts";
 /** undefined = not known yet, null = not logged in. */
 export const session = signal<SessionView | null | undefined>(undefined);
 
+/** Why the last login has failed. */
+export const loginProblem = signal<Refusal | null>(null);
+
+/** The page that was open before the browser went to a provider. */
+const PAGE_BEFORE = "muster page";
+const RENEW_MS = 30_000;
+/** Several servers of a directory may have to be tried. */
+const LOGIN_LIMIT_MS = 40_000;
+
+// The cookie of a realm's user must have the newest confirmation when its node fails.
+setInterval(() => void (session.value?.user?.includes("@") && findSession().catch(() => undefined)), RENEW_MS);
+
 /** They have the same cookie. */
 const otherTabs = new BroadcastChannel("muster session");
 otherTabs.addEventListener("message", () => location.reload());
@@ -18,6 +31,7 @@ const CODE = /^#(muster-(?:once|pass)-[\w-]+)$/;
 
 /** @throws Refusal when no node answers */
 export async function findSession(): Promise<void> {
+  if (location.pathname === OPENID_RETURN_PATH && (await returnFromProvider())) return;
   const code = CODE.exec(location.hash)?.[1];
   if (code !== undefined) {
     // The code is single-use. Keep it out of the history and of copied URLs.
@@ -41,6 +55,34 @@ export async function findSession(): Promise<void> {
 /** @param token of a user, or a code that counts once. @throws Refusal */
 export async function logIn(token: string): Promise<void> {
   session.value = await call<SessionView>("POST", "/session", { token });
+}
+
+/** @param realm absent = a local user @throws Refusal */
+export async function logInWithPassword(name: string, password: string, realm?: string): Promise<void> {
+  await call("POST", "/login", { body: { name, password, realm }, timeoutMs: LOGIN_LIMIT_MS });
+  await findSession();
+}
+
+/** Leaves this page. @throws Refusal */
+export async function goToProvider(realm: string): Promise<void> {
+  const { url } = await call<{ readonly url: string }>("POST", "/login/openid", { body: { realm } });
+  sessionStorage.setItem(PAGE_BEFORE, location.href);
+  location.assign(url);
+}
+
+/** The page posts the answer, because a browser sends no strict cookie when another site redirects it. */
+async function returnFromProvider(): Promise<boolean> {
+  const body = { query: location.search };
+  history.replaceState(null, "", sessionStorage.getItem(PAGE_BEFORE) ?? "/");
+  try {
+    await call("POST", "/login/openid/answer", { body, timeoutMs: LOGIN_LIMIT_MS });
+    location.reload();
+    return true;
+  } catch (error) {
+    loginProblem.value = error as Refusal;
+    dispatchEvent(new PopStateEvent("popstate"));
+    return false;
+  }
 }
 
 export async function logOut(): Promise<void> {

@@ -48,19 +48,24 @@ export function userWith(
   );
 }
 
-/** @throws MusterError MUSTER_FORBIDDEN with what the user may do, and who can change that */
-export function checkAccess(state: ClusterState, user: UserRecord, request: AccessRequest): void {
+/**
+ * @param who the name of the caller, if the record is that of a group
+ * @throws MusterError MUSTER_FORBIDDEN with what the user may do, and who can change that
+ */
+export function checkAccess(state: ClusterState, user: UserRecord, request: AccessRequest, who = user.name): void {
   const role = Access[request.needs] === Access.Operate ? roleMeant(state, request) : null;
   const isEnough = Access[user.access] >= Access[request.needs];
   const isOwn = user.access === "Full" || role === null || user.roles === null || user.roles.includes(roleOf(role));
   if (isEnough && isOwn) return;
   const may = { Read: "has read-only access", Operate: "may only start, stop and move roles", Full: "" }[user.access];
   const name = quoteWord(user.name);
+  // A member of several groups has more roles than this record.
+  const stored = namesOfRoles(state, findUser(state, user.id)) ?? [];
   throw new MusterError("MUSTER_FORBIDDEN", {
-    user: user.name,
+    user: who,
     problem: isEnough ? `may not operate role '${role!.name}'` : may,
     change: isEnough
-      ? `muster user set ${name} --roles ${quoteWord([...namesOfRoles(state, user)!, role!.name].join(","))}`
+      ? `muster user set ${name} --roles ${quoteWord([...stored, role!.name].join(","))}`
       : `muster user set ${name} --access ${request.needs.toLowerCase()}`,
   });
 }
@@ -78,17 +83,17 @@ function namesOfRoles(state: ClusterState, { roles }: UserRecord): string[] | nu
 export function describeUsers(state: ClusterState): UserView[] {
   return state.tables.users
     .keys()
-    .map((id) => viewOf(state, state.tables.users.get(id) as UserRecord))
+    .map((id) => viewOfUser(state, state.tables.users.get(id) as UserRecord))
     .sort((left, right) => compareText(foldName(left.name), foldName(right.name)));
 }
 
 /** @throws MusterError MUSTER_USER_NOT_FOUND */
 export function describeUser(state: ClusterState, name: string): UserView {
-  return viewOf(state, findUser(state, name));
+  return viewOfUser(state, findUser(state, name));
 }
 
-function viewOf(state: ClusterState, user: UserRecord): UserView {
-  const { id, name, access, token, certificate = null, login = null } = user;
+export function viewOfUser(state: ClusterState, user: UserRecord): UserView {
+  const { id, name, access, token, certificate = null, login = null, realm = null, membersOf = null } = user;
   return {
     id,
     name,
@@ -97,5 +102,8 @@ function viewOf(state: ClusterState, user: UserRecord): UserView {
     tokenUntilMs: token?.untilWallMs ?? null,
     certificate,
     login,
+    hasPassword: user.password !== undefined,
+    realm,
+    membersOf,
   };
 }

@@ -31,8 +31,8 @@ export function describeAudit({ tables }: ClusterState, query: AuditQuery): Audi
 /** How a command appears in the audit log. Reads only the configuration, as it is before the command. */
 export function auditedAs(state: ClusterState, command: Command, isRefused = false): Pick<AuditEntry, "what" | "role"> {
   const what =
-    command.verb === "user.token"
-      ? `muster user token ${quoteWord(command.user)}`
+    command.verb === "user.token" || command.verb === "user.password"
+      ? `muster ${command.verb.replace(".", " ")} ${quoteWord(command.user)}`
       : command.verb === "cluster.rotateKeys"
         ? "muster cluster rotate-keys"
         : shownLine(state, command, isRefused);

@@ -95,7 +95,7 @@ export function changesBackTo(
   const taken = mayTake ? [] : takenResources(present, { ...backup.document, roles: Object.fromEntries(chosen) });
   const roles = chosen.filter(([name]) => !taken.some((one) => one.role === name));
   // A backup leaves out the sections that were empty. Unlike a hand-written file, it means that there was nothing.
-  const empty = { sites: {}, orders: {}, rules: {}, users: {}, alerts: {} };
+  const empty = { sites: {}, orders: {}, rules: {}, realms: {}, users: {}, alerts: {} };
   const whole = { ...empty, ...backup.document, roles: Object.fromEntries(roles) };
   const tied = mayTake ? whole : withNewerTies(present, whole);
   const [only] = Object.entries((deletes ? whole : tied).roles ?? {});

@@ -26,6 +26,7 @@ import type { ClusterState } from "../state/state.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { placesOf, withAdditions } from "./document-additions.ts";
 import { detachingDeleted, leavingOrders, ofOrder, startOrderOfOrder } from "./document-orders.ts";
+import { ofRealm, ofUser } from "./document-users.ts";
 import {
   changedProperties,
   changing,
@@ -101,6 +102,7 @@ export function* changesToSliced(
       ...roles.flatMap(startOrderOfRole),
       ...orders.flatMap(startOrderOfOrder),
       ...pairsOf(is.rules, wanted.rules).flatMap(ofRule),
+      ...pairsOf(is.realms, wanted.realms).flatMap(ofRealm),
       ...pairsOf(is.users, wanted.users).flatMap(ofUser),
       ...pairsOf(is.alerts, wanted.alerts).flatMap((alert) => ofAlert(state, alert)),
       ...(yield* flatMapSliced(roles, running)),
@@ -324,19 +326,6 @@ function ofRule({ name, is, wanted }: Pair<NonNullable<ClusterDocument["rules"]>
   } as Command);
 }
 
-function ofUser({ name, is, wanted }: Pair<NonNullable<ClusterDocument["users"]>[string]>): Command[] {
-  const { access, roles = null, login = null, certificate = null } = wanted;
-  if (is === undefined) return [{ verb: "user.create", name, access, roles, login, certificate }];
-  return changing({
-    verb: "user.set",
-    user: name,
-    access: unless(is.access, access),
-    roles: unless(is.roles === undefined ? null : sorted(is.roles), roles === null ? null : sorted(roles)),
-    login: unless(is.login ?? null, login),
-    certificate: unless(is.certificate ?? null, certificate),
-  } as Command);
-}
-
 function ofAlert(state: ClusterState, { name, is, wanted }: Pair<AlertDocument>): Command[] {
   const { to, level = "warning", subscription } = wanted;
   if (is === undefined)
@@ -374,7 +363,7 @@ function othersThan(
   is: ClusterDocument,
   wanted: ClusterDocument,
 ): readonly { readonly words: string; readonly command: Command }[] {
-  const missing = (name: "rules" | "users" | "alerts" | "orders" | "roles" | "sites"): string[] => {
+  const missing = (name: "rules" | "realms" | "users" | "alerts" | "orders" | "roles" | "sites"): string[] => {
     const section = wanted[name];
     if (section === undefined) return [];
     const named = new Set(Object.keys(section).map(foldName));
@@ -415,6 +404,7 @@ function othersThan(
   const all: readonly (readonly [string, string[], (name: string) => Command])[] = [
     ["rule", missing("rules"), (rule) => ({ verb: "affinity.delete", rule })],
     ["user", missing("users"), (user) => ({ verb: "user.delete", user })],
+    ["realm", missing("realms"), (realm) => ({ verb: "realm.delete", realm })],
     ["alert", missing("alerts"), (alert) => ({ verb: "alert.delete", alert })],
     ["order", missing("orders"), (set) => ({ verb: "groupset.delete", set })],
     ["role", volumeUsers, deleteRole],

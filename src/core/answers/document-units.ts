@@ -61,7 +61,7 @@ export function withoutUnits(
 
 /** Names ignore case, and those of resources are unique in the cluster: the second entry would override the first. */
 function refuseRepeatedNames(document: ClusterDocument): void {
-  const sections = ["sites", "nodes", "networks", "roles", "orders", "rules", "users", "alerts"] as const;
+  const sections = ["sites", "nodes", "networks", "roles", "orders", "rules", "realms", "users", "alerts"] as const;
   const resources = Object.entries(document.roles ?? {}).flatMap(([role, { resources: own = {} }]) =>
     Object.keys(own).map((name) => [`roles.${role}.resources`, name] as const),
   );

@@ -34,6 +34,7 @@ import { updateSettings } from "../state/updates.ts";
 import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 import { describeAlerts } from "./alerts.ts";
 import { nameOfProvider, nodeName } from "./describe.ts";
+import { describeRealms } from "./realms.ts";
 
 /** The configuration as a document; see the model for what is in it. */
 
@@ -66,7 +67,11 @@ export function describeDocument(state: ClusterState, isWhole = false): ClusterD
     ...section("roles", roles(state, show)),
     ...section("orders", orders(state)),
     ...section("rules", rules(state)),
-    ...section("users", users(state)),
+    ...section(
+      "realms",
+      describeRealms(state, isWhole).map(({ name, ...realm }) => [name, realm] as const),
+    ),
+    ...section("users", users(state, isWhole)),
     ...section("alerts", alerts(state, isWhole)),
   };
 }
@@ -195,16 +200,20 @@ function rules(state: ClusterState): (readonly [string, RuleDocument])[] {
   ]);
 }
 
-function users(state: ClusterState): (readonly [string, UserDocument])[] {
-  return rowsOf(state.tables.users).map(({ name, access, roles: own, login, certificate }) => [
-    name,
-    {
-      access,
-      ...(own === null ? {} : { roles: namesOf(state, own) }),
-      ...(login === undefined ? {} : { login }),
-      ...(certificate === undefined ? {} : { certificate }),
-    },
-  ]);
+function users(state: ClusterState, isWhole: boolean): (readonly [string, UserDocument])[] {
+  return rowsOf(state.tables.users).map(
+    ({ name, access, roles: own, login, certificate, realm, membersOf, password }) => [
+      name,
+      {
+        access,
+        ...(own === null ? {} : { roles: namesOf(state, own) }),
+        ...(login === undefined ? {} : { login }),
+        ...(certificate === undefined ? {} : { certificate }),
+        ...(realm === undefined ? {} : { realm, membersOf }),
+        ...(password === undefined || !isWhole ? {} : { passwordHash: password.hash }),
+      },
+    ],
+  );
 }
 
 function alerts(state: ClusterState, isWhole: boolean): (readonly [string, AlertDocument])[] {

@@ -6,12 +6,14 @@ import { commonProperties } from "../../model/properties.ts";
 import { witnessProperties } from "../../model/properties/witness.ts";
 import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import { writeValue } from "../../model/property-text.ts";
+import { REALM_SETTINGS } from "../../model/realms.ts";
 import type { SettingChange } from "../../model/restart-pending.ts";
-import { hideSealed, hideSecrets } from "../../model/secrets.ts";
+import { HIDDEN, hideSealed, hideSecrets } from "../../model/secrets.ts";
 import { findNetwork } from "../networks/networks.ts";
 import { findAffinityRule } from "../placement/affinity.ts";
 import { findFaultDomain } from "../placement/fault-domains.ts";
 import { findAlert } from "../state/alerts.ts";
+import { findRealm } from "../state/realms.ts";
 import { findGroup, findGroupSet, findNode, findResource } from "../state/resolve.ts";
 import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -68,6 +70,8 @@ function subjectOf(command: Command): Subject | null {
       return { name: command.domain, find: findFaultDomain };
     case "user.set":
       return { name: command.user, find: findUser };
+    case "realm.set":
+      return { name: command.realm, find: (state) => ({ id: "", ...findRealm(state, command.realm) }) };
     case "alert.set":
       return { name: command.alert, find: findAlert };
     default:
@@ -130,6 +134,9 @@ const FIELDS: Readonly<Record<string, { readonly label?: string; readonly absent
     access: {},
     login: {},
     certificate: {},
+    realm: {},
+    membersOf: {},
+    ...Object.fromEntries(REALM_SETTINGS.map((name) => [name, {}])),
     level: {},
     to: {},
     witness: {},
@@ -141,6 +148,7 @@ function fieldChanges(state: ClusterState, before: object, after: object): Setti
     if (field === "witness" ? JSON.stringify(from) === JSON.stringify(to) : String(from) === String(to)) return [];
     const shown = (value: unknown): string => {
       if (value === absent) return absent;
+      if (field === "password" || field === "authority") return HIDDEN;
       if (field === "to") return withoutSecret(String(value));
       if (field === "witness") return witnessText(value as WitnessRecord);
       return [value]

@@ -34,6 +34,7 @@ import { operationsHandlers } from "./operations.ts";
 import { checkPooledCopies, poolDisksHandlers } from "./pool-disks.ts";
 import { poolsHandlers } from "./pools.ts";
 import { quorumHandlers } from "./quorum.ts";
+import { realmsHandlers } from "./realms.ts";
 import { refuseOnHold } from "./refuse-on-hold.ts";
 import { followReplicaSets, replicasHandlers, withReaders } from "./replicas.ts";
 import { resiliencyHandlers } from "./resiliency.ts";
@@ -86,6 +87,7 @@ const handlers: Handlers = {
   ...databaseHandlers,
   ...quorumHandlers,
   ...usersHandlers,
+  ...realmsHandlers,
   ...auditHandlers,
   ...alertsHandlers,
   ...backupJobsHandlers,

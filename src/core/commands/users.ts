@@ -1,10 +1,12 @@
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupId } from "../../model/identifiers.ts";
+import type { Stamp } from "../../model/inputs.ts";
 import type { UserRecord } from "../../model/objects.ts";
 import { Access } from "../../model/states.ts";
 import { roleOf } from "../state/instances.ts";
 import { USERS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
+import { findRealm } from "../state/realms.ts";
 import { checkName, findGroup, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { findUser, userNamed } from "../state/users.ts";
@@ -18,6 +20,7 @@ export const usersHandlers = {
   "user.set": setUser,
   "user.delete": deleteUser,
   "user.token": setToken,
+  "user.password": setPassword,
 } satisfies Partial<Handlers>;
 
 const FINGERPRINT = /^[0-9a-f]{64}$/;
@@ -36,9 +39,13 @@ function createUser({ state, stamp }: Configuring, command: CommandOf<"user.crea
     roles: checkRoles(state, command.roles ?? null),
     ...(certificate === null ? {} : { certificate }),
     ...(login === null ? {} : { login }),
+    ...passwordOf(command.passwordHash, stamp),
+    ...checkGroup(state, command),
   };
-  state.tables.users.put(user.id, user);
-  return logged(`User '${name}' was created. ${mayDo(state, user)}`);
+  store(state, user);
+  const note =
+    user.realm === undefined ? null : `The members of '${user.membersOf}' in realm '${user.realm}' can now log in.`;
+  return logged(`User '${name}' was created. ${mayDo(state, user)}`, note);
 }
 
 function setUser({ state }: Configuring, command: CommandOf<"user.set">): Reaction {
@@ -54,8 +61,9 @@ function setUser({ state }: Configuring, command: CommandOf<"user.set">): Reacti
     roles: command.roles === undefined ? before.roles : checkRoles(state, command.roles),
     ...(certificate === null ? {} : { certificate }),
     ...(login === null ? {} : { login }),
+    ...checkGroup(state, { realm: command.realm ?? before.realm, membersOf: command.membersOf ?? before.membersOf }),
   };
-  state.tables.users.put(user.id, user);
+  store(state, user);
   const text = `User '${before.name}' was changed.${renamed(before.name, user.name)} ${mayDo(state, user)}`;
   return logged(text);
 }
@@ -70,14 +78,50 @@ function setToken({ state }: Configuring, command: CommandOf<"user.token">): Rea
   const user = findUser(state, command.user);
   if (!FINGERPRINT.test(requireText(command.hash, "hash"))) throw invalid("hash", "64 hexadecimal digits are required");
   if (!Number.isSafeInteger(command.untilWallMs)) throw invalid("untilWallMs", "a whole number is required");
-  state.tables.users.put(user.id, { ...user, token: { hash: command.hash, untilWallMs: command.untilWallMs } });
+  store(state, { ...user, token: { hash: command.hash, untilWallMs: command.untilWallMs } });
   return logged(`User '${user.name}' has a new token.`);
 }
 
-function logged(text: string): Reaction {
+function setPassword({ state, stamp }: Configuring, command: CommandOf<"user.password">): Reaction {
+  const { password: _former, ...user } = findUser(state, command.user);
+  store(state, { ...user, ...passwordOf(command.passwordHash, stamp) });
+  return logged(`User '${user.name}' has ${command.passwordHash === undefined ? "no" : "a new"} password.`);
+}
+
+function passwordOf(hash: unknown, stamp: Stamp): Pick<UserRecord, "password"> {
+  return hash === undefined
+    ? {}
+    : { password: { hash: requireText(hash, "passwordHash"), revision: revisionAt(stamp) } };
+}
+
+/** Differs for each command, also after the log was replaced by a restore. */
+export function revisionAt({ epoch, index, wallTimeMs }: Stamp): string {
+  return `${epoch}.${index}.${wallTimeMs}`;
+}
+
+function checkGroup(
+  state: ClusterState,
+  { realm, membersOf }: { readonly realm?: unknown; readonly membersOf?: unknown },
+): Pick<UserRecord, "realm" | "membersOf"> {
+  if (realm === undefined && membersOf === undefined) return {};
+  if (realm === undefined) throw invalid("realm", "the realm of the group is required. See: muster realm list");
+  const group = requireText(membersOf ?? "", "membersOf").trim();
+  if (group === "") throw invalid("membersOf", "a group of the realm is required");
+  return { realm: findRealm(state, realm).name, membersOf: group };
+}
+
+/** A record is a local user or a group, so that no member of a realm can act as a local user. */
+function store(state: ClusterState, user: UserRecord): void {
+  if (user.realm !== undefined && (user.token ?? user.password ?? user.certificate ?? user.login) !== undefined)
+    throw invalid("user", "the group of a realm cannot have a token, a password, a certificate or a login name");
+  state.tables.users.put(user.id, user);
+}
+
+/** Reports the change as an event. @param note for the caller */
+export function logged(text: string, note: string | null = null): Reaction {
   return (context) => {
     logChanged(context, null, text);
-    return null;
+    return note;
   };
 }
 

@@ -5,6 +5,8 @@ import { EVENT_LEVELS } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import { mailSettingsOf } from "../../model/mail.ts";
+import type { MailSettings } from "../../model/mail.ts";
 import { foldName } from "./order.ts";
 import { requireText } from "./resolve.ts";
 import { ONLY } from "./state.ts";
@@ -57,4 +59,9 @@ export function isAwaited({ level, sinceWallMs, sent }: AlertRecord, event: Clus
   if (EVENT_LEVELS.indexOf(event.level) > EVENT_LEVELS.indexOf(level)) return false;
   const last = sent[sourceOf(event.id)];
   return last === undefined ? event.wallTimeMs >= sinceWallMs : compareOrdinalIds(event.id, last) > 0;
+}
+
+/** The SMTP server of the cluster. Its password is encrypted. */
+export function mailSettings(state: ClusterState): MailSettings {
+  return mailSettingsOf(state.tables.cluster.get(ONLY)!.properties);
 }

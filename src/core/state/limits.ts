@@ -36,6 +36,7 @@ export const FAULT_DOMAINS_MAX = 1_000;
 export const AFFINITY_RULES_MAX = 1_000;
 export const AFFINITY_GROUPS_MAX = 1_000;
 export const USERS_MAX = 1_000;
+export const REALMS_MAX = 16;
 export const ALERTS_MAX = 100;
 /** Free text of an administrator: descriptions, locations. */
 export const TEXT_LENGTH_MAX = 1_024;

@@ -20,6 +20,7 @@ import type {
 } from "../../model/objects.ts";
 import type { OperationRecord } from "../../model/operations.ts";
 import type { PoolRecord } from "../../model/pools.ts";
+import type { RealmRecord } from "../../model/realms.ts";
 import type { RoutesReport } from "../../model/routes.ts";
 import type { RevokedLogins } from "../../model/session.ts";
 import type { NodeUpdate, UpdateRun, UpdateSettings } from "../../model/updates.ts";
@@ -174,6 +175,8 @@ export interface Rows {
   readonly backupJobs: BackupJobRecord;
   /** By `taskKey`. */
   readonly backupTasks: BackupTask;
+  /** By folded name. */
+  readonly realms: RealmRecord;
 }
 
 export type TableName = keyof Rows;
@@ -254,6 +257,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   backupTargets: "durable",
   backupJobs: "durable",
   backupTasks: "durable",
+  realms: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
@@ -284,6 +288,7 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "backupTargets",
   "backupJobs",
   "backupTasks",
+  "realms",
 ]);
 
 export type Tables = { readonly [Name in TableName]: Table<Rows[Name]> };

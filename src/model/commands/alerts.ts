@@ -8,7 +8,7 @@ import { as, choice, data, name, optional, secret, text } from "./field.ts";
 const TO_MAX = 2_048;
 const alert = name("the alert");
 const to = secret(
-  text("where events go: an address such as https://HOST/PATH, or a program with its arguments", TO_MAX),
+  text("where events go: mail addresses, a URL such as https://HOST/PATH, or a program with its arguments", TO_MAX),
 );
 const level = optional(choice("events of this level and worse; default warning", EVENT_LEVELS));
 
@@ -28,7 +28,7 @@ export const alertCommands = {
   "alert.create": command({
     names: [{ name: "alert add", doneMessage: "Added alert '{name}'. To try it: muster alert test {name}" }],
     api: "POST /alerts",
-    description: "Send events to a webhook or a program",
+    description: "Send events by mail, to a webhook or to a program",
     fields: { name: name("the name"), to, level, subscription },
   }),
   "alert.set": command({

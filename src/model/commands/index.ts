@@ -9,6 +9,7 @@ import { nodeCommands } from "./nodes.ts";
 import { operationCommands } from "./operations.ts";
 import { placementCommands } from "./placement.ts";
 import { poolCommands } from "./pools.ts";
+import { realmCommands } from "./realms.ts";
 import { replicaCommands } from "./replicas.ts";
 import { resourceCommands } from "./resources.ts";
 import { roleCommands } from "./roles.ts";
@@ -36,6 +37,7 @@ export const commands = {
   ...placementCommands,
   ...clusterCommands,
   ...userCommands,
+  ...realmCommands,
   ...alertCommands,
   ...backupCommands,
 };

@@ -2,10 +2,11 @@ import type { AuditReport } from "../audit.ts";
 import type { BrowserLogin } from "../session.ts";
 import { Access } from "../states.ts";
 import { command } from "./declaration.ts";
-import { as, choice, data, name, names, optional, orNone, text } from "./field.ts";
+import { as, choice, data, name, names, optional, orNone, secret, text } from "./field.ts";
 
 /** A fingerprint as openssl prints it has 95 characters. */
 const FINGERPRINT_MAX = 95;
+const GROUP_MAX = 256;
 const user = name("the user");
 const access = choice("what the user may do", Object.keys(Access) as Access[]);
 const rights = {
@@ -16,7 +17,10 @@ const rights = {
     ),
   ),
   login: optional(orNone(text("the login name with which the user needs no token on a node; none to clear", 32))),
+  realm: optional(name("the realm of the group that gets these rights")),
+  membersOf: optional(text("that group, by its name or distinguished name", GROUP_MAX)),
 };
+const passwordHash = secret(data<string>("the scrypt hash of the password", { type: "string", maxLength: 512 }));
 
 /** Commands for users other than root on a node (Windows: access rights). */
 export const userCommands = {
@@ -24,12 +28,14 @@ export const userCommands = {
     names: [
       {
         name: "user create",
-        doneMessage: "Created user '{name}'. Make a token, with which the user can log in: muster user token {name}",
+        doneMessage:
+          "Created user '{name}'. Make a token, with which the user can log in: muster user token {name}\n" +
+          "Or set a password for the console: muster user password {name}",
       },
     ],
     api: "POST /users",
-    description: "Create a user",
-    fields: { name: user, access, ...rights },
+    description: "Create a user, or give rights to a group of a realm",
+    fields: { name: user, access, ...rights, passwordHash: optional(passwordHash) },
   }),
   "user.set": command({
     names: [{ name: "user set", doneMessage: "Changed user '{user}'." }],
@@ -54,6 +60,13 @@ export const userCommands = {
     api: null,
     description: "Revoke the login of a browser",
     fields: { login: data<BrowserLogin>("the login", { type: "object" }) },
+  }),
+  /** The node that is asked calculates the hash. Without one, the password is removed. */
+  "user.password": command({
+    names: [],
+    api: null,
+    description: "Store the hash of a new password",
+    fields: { user, passwordHash: optional(passwordHash) },
   }),
   /** The service creates the token. Only its hash is stored. */
   "user.token": command({

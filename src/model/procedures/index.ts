@@ -5,6 +5,7 @@ import { diskProcedures } from "./disks.ts";
 import { domainProcedures } from "./domain.ts";
 import { imageProcedures } from "./images.ts";
 import { iscsiProcedures } from "./iscsi.ts";
+import { loginProcedures } from "./logins.ts";
 import { poolProcedures } from "./pools.ts";
 import { replicaProcedures } from "./replicas.ts";
 import { roleProcedures } from "./roles.ts";
@@ -27,6 +28,7 @@ export const procedures = {
   ...backupProcedures,
   ...domainProcedures,
   ...tokenProcedures,
+  ...loginProcedures,
 };
 
 export type ProcedureName = keyof typeof procedures;

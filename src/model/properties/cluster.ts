@@ -1,5 +1,6 @@
 import { AccessPoint } from "../domain.ts";
 import { NODES_MAX } from "../identifiers.ts";
+import { mailProperties } from "../mail.ts";
 import { propertyTable } from "../property-definition.ts";
 import { UNSET } from "../states.ts";
 import { PRIORITIES } from "./group.ts";
@@ -463,6 +464,7 @@ export const clusterProperties = propertyTable([
     unit: "min",
     description: "Longest time to wait for the drain when a node stops.",
   },
+  ...mailProperties,
   {
     name: "WitnessDatabaseWriteTimeout",
     type: "number",

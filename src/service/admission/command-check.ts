@@ -12,6 +12,7 @@ import {
   findNetworks,
   holderText,
   levelOf,
+  mailSettings,
   resourceOfDisk,
   resourceOfVolume,
   resourceWithAddress,
@@ -27,6 +28,7 @@ import { diskSpecOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { isFileServer } from "../../model/file-servers.ts";
 import { checkChapSecret, ISCSI_TARGET_SERVER, readIscsiSettings, wwidOf } from "../../model/iscsi.ts";
+import { checkMailSettings, mailSettingsOf, recipientsOf } from "../../model/mail.ts";
 import { nodeProperties, requireProperties, validateProperties } from "../../model/properties.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
@@ -38,6 +40,7 @@ import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { VOLUME_NETWORK_LEVEL, VOLUME_SERVER } from "../../model/volumes.ts";
 import type { Surroundings } from "../../monitor/resource-type.ts";
+import { checkAuthority } from "../../platform/authorities.ts";
 import { isLabHostWithSharedRoot } from "../../platform/lab-host.ts";
 import { builtInTypes } from "../../resources/index.ts";
 import { agentType } from "../../resources/ocf/index.ts";
@@ -58,9 +61,15 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
   "quorum.set": (_state, { witness }, { isGated }) => {
     if (witness !== null) checkWitness(witness, !isGated);
   },
-  "cluster.set": (_state, { properties = {} }) => checkCertificate(String(properties[API_CERTIFICATE] ?? "")),
-  "alert.create": (_state, { to }) => void checkTarget(to),
-  "alert.set": (_state, { to }) => void (to === undefined || checkTarget(to)),
+  "cluster.set": (state, { properties = {} }) => {
+    checkCertificate(String(properties[API_CERTIFICATE] ?? ""));
+    checkMailSettings(mailSettingsOf({ ...mailSettings(state), ...properties }));
+    checkAuthority(mailSettingsOf(properties).SmtpAuthority, "SmtpAuthority");
+  },
+  "alert.create": checkAlert,
+  "alert.set": checkAlert,
+  "realm.create": (_state, { authority }) => checkAuthority(authority ?? "", "authority"),
+  "realm.set": (_state, { authority }) => checkAuthority(authority ?? "", "authority"),
   "update.scan": refuseSharedHost,
   "update.run": refuseSharedHost,
   "update.set": (state, command, surroundings) => {
@@ -95,6 +104,15 @@ const checks: { readonly [Of in Verb]?: Check<Of> } = {
 /** The nodes of `muster try` or of a plain lab would install packages on the machine of their user, and reboot it. */
 function refuseSharedHost(_state: ClusterState, _command: unknown, { isGated }: Surroundings): void {
   if (!isGated || isLabHostWithSharedRoot()) throw new MusterError("MUSTER_NOT_UPDATABLE", {});
+}
+
+function checkAlert(state: ClusterState, { to }: { readonly to?: string }): void {
+  if (to === undefined || recipientsOf(checkTarget(to)) === null || mailSettings(state).SmtpServer !== "") return;
+  throw new MusterError("MUSTER_INVALID_ARGUMENT", {
+    field: "to",
+    problem: "the cluster has no mail server yet",
+    next: "Set one first: muster cluster set SmtpServer=HOST SmtpUser=USER SmtpPassword=PASSWORD",
+  });
 }
 
 /** The core sees them only encrypted. */

@@ -1,4 +1,4 @@
-import { findAlert, keptProperties } from "../../core/index.ts";
+import { findAlert, findRealm, keptProperties } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { changeTarget } from "../../model/alerts.ts";
 import { invalid } from "../../model/errors.ts";
@@ -81,6 +81,8 @@ export function setsWhatIsKept(state: ClusterState, secrets: Secrets, command: C
       return sealed.witness != null && Object.keys(kept).length > 0 && isKept(sealed.witness.properties);
     case "alert.set":
       return hasOnly("alert", "to") && sealed.to === findAlert(state, sealed.alert).to;
+    case "realm.set":
+      return hasOnly("realm", "password") && sealed.password === findRealm(state, sealed.realm).password;
     default:
       return false;
   }

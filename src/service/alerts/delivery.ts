@@ -2,6 +2,7 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { isWebAddress } from "../../model/alerts.ts";
 import { parseCommandLine } from "../../model/command-line.ts";
+import { mailSettingsOf, recipientsOf } from "../../model/mail.ts";
 import { authorities } from "../../platform/authorities.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import { runProgram } from "../../platform/run.ts";
@@ -14,11 +15,19 @@ const PROGRAM_LIMIT_MS = 30_000;
 /**
  * Sends one message.
  *
- * @param to a web address, or a command line
+ * @param to a web address, mail addresses, or a command line
  * @param indication the same for a management tool, in CIM-XML
+ * @param mail with the password in clear text
  * @returns null = it has arrived; otherwise why not, as the end of a sentence, without what may be secret in `to`
  */
-export async function deliver(to: string, message: AlertMessage, indication?: string): Promise<string | null> {
+export async function deliver(
+  to: string,
+  message: AlertMessage,
+  indication?: string,
+  mail = mailSettingsOf({}),
+): Promise<string | null> {
+  const recipients = recipientsOf(to);
+  if (recipients !== null) return (await import("./mail.ts")).sendMail(mail, recipients, message);
   if (!isWebAddress(to)) return run(to, message);
   return indication === undefined
     ? post(new URL(to), JSON.stringify(message), { "content-type": "application/json" })

@@ -1,6 +1,9 @@
 import { callsPerson } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 
+/** The code of the event of `muster alert test`. */
+export const TEST_CODE = 0;
+
 /** The content of one message. */
 export interface Report {
   /** The most important event. */

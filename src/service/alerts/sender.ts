@@ -1,4 +1,4 @@
-import { alertingNode, alertsNow, findAlert, isAwaited, isIncidentOver } from "../../core/index.ts";
+import { alertingNode, alertsNow, findAlert, isAwaited, isIncidentOver, mailSettings } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { entryOf, selectEvents } from "../../history/events.ts";
 import type { EventQuery } from "../../history/events.ts";
@@ -11,12 +11,13 @@ import { compareOrdinalIds } from "../../model/identifiers.ts";
 import { INCIDENTS_PER_NOTE, incidentKey, isOpen, mergeIncidents } from "../../model/incidents.ts";
 import type { Incident } from "../../model/incidents.ts";
 import type { Command } from "../../model/inputs.ts";
+import { mailSettingsOf } from "../../model/mail.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import { deliver } from "./delivery.ts";
 import { isClosing, reportOfEnd, reportOfEvents } from "./incidents.ts";
 import type { Outcome } from "./incidents.ts";
-import { messageOf, reportOf } from "./message.ts";
+import { messageOf, reportOf, TEST_CODE } from "./message.ts";
 import type { Report } from "./message.ts";
 
 export interface AlertSenderOptions {
@@ -77,6 +78,7 @@ export class AlertSender {
   readonly #work = new Map<string, Work>();
   /** The last known alerts: a node that has to leave the cluster still has events to send. */
   #alerts: readonly AlertRecord[] = [];
+  #mail = mailSettingsOf({});
   #later: NodeJS.Timeout | null = null;
   #ends: NodeJS.Timeout | null = null;
   #isStopping = false;
@@ -132,9 +134,10 @@ export class AlertSender {
     const known = state();
     if (known === null) return { node, problem: "the node is not in the cluster at the moment" };
     const alert = findAlert(known, name);
+    this.#refresh();
     const event: ClusterEvent = {
       id: `0.${self().id}.${Date.now()}`,
-      code: 0,
+      code: TEST_CODE,
       level: "information",
       cause: null,
       wallTimeMs: Date.now(),
@@ -198,6 +201,7 @@ export class AlertSender {
     const state = this.#options.state();
     if (state === null) return;
     this.#alerts = alertsNow(state);
+    this.#mail = mailSettings(state);
     for (const [id, { timer }] of this.#work)
       if (!state.tables.alerts.has(id)) {
         if (timer !== null) clearTimeout(timer);
@@ -307,7 +311,7 @@ export class AlertSender {
     const { cluster, self, indicationOf, deliver: send = deliver } = this.#options;
     const indication = subscription === undefined ? undefined : indicationOf?.(subscription.query, report.event);
     if (indication === null) return null;
-    return send(to, messageOf(report, cluster, self().name), indication).catch(
+    return send(to, messageOf(report, cluster, self().name), indication, this.#mail).catch(
       (error: NodeJS.ErrnoException) => `it cannot be sent (${error.code ?? error.name})`,
     );
   }

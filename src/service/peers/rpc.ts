@@ -18,6 +18,7 @@ import type { JobAnswer, JobRequest, OperationProgress } from "../../model/opera
 import type { NamedPoolOrder, PoolAnswer } from "../../model/pool-orders.ts";
 import type { ProgramOrder } from "../../model/program-control.ts";
 import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
+import type { RealmTrial } from "../../model/realms.ts";
 import type { ReplicaFigures } from "../../model/replicas.ts";
 import type { NodeInformation, NodeTypes } from "../../model/views.ts";
 import type { VmAnswer, VmOrderName } from "../../model/vm-requests.ts";
@@ -99,6 +100,7 @@ export interface Rpcs {
   /** Has the node fetch checkpointed files. @returns whether it has them now */
   keepFiles(contents: Contents & { readonly from: NodeId }): boolean;
   testAlert(name: string): AlertTrial;
+  testRealm(about: { readonly realm: string; readonly account?: string | undefined }): RealmTrial;
   /** Kills the node's service, to test a failover. */
   crash(): true;
   validate(step: Step): Fact<unknown>;
@@ -146,6 +148,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   files: 15_000,
   keepFiles: 20_000,
   testAlert: 35_000,
+  testRealm: 45_000,
   crash: 3_000,
   validate: 25_000,
 };

@@ -24,6 +24,7 @@ const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
   "disk create": [{ storage: "rbd" }, { storage: "drbd" }],
   "vm create": [{ storage: "volume" }, { storage: "path" }, { storage: "cluster-disk" }],
   "vm move-disk": [{ storage: "volume" }, { storage: "path" }, { storage: "rbd" }],
+  "realm add": [{ type: "openid" }],
   "share add": [{ protocol: "nfs" }],
   "share set": [{ protocol: "nfs" }],
   validate: [{ destructive: "n1" }],
@@ -42,6 +43,8 @@ before(async () => {
     { verb: "pool.create", name: "one", ceph: { pool: "one", settings: {} } },
     { verb: "pool.create", name: "two", ceph: { pool: "two", settings: {} } },
     { verb: "user.create", name: "one", access: "Read" },
+    { verb: "realm.create", name: "one", type: "Ldap", url: "ldaps://192.0.2.1" },
+    { verb: "realm.create", name: "two", type: "Openid", url: "https://192.0.2.1", clientId: "muster" },
     { verb: "alert.create", name: "one", to: "/bin/true" },
   ] as const)
     await forms.facade.command(command);
@@ -52,5 +55,7 @@ export async function inputsOf(name: string): Promise<Input[]> {
   const { kind, subjects } = actions.get(name)!;
   const names = subjects === "none" ? [] : [SUBJECTS[kind] ?? "one"];
   const all = [{}, ...(VARIANTS[name] ?? [])].map((values) => forms.inputs(name, names, values));
+  // The form of a realm has the settings of its type.
+  if (name === "realm set") all.push(forms.inputs(name, ["two"]));
   return (await Promise.all(all)).flat();
 }

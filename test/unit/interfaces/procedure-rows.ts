@@ -1,6 +1,7 @@
 import { PROCEDURE_NAMES } from "../../../src/model/procedures/index.ts";
 import { backupRows } from "./backup-rows.ts";
 import { domainRows } from "./domain-rows.ts";
+import { loginRows } from "./login-rows.ts";
 import { poolRows } from "./pool-rows.ts";
 import { replicaRows } from "./replica-rows.ts";
 import { file } from "./rows.ts";
@@ -417,6 +418,7 @@ const otherRows: Rows = {
   ...serverRows,
   ...volumeRows,
   ...domainRows,
+  ...loginRows,
   ...backupRows,
 };
 

@@ -58,6 +58,7 @@ internal static class Api
         ["site show"] = "/fault-domains/{0}",
         ["user list"] = "/users",
         ["user show"] = "/users/{0}",
+        ["realm list"] = "/realms",
         ["alert list"] = "/alerts",
         ["alert show"] = "/alerts/{0}",
         ["network list"] = "/networks",
@@ -338,6 +339,11 @@ public sealed partial class Cluster
     public long? SameSubnetThreshold { get => (long?)GetNumber("SameSubnetThreshold"); set => Set("SameSubnetThreshold", value); }
     public long? SecurityLevel => (long?)GetNumber("SecurityLevel");
     public long? ShutdownTimeoutInMinutes { get => (long?)GetNumber("ShutdownTimeoutInMinutes"); set => Set("ShutdownTimeoutInMinutes", value); }
+    public string SmtpAuthority { get => (string)Get("SmtpAuthority"); set => Set("SmtpAuthority", value); }
+    public string SmtpFrom { get => (string)Get("SmtpFrom"); set => Set("SmtpFrom", value); }
+    public string SmtpPassword { get => (string)Get("SmtpPassword"); set => Set("SmtpPassword", value); }
+    public string SmtpServer { get => (string)Get("SmtpServer"); set => Set("SmtpServer", value); }
+    public string SmtpUser { get => (string)Get("SmtpUser"); set => Set("SmtpUser", value); }
     public long? WitnessDatabaseWriteTimeout { get => (long?)GetNumber("WitnessDatabaseWriteTimeout"); set => Set("WitnessDatabaseWriteTimeout", value); }
     public long? WitnessDynamicWeight => (long?)GetNumber("WitnessDynamicWeight");
     public long? WitnessRestartInterval { get => (long?)GetNumber("WitnessRestartInterval"); set => Set("WitnessRestartInterval", value); }

@@ -1,9 +1,12 @@
 import { Users } from "lucide-preact";
+import { REALM_LABELS } from "../../../model/realms.ts";
+import type { RealmView } from "../../../model/realms.ts";
 import type { UserView } from "../../../model/users.ts";
+import { groupChoice } from "../../actions/access.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";
 import { nowOfCluster } from "../../data/clock.ts";
-import { Toolbar } from "../../parts/Actions.tsx";
+import { ActionButton, Toolbar } from "../../parts/Actions.tsx";
 import { Card, Facts } from "../../parts/Card.tsx";
 import { nameColumn } from "../../parts/columns.tsx";
 import { Empty } from "../../parts/Empty.tsx";
@@ -26,6 +29,46 @@ function tokenOf({ tokenUntilMs }: UserView): string {
   return `${tokenUntilMs < nowOfCluster() ? "Expired" : "Expires"} ${momentText(tokenUntilMs)}`;
 }
 
+function loginOf({ realm, membersOf, hasPassword, tokenUntilMs, certificate, login }: UserView): string {
+  if (realm !== null) return `Members of ${membersOf} in ${realm}`;
+  const all = { Password: hasPassword, Token: tokenUntilMs, Certificate: certificate, "Unix account": login };
+  return (
+    Object.entries(all)
+      .flatMap(([name, value]) => (value ? [name] : []))
+      .join(", ") || "Not yet"
+  );
+}
+
+const subjectOf = ({ name, realm }: UserView) => ({ name, isGroup: realm !== null });
+
+function Realms() {
+  const realms = useAnswer("realm list", "", FOLLOWING).value;
+  if (realms === null) return null;
+  const tools = (
+    <div class="actions">
+      {realms.length > 0 && <ActionButton choice={groupChoice(realms[0]!.name)} />}
+      <ActionButton choice={{ name: "realm add" }} />
+    </div>
+  );
+  return (
+    <Card title="Realms" tools={tools}>
+      <Table<RealmView>
+        name="Realms"
+        rows={realms}
+        keyOf={({ name }) => name}
+        isPart
+        objects={{ kind: "realm", subjectOf: ({ name }) => ({ name }), buttons: 1 }}
+        empty="With a realm, the users of an LDAP directory, Active Directory or an OpenID provider can log in."
+        columns={[
+          { name: "Realm", value: ({ name }) => name },
+          { name: "Type", value: ({ type }) => REALM_LABELS[type] },
+          { name: "Server", value: ({ url = "" }) => url, isMinor: true, isWide: true },
+        ]}
+      />
+    </Card>
+  );
+}
+
 export function List() {
   const answer = useAnswer("user list", "", FOLLOWING);
   if (answer.value === null) return <Waiting of={answer} />;
@@ -36,20 +79,22 @@ export function List() {
         name="Users"
         rows={answer.value}
         keyOf={({ id }) => id}
-        objects={{ kind: "user", subjectOf: ({ name }) => ({ name }) }}
+        objects={{ kind: "user", subjectOf }}
         columns={[
           nameColumn("user"),
           { name: "Access", value: ({ access }) => access },
-          { name: "Token", value: tokenOf, isMinor: true },
+          { name: "Login", value: loginOf, isMinor: true },
+          { name: "Token", value: (user) => (user.realm === null ? tokenOf(user) : ""), isMinor: true },
           { name: "May", value: rightsOf, isMinor: true, isWide: true },
         ]}
         empty={
           <Empty icon={Users} title="No users yet" next={{ name: "user create" }}>
-            Only root on a node can use the cluster now. A user gets a token or a certificate, and may read, operate
-            roles, or change everything.
+            Only root on a node can use the cluster now. A user gets a password, a token or a certificate, and may read,
+            operate roles, or change everything.
           </Empty>
         }
       />
+      <Realms />
     </>
   );
 }
@@ -58,17 +103,22 @@ export function One({ params: { name = "", tab } }: PageProps) {
   const answer = useAnswer("user show", name, FOLLOWING);
   const user = answer.value;
   if (user === null) return <Missing kind="user" name={name} of={answer} />;
-  const { access, tokenUntilMs, certificate, login } = user;
+  const { access, tokenUntilMs, certificate, login, realm, membersOf, hasPassword } = user;
   return (
-    <ObjectPage kind="user" subject={{ name: user.name }} tab={tab} where={`${access} access`}>
-      {(tokenUntilMs ?? certificate ?? login) === null && (
-        <Notice variant="warn">This user cannot log in yet. Create a token, or set a certificate.</Notice>
+    <ObjectPage kind="user" subject={subjectOf(user)} tab={tab} where={`${access} access`}>
+      {(tokenUntilMs ?? certificate ?? login ?? realm) === null && !hasPassword && (
+        <Notice variant="warn">
+          This user cannot log in yet. Set a password, create a token, or set a certificate.
+        </Notice>
       )}
       <Card title="Configuration">
         <Facts
           of={[
             ["May", rightsOf(user)],
-            ["Token", tokenOf(user)],
+            ["Realm", realm],
+            ["Members of", membersOf],
+            ["Password", realm === null && (hasPassword ? "Set" : "None")],
+            ["Token", realm === null && tokenOf(user)],
             ["Certificate", certificate && <code key="certificate">{certificate}</code>],
             ["Login on the nodes", login],
           ]}

@@ -32,7 +32,8 @@ export function List() {
         ]}
         empty={
           <Empty icon={Bell} title="No alerts" next={{ name: "alert add" }}>
-            An alert sends warnings and errors to a webhook or a program, so that a failover does not go unnoticed.
+            An alert sends warnings and errors by mail, to a webhook or to a program, so that a failover does not go
+            unnoticed.
           </Empty>
         }
       />

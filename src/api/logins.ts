@@ -1,0 +1,180 @@
+import { randomBytes } from "node:crypto";
+import type { FastifyReply } from "fastify";
+import { setCookie } from "../browser/session-routes.ts";
+import { SESSION_MS } from "../browser/sessions.ts";
+import type { ConsoleSessions } from "../browser/sessions.ts";
+import { findRealm, userNamed, userOfIdentity } from "../core/index.ts";
+import { addressOf } from "../http/http-server.ts";
+import { LoginAttempts } from "../login/attempts.ts";
+import type { Flow } from "../login/openid.ts";
+import { refusal } from "../login/realm.ts";
+import type { OpenRealm } from "../login/realm.ts";
+import { invalid, MusterError } from "../model/errors.ts";
+import { qualifiedName } from "../model/logins.ts";
+import type { Identity, RealmAccount } from "../model/logins.ts";
+import { OPENID_RETURN_PATH } from "../model/realms.ts";
+import type { RealmRecord } from "../model/realms.ts";
+import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { isPassword } from "../security/passwords.ts";
+import { Secrets } from "../security/secrets.ts";
+import type { ServiceFacade } from "../service/facade.ts";
+import type { RealmSessions } from "../service/logins/realm-sessions.ts";
+import { ldap, openid, problemOf, withRealm } from "../service/logins/realms.ts";
+
+export interface LoginOptions {
+  readonly sessions: ConsoleSessions;
+  readonly realms: RealmSessions;
+  /** The cluster's own. */
+  readonly token: () => string;
+}
+
+/** Every refusal takes this long, so that its time does not show whether the name exists. */
+const REFUSAL_MS = 1_000;
+/** The time that a user has at the provider. */
+const FLOW_MS = 600_000;
+const WAITING_PER_REALM_MAX = 64;
+/** The sender of failed logins in the audit log. No user can have this name. */
+const ANONYMOUS = "(anonymous)";
+
+interface KeptFlow extends Flow {
+  readonly realm: string;
+  readonly revision: string;
+  readonly untilWallMs: number;
+}
+
+/** Logins with a password or by OpenID Connect. Each realm has its own limits, and local users depend on none. */
+export class Logins {
+  readonly #facade: ServiceFacade;
+  readonly #options: LoginOptions;
+  readonly #attempts = new LoginAttempts();
+  /** Logins that wait for their realm, by its name. */
+  readonly #waiting = new Map<string, number>();
+
+  constructor(facade: ServiceFacade, options: LoginOptions) {
+    this.#facade = facade;
+    this.#options = options;
+  }
+
+  /** Sets the cookie of a session. Without a realm, the user is a local one. @throws MusterError */
+  withPassword(reply: FastifyReply, given: { realm?: string; name: string; password: string }): Promise<object> {
+    const { password } = given;
+    const name = given.name.trim();
+    if (given.realm === undefined) return this.#attempt(reply, null, name, () => this.#local(name, password));
+    const realm = this.#realm(given.realm, false);
+    return this.#attempt(reply, realm, name, () =>
+      this.#ask(realm, async (open) => (await ldap()).logIn(open, name, password)),
+    );
+  }
+
+  /** @returns where the browser goes. Its cookie lets any node finish the login @throws MusterError */
+  async beginOpenid(reply: FastifyReply, name: string): Promise<{ readonly url: string }> {
+    const realm = this.#realm(name, true);
+    const { request } = reply;
+    // The provider accepts only the addresses that are registered there.
+    const origin = URL.parse(request.headers.origin ?? "")?.origin ?? "null";
+    if (origin === "null") throw invalid("origin", "the header Origin is required");
+    const { url, flow } = await withRealm(this.#facade, name, async (open) =>
+      (await openid()).begin(open, origin + OPENID_RETURN_PATH),
+    ).catch((error: unknown) => {
+      throw this.#refuse(reply, realm, MusterError.from(error), false);
+    });
+    const kept: KeptFlow = { ...flow, realm: realm.name, revision: realm.revision, untilWallMs: Date.now() + FLOW_MS };
+    setCookie(request, reply, this.#flowCookie + this.#flowSecrets.seal(JSON.stringify(kept)), FLOW_MS / 1_000);
+    return { url };
+  }
+
+  /** Sets the cookie of a session. @param query that the provider has sent back @throws MusterError */
+  finishOpenid(reply: FastifyReply, query: string): Promise<object> {
+    const { request } = reply;
+    const cookie = request.headers.cookie?.split(/; */).find((one) => one.startsWith(this.#flowCookie)) ?? "";
+    const flow = JSON.parse(this.#flowSecrets.open(cookie.slice(this.#flowCookie.length)) ?? "null") as KeptFlow | null;
+    setCookie(request, reply, this.#flowCookie, 0);
+    const realm = flow && this.#realm(flow.realm, true);
+    if (flow === null || realm?.revision !== flow.revision || Date.now() >= flow.untilWallMs)
+      throw refusal("it has expired, or was begun in another browser");
+    return this.#attempt(reply, realm, null, () =>
+      this.#ask(realm, async (open) => (await openid()).finish(open, flow, query)),
+    );
+  }
+
+  get #flowCookie(): string {
+    return `${this.#options.sessions.cookieName}-openid=`;
+  }
+
+  get #flowSecrets(): Secrets {
+    return new Secrets(Buffer.from(this.#options.token()), "openid flows");
+  }
+
+  #realm(name: string, isOpenid: boolean): RealmRecord {
+    const realm = findRealm(this.#facade.state(), name);
+    if ((realm.type === "Openid") !== isOpenid) throw invalid("realm", "it has another kind of login");
+    return realm;
+  }
+
+  async #local(name: string, password: string): Promise<Identity> {
+    const user = userNamed(this.#facade.state(), name);
+    const { hash = "", revision = "" } = user?.password ?? {};
+    if (await isPassword(password, this.#facade.secrets.read(hash))) return { kind: "local", user: user!.id, revision };
+    if (user === undefined) throw refusal("there is no such user");
+    throw refusal(hash === "" ? "the user has no password" : "the password is wrong", user.name);
+  }
+
+  async #ask(
+    { name: realm, revision }: RealmRecord,
+    ask: (open: OpenRealm) => Promise<RealmAccount>,
+  ): Promise<Identity> {
+    const count = (more: number): unknown => this.#waiting.set(realm, (this.#waiting.get(realm) ?? 0) + more);
+    if ((this.#waiting.get(realm) ?? 0) >= WAITING_PER_REALM_MAX)
+      throw new MusterError("MUSTER_BUSY", { what: "The queue of logins", limit: WAITING_PER_REALM_MAX });
+    const checkedWallMs = Date.now();
+    count(1);
+    const account = await withRealm(this.#facade, realm, ask).finally(() => count(-1));
+    const login = { id: randomBytes(12).toString("base64url"), checkedWallMs, untilWallMs: checkedWallMs + SESSION_MS };
+    return this.#options.realms.fitted({ kind: "realm", realm, revision, ...account, ...login });
+  }
+
+  /** Limits and records an attempt. @param name as it was typed; null = none was */
+  async #attempt(reply: FastifyReply, realm: RealmRecord | null, name: string | null, check: () => Promise<Identity>) {
+    const { request } = reply;
+    const [from, beganMs] = [addressOf(request) ?? this.#facade.nodeName, monotonicMs()];
+    const attempt = this.#attempts.begin(realm?.name ?? "", name, from, beganMs);
+    try {
+      const identity = await check();
+      const who = userOfIdentity(this.#facade.state(), identity)?.name;
+      if (who === undefined)
+        throw refusal("no group has rights", identity.kind === "realm" ? identity.name : undefined);
+      attempt.succeed();
+      const cookie = this.#options.sessions.begin({ token: "", certificate: null, login: null, identity }, who);
+      setCookie(request, reply, cookie, SESSION_MS / 1_000);
+      const what =
+        identity.kind === "local" ? "log in with a password" : `log in as ${JSON.stringify(identity.subject)}`;
+      request.server.audit.onLogin({ who, from, what, refusal: null });
+      return {};
+    } catch (thrown) {
+      const error = MusterError.from(thrown);
+      if (error.code !== "MUSTER_LOGIN_REFUSED") attempt.withdraw();
+      const shown = this.#refuse(reply, realm, error, attempt.isLast);
+      await sleepMs(Math.max(0, beganMs + REFUSAL_MS - monotonicMs()));
+      throw shown;
+    }
+  }
+
+  /** Records the reason. A name that does not exist is left out: it may be a password. @returns the client's error */
+  #refuse({ request }: FastifyReply, realm: RealmRecord | null, error: MusterError, isLast: boolean): MusterError {
+    const isRefused = error.code === "MUSTER_LOGIN_REFUSED";
+    const { who: name } = error.details;
+    const who = name === undefined || realm === null ? name : qualifiedName({ name: String(name), realm: realm.name });
+    request.server.audit.onLogin({
+      who: ANONYMOUS,
+      from: addressOf(request) ?? this.#facade.nodeName,
+      what: `log in${who !== undefined ? ` as ${who}` : realm === null ? "" : ` to realm ${realm.name}`}`,
+      refusal: `${problemOf(error)}.${isRefused && isLast ? " Further attempts are refused for a while." : ""}`,
+    });
+    if (isRefused && realm?.type === "Openid")
+      return refusal("the provider has not confirmed a user with access to this cluster");
+    if (isRefused) return refusal("the name or the password is wrong, or the user has no access");
+    if (realm === null || error.code === "MUSTER_BUSY") return error;
+    const next = `Local users can still log in. To find the reason: muster realm test ${realm.name}`;
+    return new MusterError("MUSTER_REALM_FAILED", { name: realm.name, problem: "its server cannot be used", next });
+  }
+}

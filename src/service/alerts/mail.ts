@@ -1,0 +1,91 @@
+import { Socket } from "node:net";
+import { hostname } from "node:os";
+import { createTransport } from "nodemailer";
+import { readMailServer, recipientsOf } from "../../model/mail.ts";
+import type { MailServer, MailSettings } from "../../model/mail.ts";
+import { authoritiesFor } from "../../platform/authorities.ts";
+import { withinMs } from "../../platform/clock.ts";
+import { connectionProblem, oneLine } from "../../platform/connection-problems.ts";
+import { TEST_CODE } from "./message.ts";
+import type { AlertMessage } from "./message.ts";
+
+/** Alerts by mail. This module is loaded with the first one. */
+
+const STEP_LIMIT_MS = 10_000;
+const LIMIT_MS = 30_000;
+const SUBJECT_MAX = 160;
+
+/**
+ * Sends one message through the cluster's SMTP server.
+ *
+ * @param settings with the password in clear text
+ * @returns null = the server has accepted it; otherwise why not, as the end of a sentence
+ */
+export async function sendMail(
+  settings: MailSettings,
+  to: readonly string[],
+  message: AlertMessage,
+): Promise<string | null> {
+  const { SmtpServer, SmtpUser: user, SmtpPassword: pass, SmtpFrom, SmtpAuthority } = settings;
+  if (SmtpServer === "") return "the cluster has no mail server. Set SmtpServer";
+  const server = readMailServer(SmtpServer);
+  const { host, port, encryption } = server;
+  const from = SmtpFrom || (recipientsOf(user) ?? to)[0]!;
+  // A server that answers slowly without end is cut off with this.
+  const socket = new Socket().on("error", () => undefined);
+  const transport = createTransport({
+    host,
+    port,
+    socket,
+    // Many servers refuse a greeting without a domain.
+    name: hostname().includes(".") ? hostname() : `${hostname()}.${from.split("@")[1]}`,
+    secure: encryption === "tls",
+    requireTLS: encryption === "starttls",
+    ignoreTLS: encryption === "none",
+    tls: { ca: authoritiesFor(SmtpAuthority) },
+    ...(user !== "" && encryption !== "none" && { auth: { user, pass } }),
+    dnsTimeout: STEP_LIMIT_MS,
+    connectionTimeout: STEP_LIMIT_MS,
+    greetingTimeout: STEP_LIMIT_MS,
+  });
+  try {
+    const sent = await withinMs(transport.sendMail(mailOf(message, from, to)), LIMIT_MS, null);
+    if (sent === null) return `${host}:${port} did not accept the mail within ${LIMIT_MS / 1_000} s`;
+    // Another attempt would send the other recipients the same mail again, so only a test reports this.
+    const isIncomplete = message.code === TEST_CODE && sent.rejected.length > 0;
+    return isIncomplete ? `${host}:${port} refuses the recipient ${sent.rejected.join(", ")}` : null;
+  } catch (error) {
+    const problem = problemOf(error, server, from);
+    return `${host}:${port} ${pass === "" ? problem : problem.replaceAll(pass, "…")}`;
+  } finally {
+    socket.destroy();
+  }
+}
+
+function mailOf({ text, cluster, time, sentBy, incident }: AlertMessage, from: string, to: readonly string[]) {
+  return {
+    from: { name: `Muster ${cluster}`, address: from },
+    to: [...to],
+    subject: text.split("\n")[0]!.slice(0, SUBJECT_MAX),
+    text: `${text}\n\nTime: ${time}\nSent by: ${sentBy}\n`,
+    // Mail programs show the messages of one incident as a thread.
+    ...(incident !== null && { references: `<${incident}@${cluster.replaceAll(/\W/g, "-")}.muster.invalid>` }),
+    headers: { "Auto-Submitted": "auto-generated" },
+  };
+}
+
+function problemOf(error: unknown, { encryption }: MailServer, from: string): string {
+  const { code, command = "", response, message } = error as Readonly<Record<string, string | undefined>>;
+  const answer = `(${oneLine(response ?? message ?? "")})`;
+  if (code === "EAUTH") return `refuses the login ${answer}. Check SmtpUser and SmtpPassword`;
+  if (response?.startsWith("530") === true)
+    return `needs ${encryption === "none" ? "TLS or " : ""}a login ${answer}. Check SmtpServer and SmtpUser`;
+  if (command === "STARTTLS" && response !== undefined)
+    return `does not offer STARTTLS ${answer}. For a relay without encryption, begin SmtpServer with plain://`;
+  if (command === "MAIL FROM") return `refuses the sender ${from} ${answer}. Set SmtpFrom`;
+  if (command === "RCPT TO") return `refuses the recipient ${answer}`;
+  if (response !== undefined) return `refuses the mail ${answer}`;
+  if (message?.startsWith("Greeting") === true)
+    return "sends no greeting. If this port expects TLS at once, begin SmtpServer with smtps://";
+  return `cannot be reached: ${connectionProblem(error, "SmtpAuthority")}`;
+}
