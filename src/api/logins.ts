@@ -152,9 +152,9 @@ export class Logins {
       return {};
     } catch (thrown) {
       const error = MusterError.from(thrown);
-      if (error.code !== "MUSTER_LOGIN_REFUSED") attempt.withdraw();
       const shown = this.#refuse(reply, realm, error, attempt.isLast);
       await sleepMs(Math.max(0, beganMs + REFUSAL_MS - monotonicMs()));
+      if (error.code !== "MUSTER_LOGIN_REFUSED") attempt.withdraw();
       throw shown;
     }
   }

@@ -61,6 +61,12 @@ function tableOf(type: ResourceTypeRecord): PropertyTable {
 
 /** The command as it may be shown or recorded. One that is refused, or names an unknown type, loses all text values. */
 export function withoutSecrets(state: ClusterState, command: Command, isRefused = false): Command {
+  if (command.verb === "realm.create" || command.verb === "realm.set") {
+    // A file that was given as the authority may have a private key, and a URL that is refused a password.
+    const { authority, url } = command;
+    const hidden = { ...(authority && { authority: HIDDEN }), ...(String(url).includes("@") && { url: HIDDEN }) };
+    return { ...mapSecretsOf(command, [], () => HIDDEN), ...hidden };
+  }
   const { table } = keptProperties(state, command);
   const isUnknown = table.length === 0 && (command.verb === "resource.create" || command.verb === "resource.set");
   return isRefused || isUnknown ? hideAllTexts(command) : mapSecretsOf(command, table, () => HIDDEN);

@@ -19,11 +19,11 @@ const settings = {
     setting("the server's certificate authority, in PEM; without it, those of the system", AUTHORITY_MAX),
   ),
   base: setting("where users are searched; without it, the whole directory"),
-  groupBase: setting("where groups are searched; without it, the whole directory"),
+  groupBase: as("group-base", setting("where groups are searched; without it, the whole directory")),
   userAttribute: setting("the attribute with the login name; without it, uid or sAMAccountName"),
   userFilter: setting("an LDAP filter that users must match"),
   scopes: setting("the scopes to request, with spaces; without it, the usual ones that the provider has"),
-  groupsClaim: setting("the claim with the groups, such as realm_access.roles; without it, groups"),
+  groupsClaim: as("groups-claim", setting("the claim with the groups, such as realm_access.roles; without it, groups")),
 };
 
 /** `muster realm`: manages where users log in from. */

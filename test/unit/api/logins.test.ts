@@ -124,6 +124,14 @@ test("a record is a local user or a group, and goes with its realm", async (cont
   assert.deepEqual(Object.keys(describeDocument(facade.state()).users!), ["ada"]);
 });
 
+test("a refused realm leaves no key or password in the audit log", async (context) => {
+  const desk = await openDesk(context);
+  const payload = { ...REALM, url: "ldaps://a:hush@host", password: "hush", authority: "PRIVATE KEY hush" };
+  await desk.nodes[0].inject({ method: "POST", url: "/v1/realms", headers: { authorization: "Bearer root" }, payload });
+  assert.match(desk.audited(), /muster realm add corp.*Refused/);
+  assert.doesNotMatch(desk.audited(), /hush/);
+});
+
 test("an export hides the secrets of logins, and a backup brings them back", async (context) => {
   const [desk, other] = [await openDesk(context), await openDesk(context)];
   await desk.command({ verb: "realm.create", ...REALM, password: "bind secret" });
