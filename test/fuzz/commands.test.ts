@@ -175,6 +175,7 @@ const FIELDS: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   instances: fc.constantFrom(1, 2, 3, "all", 0, 65),
   user: fc.constantFrom("ada", "new"),
   alert: fc.constantFrom("ops", "new"),
+  realm: fc.constantFrom("corp", "new"),
   to: fc.oneof(
     { weight: 3, arbitrary: fc.constantFrom("https://example.com/key", "/usr/bin/true -x") },
     { weight: 1, arbitrary: fc.constantFrom("true", "https://[", "'") },
@@ -539,6 +540,10 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
   ]),
   "replica.ledger": fc.constant([...REPLICATED, { verb: "group.online", group: "orders" }]),
   "replica.rebuild": fc.constant([...REPLICATED, { verb: "replica.rebuild", group: "orders", node: "node2" }]),
+  "realm.create": fc.constant([{ verb: "realm.create", name: "new", type: "Domain" }]),
+  "realm.set": fc.constant([{ verb: "realm.set", realm: "corp", url: "ldap://other", base: null }]),
+  "user.create": fc.constant([{ verb: "user.create", name: "new", access: "Read", realm: "corp", membersOf: "a" }]),
+  "user.set": fc.constant([{ verb: "user.set", user: "ada", access: "Read" }]),
   "alert.sent": fc.constant([{ verb: "alert.sent", alert: "ops", event: "1.1.1" }]),
   "share.add": fc.constant(FILE_SERVER),
   "share.user-add": fc.constant(FILE_SERVER),
@@ -583,6 +588,7 @@ function begin(): Driver {
   driver.do({ verb: "faultdomain.create", name: "west", type: "Site" });
   driver.do({ verb: "node.pause", node: "node3" });
   driver.do({ verb: "user.create", name: "ada", access: "Operate", roles: ["web"], login: "ada" });
+  driver.do({ verb: "realm.create", name: "corp", type: "Ldap", url: "ldaps://one" });
   driver.do({ verb: "alert.create", name: "ops", to: "https://example.com/key" });
   for (const node of [1, 2, 3])
     driver.do({
