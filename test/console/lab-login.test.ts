@@ -25,8 +25,9 @@ test("logins from the Active Directory of the cluster", (context) =>
       const steps = ["group add outer", "group addmembers outer staff", `user create carol ${password}`];
       for (const step of [...steps, "group addmembers staff carol"]) await domain.tool(step);
       const logIn = async (name: string, typed: string = password): Promise<Visitor> => {
-        const user = await visit(`https://${OWN}:3343`);
+        const user = await visit("about:blank");
         user.page.setDefaultTimeout(PATIENCE_MS);
+        await user.page.goto(`https://${OWN}:3343`);
         await user.enter({ Name: name, Password: typed });
         await user.click("button", "Log in");
         return user;
@@ -58,6 +59,7 @@ test("logins from the Active Directory of the cluster", (context) =>
         const headers = `{ "muster-console": "1", "content-type": "application/json" }`;
         const post = `fetch("/v1/login", { method: "POST", headers: ${headers}, body: ${body} })`;
         assert.equal(await wrong.page.evaluate(`${post}.then(({ status }) => status)`), 401);
+        await wrong.page.context().close();
       });
 
       await context.test("sessions and logins continue when the address fails over", async () => {

@@ -32,9 +32,7 @@ export const realmCommands = {
     names: [
       {
         name: "realm add",
-        doneMessage:
-          "Added realm '{name}'. To try it: muster realm test {name}\n" +
-          "To let a group log in: muster user create admins --access full --realm {name} --members-of GROUP",
+        doneMessage: "Added realm '{name}'. To try it: muster realm test {name}",
       },
     ],
     api: "POST /realms",

@@ -29,8 +29,7 @@ export const userCommands = {
       {
         name: "user create",
         doneMessage:
-          "Created user '{name}'. Make a token, with which the user can log in: muster user token {name}\n" +
-          "Or set a password for the console: muster user password {name}",
+          "Created user '{name}'. Set a password with 'user password', or make a token: muster user token {name}",
       },
     ],
     api: "POST /users",
