@@ -26,7 +26,6 @@ import { lazily } from "../app/lazily.tsx";
 import type { Page, PageProps, Section } from "../app/page.ts";
 import { paramsOf } from "../app/router.ts";
 import type { Query } from "../app/router.ts";
-import * as users from "./access/users.tsx";
 import * as audit from "./audit/view.tsx";
 import * as balancing from "./balancing/view.tsx";
 import * as cluster from "./cluster/settings.tsx";
@@ -152,7 +151,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       list("update", "Update runs", updates.List),
       page("/update-settings", "Options and schedule", updateSettings.View),
     ]),
-    section("Access", KeyRound, [list("user", "Users", users.List)], [one("user", users.One)]),
+    section("Access", KeyRound, [list("user", "Users", later("UsersList"))], [one("user", later("UsersOne"))]),
     section("Cluster settings", Settings, [
       list("cluster", "Properties", cluster.List),
       list("configuration", "Backup", later("BackupList")),

@@ -1,5 +1,6 @@
 /** These pages are loaded together when the first of them is opened, to keep the first page small. */
 
+export { List as UsersList, One as UsersOne } from "./access/users.tsx";
 export { View as BackupsView } from "./backups/view.tsx";
 export { List as BackupList } from "./cluster/backup.tsx";
 export { List as DatabaseList } from "./cluster/database.tsx";
