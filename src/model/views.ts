@@ -204,6 +204,8 @@ export interface ResourceView extends WithConditions {
   readonly nextAttemptMs: number | null;
   readonly properties: Readonly<Record<string, PropertyValue>>;
   readonly privateProperties: Readonly<Record<string, PropertyValue>>;
+  /** What private properties that are not set stand for now, such as the network of an address; absent = none. */
+  readonly impliedProperties?: Readonly<Record<string, PropertyValue>>;
   /** Files and directories that follow it; null = none. */
   readonly checkpoints: CheckpointsView | null;
 }

@@ -20,6 +20,7 @@ import { effectiveProperties } from "../../model/views.ts";
 import type { GroupView, NodeView, ReasonView, ResourceTypeView, ResourceView } from "../../model/views.ts";
 import { volumeNameOf } from "../../model/volumes.ts";
 import { groupStatusBits, nodeStatusBits } from "../context/status-bits.ts";
+import { impliedOfAddress } from "../networks/address-network.ts";
 import { pathOf } from "../placement/fault-domains.ts";
 import { countedFailovers, countedFailures } from "../roles/failure.ts";
 import { releaseOf } from "../roles/on-hold.ts";
@@ -304,6 +305,7 @@ function viewOfResource(state: ClusterState, resource: ResourceRecord): Resource
       StatusInformation: row.status,
     },
     privateProperties: shownProperties(type?.privateProperties ?? [], resource.privateProperties),
+    ...impliedOfAddress(state, resource),
     checkpoints: describeCheckpoints(state, resource),
     ...pendingOfResource(state, resource),
   };

@@ -1,9 +1,9 @@
 import { MusterError, invalid } from "../../model/errors.ts";
-import type { ResourceRecord } from "../../model/objects.ts";
+import type { NetworkRecord, ResourceRecord } from "../../model/objects.ts";
 import type { PropertyBag, PropertyValue } from "../../model/property-definition.ts";
 import { clientAddressOf } from "../../model/resource-types.ts";
 import { NetworkRole } from "../../model/states.ts";
-import { fitsSubnet, isInside, lengthOfMask, parseSubnet, refuseReservedAddress } from "../../model/subnets.ts";
+import { fitsSubnet, isInside, lengthOfMask, maskOf, parseSubnet, refuseReservedAddress } from "../../model/subnets.ts";
 import { quote } from "../context/text.ts";
 import type { ClusterState } from "../state/state.ts";
 import { areHosts, holderText, nodeWithAddress, resourceWithAddress } from "./address-holders.ts";
@@ -94,14 +94,37 @@ function knownPrefixes(state: ClusterState): readonly string[] | null {
     : null;
 }
 
+/** The first network that holds an address, and the subnet of it that does. */
+function placeOf(state: ClusterState, address: string | null): { network: NetworkRecord; prefix: string } | null {
+  if (address === null) return null;
+  for (const network of allNetworks(state)) {
+    const prefix = network.prefixes.find((one) => isInside(address, one));
+    if (prefix !== undefined) return { network, prefix };
+  }
+  return null;
+}
+
+/** What the properties that an address leaves to its network stand for, as a part of its view. */
+export function impliedOfAddress(
+  state: ClusterState,
+  resource: Pick<ResourceRecord, "type" | "privateProperties">,
+): { readonly impliedProperties?: PropertyBag } {
+  const place = placeOf(state, clientAddressOf(resource));
+  if (place === null) return {};
+  const { version, length } = parseSubnet(place.prefix)!;
+  const size = version === 4 ? { SubnetMask: maskOf(length) } : { PrefixLength: length };
+  const unset = Object.entries({ Network: place.network.name, ...size }).filter(
+    ([name]) => !resource.privateProperties[name],
+  );
+  return unset.length === 0 ? {} : { impliedProperties: Object.fromEntries(unset) };
+}
+
 /** A sentence when clients are not to use the network of an address; null = nothing is odd. */
 export function oddAddressNetwork(
   state: ClusterState,
   resource: Pick<ResourceRecord, "type" | "privateProperties">,
 ): string | null {
-  const address = clientAddressOf(resource);
-  if (address === null) return null;
-  const network = allNetworks(state).find(({ prefixes }) => prefixes.some((prefix) => isInside(address, prefix)));
+  const network = placeOf(state, clientAddressOf(resource))?.network;
   if (network === undefined || (roleOf(network) & NetworkRole.ClientAccess) !== 0) return null;
   const command = `muster network set ${quote(network.name)} Role=both`;
   return `The address is in network '${network.name}', which is not for clients. To change that: ${command}`;

@@ -21,7 +21,9 @@ Assert-Error 'AutoFailbackType' { $group.AutoFailbackType = 7 }
 Assert-Error 'cannot be changed' { (Get-ClusterNode n1).Name = 'other' }
 (Get-ClusterNetwork 'Network 1').Role = 'ClusterAndClient'
 Assert-True ((Get-ClusterNetwork 'Network 1').Role -eq 3)
-(Get-Cluster).Description = 'changed'
+$cluster = Get-Cluster
+$cluster.Description = 'changed'
+$cluster.Update()
 Assert-Equal (Get-Cluster).Description 'changed'
 
 $ip = $group | Add-ClusterResource -Name ip -ResourceType 'IP Address'
@@ -30,7 +32,8 @@ Assert-Error 'Address' { Start-ClusterResource ip }
 $ip | Set-ClusterParameter -Multiple @{ address = $Address; SubnetMask = '255.255.255.255'; EnableDhcp = $false; ProbePort = '59999'; Network = (Get-ClusterNetwork 'Network 1') }
 Set-ClusterParameter -InputObject $job -Name commandline -Value 'sleep infinity'
 Assert-Error 'CommandLine' { $job | Set-ClusterParameter ComandLine x }
-Assert-Equal ($ip | Get-ClusterParameter Address, Probe*).Value ($Address, 59999)
+Assert-Equal ($ip | Get-ClusterParameter Address, Probe*, SubnetMask).Value ($Address, 59999, '255.255.255.255')
+Assert-Equal (Get-ClusterResource 'web address' | Get-ClusterParameter Network, SubnetMask).Value ('Network 1', '255.255.255.0')
 $null = Add-ClusterResourceDependency job ip
 Assert-Equal ((Start-ClusterResource job).State, $ip.State) ('Online', 'Online')
 [Net.Sockets.TcpClient]::new($Address, 59999).Dispose()

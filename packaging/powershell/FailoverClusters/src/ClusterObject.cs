@@ -32,6 +32,9 @@ public abstract class ClusterObject : IComparable
         Attach(now.Snapshot, now.Row);
     }
 
+    /// <summary>Scripts for some releases of Windows call it after an assignment. Here that has already changed the cluster.</summary>
+    public void Update() => Refresh();
+
     /// <summary>
     /// For the state and the owner, which scripts poll on the same object: this object as it is now, at the cost of one
     /// list a second for all objects. null = the cluster does not answer, has no quorum, or no longer has it.

@@ -6,13 +6,16 @@ public sealed partial class GetClusterParameter
 {
     private protected override void Process(ClusterObject target)
     {
-        var values = ResourceOf(target)?.Row["privateProperties"]?.AsObject() ?? new JsonObject();
+        var row = ResourceOf(target)?.Row;
+        var values = row?["privateProperties"]?.AsObject() ?? new JsonObject();
+        // On Windows the network and the mask of an address are never empty.
+        var implied = row?["impliedProperties"];
         foreach (var name in Name ?? new[] { "*" })
         {
             var found = values.Select(pair => pair.Key).Where(key => key.Matches(name)).ToList();
             if (found.Count == 0 && !WildcardPattern.ContainsWildcardCharacters(name))
                 Report(new ClusterCmdletException("MUSTER_UNKNOWN_PROPERTY", $"'{target}' has no parameter '{name}'."), name);
-            foreach (var key in found) WriteObject(new ClusterParameter(target, key, values.Value(key)));
+            foreach (var key in found) WriteObject(new ClusterParameter(target, key, (implied?[key] == null ? values : implied).Value(key)));
         }
     }
 
