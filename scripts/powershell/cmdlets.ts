@@ -36,7 +36,7 @@ export interface Cmdlet {
   readonly about?: string;
   /** Fields that it always sends, as C# expressions. */
   readonly sets?: Readonly<Record<string, string>>;
-  /** "seconds": it waits for the effect, at most -Wait seconds. "switch": only with -Wait. "always": it has no -Wait. */
+  /** It waits for the effect: at most -Wait "seconds", only with the "switch" -Wait, or "always". */
   readonly waits?: "seconds" | "switch" | "always";
   /** It writes nothing to the pipeline. */
   readonly isSilent?: true;
@@ -374,14 +374,14 @@ const storage: readonly Cmdlet[] = [
 ];
 
 /** The options of an update run have the names of the cmdlet's parameters. */
-function updateOption({ name, type, unit, words, maximum, description }: PropertyDefinition): Parameter {
+function updateOption({ name, type, unit, words: choices, maximum, description }: PropertyDefinition): Parameter {
   const common = { field: `properties.${name}`, about: description };
   if (name === "CauPluginName") return { ...common, type: "string[]", value: `Plugins(${name})` };
   if (name === "FailbackMode")
     return { ...common, type: "string", choices: { NoFailback: 0, Immediate: 1, Policy: 2 } };
   if (type !== "number") return { ...common, type: type === "string" ? "string" : "string[]" };
   if (unit === "ms") return { ...common, type: "TimeSpan?", value: `${name}?.TotalMilliseconds` };
-  if (name === "Reboot") return { ...common, type: "string", choices: words! };
+  if (name === "Reboot") return { ...common, type: "string", choices };
   return maximum === 1
     ? { ...common, type: "SwitchParameter", value: `${name} ? 1 : 0` }
     : { ...common, type: "long?" };

@@ -81,7 +81,7 @@ const ENUMS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
 };
 
 /** Where the cmdlets of Windows use another word than its C interface. */
-const CMDLET_WORDS: Readonly<Record<string, string>> = {
+const CMDLET_NAMES: Readonly<Record<string, string>> = {
   StateUnknown: "Unknown",
   CoreCluster: "Cluster",
   SharedVolume: "ClusterSharedVolume",
@@ -132,8 +132,10 @@ function api(): string[] {
     const [method, path] = route!.replace(/:(\w+)/g, "{$1}").split(" ");
     return `(${[method, path, JSON.stringify(sets)].map(literal).join(", ")})`;
   };
-  const kind = ({ noun, field, change, notFound }: Kind): string =>
-    `new(${[noun, field, change].map(literal).join(", ")}, ${change !== undefined && "name" in requestOf(change).fields}, "${notFound}")`;
+  const kind = ({ noun, field, change, notFound }: Kind): string => {
+    const canBeRenamed = change !== undefined && "name" in requestOf(change).fields;
+    return `new(${[noun, field, change].map(literal).join(", ")}, ${canBeRenamed}, "${notFound}")`;
+  };
   const refusals = HOST_VERBS.flatMap(({ verb }) =>
     Object.values(ReturnCode).flatMap((code) => {
       const refusal = refusalOf(verb, { host: "{host}" as never, code, problem: null })?.toBody();
@@ -186,7 +188,7 @@ function table(types: string, name: string, rows: readonly (readonly [string, st
 }
 
 function enumeration(name: string, members: Readonly<Record<string, number>>): string[] {
-  const lines = Object.entries(members).map(([word, number]) => `${CMDLET_WORDS[word] ?? word} = ${number},`);
+  const lines = Object.entries(members).map(([word, number]) => `${CMDLET_NAMES[word] ?? word} = ${number},`);
   return block(`${members === states.NodeStatus ? "[Flags] " : ""}public enum ${name}`, lines);
 }
 
@@ -205,7 +207,8 @@ function property(owner: string, definition: PropertyDefinition, canChange: bool
   // The bits of a drain are in DrainStatus. Scripts expect a drained node to be Normal.
   if (owner === "ClusterNode" && name === "StatusInformation") {
     const mask = states.NodeStatus.Isolated | states.NodeStatus.Quarantined | states.NodeStatus.AvoidPlacement;
-    return `public ClusterNodeStatusInformation? ${name} => (ClusterNodeStatusInformation?)(GetNumber(${key}) & ${mask});`;
+    const flags = "ClusterNodeStatusInformation?";
+    return `public ${flags} ${name} => (${flags})(GetNumber(${key}) & ${mask});`;
   }
   const named = {
     number: `${ENUM_PROPERTIES[name] ?? "long"}?`,

@@ -122,8 +122,11 @@ function referencePage(): string {
   return `${[
     "# PowerShell cmdlets",
     `<!-- ${NOTICE} -->`,
-    "[Use PowerShell](../how-to/powershell.md) shows how to install the module and connect. `Get-Help CMDLET -Full` describes each parameter.",
-    "The cluster cmdlets also take `-Cluster` and `-InputObject`, those for updating `-ClusterName`, and those for load balancing `-HostName`, `-InterfaceName` and `-InputObject`. All but the `Get-` cmdlets take `-WhatIf` and `-Confirm`. Any other parameter is refused.",
+    "[Use PowerShell](../how-to/powershell.md) shows how to install the module and connect. " +
+      "`Get-Help CMDLET -Full` describes each parameter.",
+    "The cluster cmdlets also take `-Cluster` and `-InputObject`, those for updating `-ClusterName`, and those " +
+      "for load balancing `-HostName`, `-InterfaceName` and `-InputObject`. All but the `Get-` cmdlets " +
+      "take `-WhatIf` and `-Confirm`. Any other parameter is refused.",
     ...sections,
   ].join("\n\n")}\n`;
 }

@@ -19,7 +19,7 @@ public sealed class ClusterCmdletException : Exception
     internal ClusterCmdletException(string code, string message) : base(message) => Code = code;
 
     internal static ClusterCmdletException From(JsonNode error) =>
-        new(error.Text("code"), $"{error.Text("message")} Next: {error.Text("next")}");
+        new(error.Text("code"), $"{error.Text("message")?.TrimEnd('.')}. Next: {error.Text("next")}");
 
     internal static ClusterCmdletException Invalid(string field, string problem) =>
         new("MUSTER_INVALID_ARGUMENT", $"{field}: {problem}.");
