@@ -66,7 +66,10 @@ async function backUpAndRestore(root: Visitor, site: Site): Promise<void> {
   await root.navigate("Backups");
   await root.click("button", "Back up now");
   await root.confirm("Back up now", "muster backup run");
-  const restore = root.page.getByRole("row", { name: /^orders/ }).getByRole("button", { name: "Restore" }).first();
+  const restore = root.page
+    .getByRole("row", { name: /^orders/ })
+    .getByRole("button", { name: "Restore" })
+    .first();
   await restore.waitFor();
   await onPrimary(site, "delete from stock");
   await restore.click();

@@ -312,15 +312,15 @@ const reloadRow = (settings: readonly string[], error?: RegExp) => ({
 });
 
 const pinnedImage = (digit: string): string => `example.org/app:1@sha256:${digit.repeat(64)}`;
-const imageRow = (image: string, error?: RegExp): Row => ({
-  before: ({ client }) =>
+const imageRow = (image: string, error?: RegExp) => ({
+  before: ({ client }: Site) =>
     client.procedure("role create", {
       name: "app",
       commandLine: "podman run %IMAGE%",
       settings: [`Image=${pinnedImage("1")}`],
     }),
   line: `app ${image}`,
-  form: ["app", { image }],
+  form: ["app", { image }] as const,
   input: { group: "app", image },
   error,
 });
@@ -424,9 +424,9 @@ const imageRows: Rows = {
   ],
 };
 
-const addressRow = (address: string, error?: RegExp): Row => ({
+const addressRow = (address: string, error?: RegExp) => ({
   line: address,
-  form: [null, { address }],
+  form: [null, { address }] as const,
   input: { address },
   error,
 });
