@@ -67,7 +67,7 @@ const COMPONENTS: Readonly<Record<string, string>> = {
 const DOCUMENT = "ClusterDocument";
 
 /**
- * TypeScript has no integers. A number is declared as one unless its name says that it can have a fraction: durations
+ * TypeScript has no integers. A number is declared as one unless its name states that it can have a fraction: durations
  * and moments of a monotonic clock, shares of something, and values that can be anything. `@asType integer` overrides
  * it.
  */

@@ -79,9 +79,9 @@ function withTypedQuery(schema: RouteOptions["schema"]): RouteOptions["schema"] 
 
 function typed(parameter: Parameter): object {
   const { description, pattern = "" } = parameter;
-  const words = parameter.enum ?? (parameter.anyOf ?? [parameter]).map((one) => one.const);
-  if (words.every((word) => word === "true" || word === "false"))
-    return { type: "boolean", description, ...(words.length === 1 && { enum: [words[0] === "true"] }) };
+  const choices = parameter.enum ?? (parameter.anyOf ?? [parameter]).map((one) => one.const);
+  if (choices.every((choice) => choice === "true" || choice === "false"))
+    return { type: "boolean", description, ...(choices.length === 1 && { enum: [choices[0] === "true"] }) };
   const isDigits = /^[\d^$[\]{},()?:|-]+$/.test(pattern);
   const length = /^\^\[0-9]\{1,(\d+)}\$$/.exec(pattern)?.[1];
   const limit = length !== undefined && { maximum: 10 ** Number(length) - 1 };

@@ -6,7 +6,7 @@ import type { Lab } from "../../src/lab/lab.ts";
 import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";
 import { withController } from "./support/ansible.ts";
-import type { Controller, Played } from "./support/ansible.ts";
+import type { Controller, Outcome } from "./support/ansible.ts";
 
 /** Follows docs/how-to/ansible.md with Debian's ansible-core, over ssh. */
 
@@ -33,7 +33,7 @@ async function startWitness({ client }: Lab) {
   };
 }
 
-async function openOffice({ lab, packageFile, play }: Controller) {
+async function openOffice({ lab, packageFile, runPlaybook }: Controller) {
   const witness = await startWitness(lab);
   const secrets = [PASSWORD, TOKEN, witness.properties.AdmissionCode];
   const checkSecrets = (text: string): void =>
@@ -45,10 +45,10 @@ async function openOffice({ lab, packageFile, play }: Controller) {
     muster_networks: lab.host(name).addresses.map(({ ipv4 }) => ipv4),
     ...(name === "n3" ? { muster_apt_package: "muster" } : { muster_package_file: packageFile }),
   });
-  const run = async (hosts: readonly string[], body: object, ...options: readonly string[]): Promise<Played> => {
-    const played = await play(Object.fromEntries(hosts.map((name) => [name, own(name)])), body, ...options);
-    checkSecrets(played.output);
-    return played;
+  const run = async (hosts: readonly string[], body: object, ...options: readonly string[]): Promise<Outcome> => {
+    const outcome = await runPlaybook(Object.fromEntries(hosts.map((name) => [name, own(name)])), body, ...options);
+    checkSecrets(outcome.output);
+    return outcome;
   };
   const roles = { till: { preferredOwners: ["n2"], resources: { "till-program": PROGRAM } } };
   const role = {
@@ -68,7 +68,7 @@ async function openOffice({ lab, packageFile, play }: Controller) {
   };
 }
 
-function expect({ changed, failed, summary }: Played, wanted: readonly string[]): void {
+function expect({ changed, failed, summary }: Outcome, wanted: readonly string[]): void {
   assert.deepEqual({ changed, failed }, { changed: wanted, failed: [] }, summary);
 }
 
@@ -107,7 +107,7 @@ test("Ansible takes three empty hosts to a cluster with a role, and maintains it
       expect(await site(ALL), []);
       expect(await site(ALL, "--check"), []);
     });
-    await context.test("a serial play drains, reboots and resumes each node", async () => {
+    await context.test("a serial playbook drains, reboots and resumes each node", async () => {
       const before = (await ask("n1", "role show till")).ownerNode;
       expect(await run(ALL, DRAIN, "--check"), ALL);
       assert.deepEqual(await states(), ["Up", "Up", "Up"]);

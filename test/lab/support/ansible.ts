@@ -11,7 +11,7 @@ import { letIn } from "./ssh.ts";
 import { withLab } from "./with-lab.ts";
 
 const ROLES = fileURLToPath(new URL("../../../packaging/ansible", import.meta.url));
-const PLAY_LIMIT_MS = 900_000;
+const RUN_LIMIT_MS = 900_000;
 /** A reboot empties /run. */
 const KEEP_SSHD = `cp -a /run/ssh /var/lib/lab-ssh
 cat > /etc/systemd/system/lab-ssh.service <<END
@@ -24,7 +24,7 @@ WantedBy=multi-user.target
 END
 systemctl enable lab-ssh`;
 
-export interface Played {
+export interface Outcome {
   /** With -vvv. */
   readonly output: string;
   /** Without the lines of ssh, for a message. */
@@ -37,8 +37,8 @@ export interface Played {
 export interface Controller {
   readonly lab: Lab;
   readonly packageFile: string;
-  /** Runs a play as root on the group `office`. @param hosts its members in order, with their variables */
-  play(hosts: Readonly<Record<string, object>>, play: object, ...options: readonly string[]): Promise<Played>;
+  /** Runs a playbook as root on the group `office`. @param hosts its members in order, with their variables */
+  runPlaybook(hosts: Readonly<Record<string, object>>, tasks: object, ...options: readonly string[]): Promise<Outcome>;
 }
 
 /** Three hosts without Muster, which the client reaches over ssh. Their apt repository has Muster. */
@@ -62,11 +62,14 @@ export async function withController(body: (controller: Controller) => Promise<v
       await body({
         lab,
         packageFile,
-        play: (hosts, play, ...options) => {
+        runPlaybook: (hosts, tasks, ...options) => {
           const all = Object.entries(hosts).map(([name, own]) => [name, { ...reach[name], ...own }]);
           writeFileSync(join(shared, "hosts.json"), JSON.stringify({ office: { hosts: Object.fromEntries(all) } }));
-          writeFileSync(join(shared, "play.json"), JSON.stringify([{ hosts: "office", gather_facts: false, ...play }]));
-          return run(lab, ["-i", join(shared, "hosts.json"), join(shared, "play.json"), ...options]);
+          writeFileSync(
+            join(shared, "playbook.json"),
+            JSON.stringify([{ hosts: "office", gather_facts: false, ...tasks }]),
+          );
+          return run(lab, ["-i", join(shared, "hosts.json"), join(shared, "playbook.json"), ...options]);
         },
       });
     });
@@ -75,7 +78,7 @@ export async function withController(body: (controller: Controller) => Promise<v
   }
 }
 
-async function run(lab: Lab, args: readonly string[]): Promise<Played> {
+async function run(lab: Lab, args: readonly string[]): Promise<Outcome> {
   const settings = Object.entries({
     HOME: "/run/ansible",
     ROLES_PATH: ROLES,
@@ -86,8 +89,8 @@ async function run(lab: Lab, args: readonly string[]): Promise<Played> {
     NOCOLOR: "1",
   }).map(([name, value]) => `ANSIBLE_${name}=${value}`);
   const command = ["env", "LC_ALL=C.UTF-8", ...settings, "ansible-playbook", "-vvv", ...args];
-  const { stdout, stderr } = await lab.client.run(command, { timeoutMs: PLAY_LIMIT_MS });
-  const summary = `${stdout.match(/^(TASK|PLAY|changed|fatal|failed|\w+ +: ok| {4}"msg").*/gm)?.join("\n")}\n${stderr}`;
+  const { stdout, stderr } = await lab.client.run(command, { timeoutMs: RUN_LIMIT_MS });
+  const summary = `${stdout.match(/^(TASK|changed|fatal|failed|\w+ +: ok| {4}"msg").*/gm)?.join("\n")}\n${stderr}`;
   const recap = [...stdout.matchAll(/^(\w+) +: ok=.*/gm)];
   assert.notEqual(recap.length, 0, summary);
   const hostsWith = (count: RegExp): string[] => recap.filter(([line]) => count.test(line)).map(([, name]) => name!);

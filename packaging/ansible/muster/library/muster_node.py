@@ -119,7 +119,7 @@ def bring_about(node, module):
             node.show(node.membership()["node"])
         return name is None
     if name is None:
-        # An earlier play would have made it one.
+        # An earlier playbook would have made it one.
         return True if module.check_mode else module.fail_json(msg="This machine is not a node of a cluster.")
     shown = node.show(name)
     is_paused = shown["state"] == "Paused"

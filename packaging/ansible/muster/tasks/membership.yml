@@ -3,7 +3,7 @@
     that:
       - muster_nodes is not string and ansible_play_hosts_all | difference(muster_nodes) | length == 0
       - muster_configuration.name is defined
-    fail_msg: muster_nodes must list every host of the play, and muster_configuration must have a name.
+    fail_msg: muster_nodes must list every host of the playbook, and muster_configuration must have a name.
     quiet: true
 
 - name: Start the service of a node
@@ -13,7 +13,7 @@
   register: muster_started
 
 # Also those that --limit or `serial` leaves out: any of them may have the cluster.
-# With run_once, an unreachable machine would end the play although it is ignored, and Ansible would report success.
+# With run_once, an unreachable machine would stop the playbook although it is ignored, and Ansible would report success.
 - name: Ask all machines for their cluster
   muster_node:
     state: query
@@ -55,7 +55,7 @@
   ansible.builtin.fail:
     msg: >-
       {{ muster_active[0].item }} belongs to the cluster {{ muster_active[0].cluster }}, not to
-      {{ muster_configuration.name }}. To rename a cluster, run the play before you add machines.
+      {{ muster_configuration.name }}. To rename a cluster, run the playbook before you add machines.
   when:
     - muster_new | length > 0 and muster_active | length > 0
     - muster_active[0].cluster | lower != muster_configuration.name | string | lower
@@ -116,6 +116,6 @@
 
 - name: Report that the configuration cannot be checked yet
   ansible.builtin.debug:
-    msg: The configuration is compared only when all nodes of the play exist and the cluster runs.
+    msg: The configuration is compared only when all nodes of the playbook exist and the cluster runs.
   when: not muster_is_formed
   run_once: true
