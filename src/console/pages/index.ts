@@ -29,7 +29,6 @@ import type { Query } from "../app/router.ts";
 import * as audit from "./audit/view.tsx";
 import * as balancing from "./balancing/view.tsx";
 import * as cluster from "./cluster/settings.tsx";
-import * as alerts from "./events/alerts.tsx";
 import * as events from "./events/view.tsx";
 import * as failover from "./failover/view.tsx";
 import type * as Later from "./later.ts";
@@ -130,8 +129,8 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section(
       "Events",
       Activity,
-      [page("/events", "Events", events.View), list("alert", "Alerts", alerts.List)],
-      [one("alert", alerts.One)],
+      [page("/events", "Events", events.View), list("alert", "Alerts", later("AlertsList"))],
+      [one("alert", later("AlertsOne"))],
     ),
     section(
       "Timeline",

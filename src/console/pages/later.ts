@@ -5,6 +5,7 @@ export { View as BackupsView } from "./backups/view.tsx";
 export { List as BackupList } from "./cluster/backup.tsx";
 export { List as DatabaseList } from "./cluster/database.tsx";
 export { List as DomainList } from "./cluster/domain.tsx";
+export { List as AlertsList, One as AlertsOne } from "./events/alerts.tsx";
 export { View as OpenFilesView } from "./shares/open-files.tsx";
 export { List as SharesList, One as SharesOne } from "./shares/shares.tsx";
 export { List as ShareUsersList } from "./shares/users.tsx";
