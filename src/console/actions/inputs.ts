@@ -172,7 +172,8 @@ export function propertyInputs(table: PropertyTable, options: PropertyOptions = 
 
 function controlOf(property: PropertyDefinition): Pick<Input, "control" | "options"> {
   const { type, oneOf, words: choices, secret, default: standard } = property;
-  if (type === "stringList") return { control: "lines" };
+  // A certificate has several lines too.
+  if (type === "stringList" || property.name === "SmtpAuthority") return { control: "lines" };
   if (oneOf !== undefined) return { control: "select", options: optionsOf([...new Set([String(standard), ...oneOf])]) };
   if (choices !== undefined) {
     // A number without a word has to be typed. The words of a priority are enough.

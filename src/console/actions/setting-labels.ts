@@ -35,6 +35,13 @@ const COMMON: Readonly<Partial<Record<PropertyOwner, Sections>>> = {
       MaximumParallelMigrations: "Migrations at a time",
       ResiliencyDefaultPeriod: "Keep isolated guests running for",
     },
+    "Mail for alerts": {
+      SmtpServer: "Mail server",
+      SmtpUser: "User",
+      SmtpPassword: "Password",
+      SmtpFrom: "Sender",
+      SmtpAuthority: "Certificate authority",
+    },
     "Failing nodes": {
       DiskTimeout: "Give up a node's disk after",
       QuarantineThreshold: "Quarantine after this many losses",

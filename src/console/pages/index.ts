@@ -23,30 +23,16 @@ import { lazily } from "../app/lazily.tsx";
 import type { Page, PageProps, Section } from "../app/page.ts";
 import { paramsOf } from "../app/router.ts";
 import type { Query } from "../app/router.ts";
-import * as audit from "./audit/view.tsx";
-import * as balancing from "./balancing/view.tsx";
-import * as cluster from "./cluster/settings.tsx";
-import * as alerts from "./events/alerts.tsx";
 import * as events from "./events/view.tsx";
-import * as failover from "./failover/view.tsx";
 import type * as Later from "./later.ts";
 import * as map from "./map/view.tsx";
-import * as networks from "./networks/view.tsx";
 import * as nodes from "./nodes/list.tsx";
 import * as node from "./nodes/node.tsx";
-import * as sites from "./nodes/sites.tsx";
 import * as operations from "./operations/list.tsx";
 import * as overview from "./overview/view.tsx";
-import * as quorum from "./quorum/view.tsx";
 import * as roles from "./roles/list.tsx";
-import * as orders from "./roles/orders.tsx";
 import * as resources from "./roles/resources.tsx";
 import * as role from "./roles/role.tsx";
-import * as rules from "./roles/rules.tsx";
-import * as types from "./roles/types.tsx";
-import * as failovers from "./timeline/failovers.tsx";
-import * as updateSettings from "./updates/settings.tsx";
-import * as updates from "./updates/view.tsx";
 import * as hosts from "./vms/list.tsx";
 
 /** The navigation: every section with its pages. */
@@ -74,11 +60,16 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       [
         list("role", "Roles", roles.List),
         list("resource", "Resources", resources.List),
-        list("rule", "Affinity rules", rules.List),
-        list("order", "Start orders", orders.List),
-        list("type", "Resource types", types.List),
+        list("rule", "Affinity rules", later("RulesList")),
+        list("order", "Start orders", later("OrdersList")),
+        list("type", "Resource types", later("TypesList")),
       ],
-      [one("role", role.One), one("resource", resources.One), one("rule", rules.One), one("order", orders.One)],
+      [
+        one("role", role.One),
+        one("resource", resources.One),
+        one("rule", later("RulesOne")),
+        one("order", later("OrdersOne")),
+      ],
     ),
     section(
       "Virtual machines",
@@ -96,14 +87,17 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       ],
       [one("share", later("SharesOne"))],
     ),
-    { ...section("Load balancing", Split, [list("nlb", "Load balancing", balancing.View)]), isForBalancing: true },
+    {
+      ...section("Load balancing", Split, [list("nlb", "Load balancing", later("BalancingView"))]),
+      isForBalancing: true,
+    },
   ],
   Infrastructure: [
     section(
       "Nodes",
       Server,
-      [list("node", "Nodes", nodes.List), page("/map", "Map", map.View), list("site", "Sites", sites.List)],
-      [one("node", node.One), one("site", sites.One)],
+      [list("node", "Nodes", nodes.List), page("/map", "Map", map.View), list("site", "Sites", later("SitesList"))],
+      [one("node", node.One), one("site", later("SitesOne"))],
     ),
     section(
       "Storage",
@@ -117,8 +111,13 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       [one("disk", later("DisksOne")), one("pool", later("PoolsOne")), one("volume", later("VolumesOne"))],
     ),
     section("Backups", Archive, [list("backup", "Backups", later("BackupsView"))]),
-    section("Networks", Network, [list("network", "Networks", networks.List)], [one("network", networks.One)]),
-    section("Quorum", Vote, [list("witness", "Quorum", quorum.View)]),
+    section(
+      "Networks",
+      Network,
+      [list("network", "Networks", later("NetworksList"))],
+      [one("network", later("NetworksOne"))],
+    ),
+    section("Quorum", Vote, [list("witness", "Quorum", later("QuorumView"))]),
   ],
   Monitoring: [
     section(
@@ -127,16 +126,16 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       [
         page("/events", "Events", events.View),
         list("operation", "Operations", operations.List),
-        page("/audit", "Audit log", audit.View),
-        list("alert", "Alerts", alerts.List),
+        page("/audit", "Audit log", later("AuditView")),
+        list("alert", "Alerts", later("AlertsList")),
       ],
-      [one("alert", alerts.One)],
+      [one("alert", later("AlertsOne"))],
     ),
     section(
       "Timeline",
       ChartNoAxesGantt,
-      [page("/timeline", "Timeline", Timeline), page("/failovers", "Failovers", failovers.View)],
-      [page("/failovers/:id/:name", "Failover", failover.View)],
+      [page("/timeline", "Timeline", Timeline), page("/failovers", "Failovers", later("FailoversView"))],
+      [page("/failovers/:id/:name", "Failover", later("FailoverView"))],
     ),
   ],
   Administration: [
@@ -145,12 +144,12 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       isForFull: true,
     },
     section("Updates", RefreshCw, [
-      list("update", "Update runs", updates.List),
-      page("/update-settings", "Options and schedule", updateSettings.View),
+      list("update", "Update runs", later("UpdatesList")),
+      page("/update-settings", "Options and schedule", later("UpdateSettingsView")),
     ]),
     section("Access", KeyRound, [list("user", "Users", later("UsersList"))], [one("user", later("UsersOne"))]),
     section("Cluster settings", Settings, [
-      list("cluster", "Settings", cluster.List),
+      list("cluster", "Settings", later("ClusterList")),
       list("configuration", "Configuration file", later("BackupList")),
       list("domain", "Active Directory", later("DomainList")),
       list("database", "Database", later("DatabaseList")),

@@ -1,5 +1,6 @@
 import { Boxes } from "lucide-preact";
 import { shownState } from "../../../model/conditions.ts";
+import { isCoreRole } from "../../../model/core-roles.ts";
 import type { ResourceView } from "../../../model/views.ts";
 import type { PageProps } from "../../app/page.ts";
 import { useAnswer } from "../../data/answers.ts";
@@ -33,7 +34,7 @@ export function List() {
         columns={[
           nameColumn("resource"),
           stateColumn(shownState),
-          linkColumn("Role", "role", ({ group }) => group),
+          linkColumn("Role", "role", ({ group }) => (isCoreRole(group) ? null : group)),
           { name: "Type", value: ({ type }) => type, isMinor: true },
           linkColumn("Node", "node", ({ nodes }) => nodes),
           reasonColumn(({ reason }) => reason.text),

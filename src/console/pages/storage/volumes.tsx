@@ -52,6 +52,11 @@ export function List() {
           { name: "Active on", value: activeOn },
           linkColumn("Coordinator", "node", ({ coordinator }) => coordinator),
           { name: "Used", value: ({ freePercent }) => 100 - (freePercent ?? 100), cell: usedOf, isMinor: true },
+          {
+            name: "Free",
+            value: ({ freeBytes }) => freeBytes ?? -1,
+            cell: ({ freeBytes }) => (typeof freeBytes === "number" ? roundedSize(freeBytes) : "–"),
+          },
           linkColumn("Used by", "role", ({ usedBy }) => usedBy),
         ]}
         empty={

@@ -1,3 +1,4 @@
+import { isCoreRole } from "../../../model/core-roles.ts";
 import { EventCatalogue } from "../../../model/events.ts";
 import type { ClusterEvent, EventName } from "../../../model/events.ts";
 import type { PastView } from "../../../model/history.ts";
@@ -106,7 +107,9 @@ export function lanesOf(
       lane.now.state === "Offline" && roleState === "Pending" && code === EventCatalogue.GroupMoving.code;
     lane.becomes({ state: isStopped ? "Offline" : roleState, node }, event);
   }
-  return [...lanes.values()].map((lane) => lane.done(untilMs));
+  return [...lanes.values()]
+    .map((lane) => lane.done(untilMs))
+    .filter(({ kind, name }) => kind === "node" || !isCoreRole(name));
 }
 
 class Building {
