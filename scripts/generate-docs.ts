@@ -19,7 +19,7 @@ import { cataloguePages } from "./docs/catalogues.ts";
 import { commandPages } from "./docs/commands.ts";
 import { faultMatrixPage } from "./docs/fault-matrix.ts";
 import { code, table } from "./docs/markdown.ts";
-import { numbersWithWords } from "./docs/numbers.ts";
+import { numbersWithNames } from "./docs/numbers.ts";
 import { propertyPages } from "./docs/properties.ts";
 import { layers } from "./layers.ts";
 import { powershellFiles } from "./powershell/index.ts";
@@ -217,7 +217,7 @@ function checkPage(page: string): void {
   const content = readFileSync(join(root, page), "utf8");
   // The pages about other interfaces, and the history of releases, have the numbers of the API.
   if (/^README|^docs\/(how-to|tutorials|concepts)\/(?!management-tools|powershell)/.test(page))
-    for (const problem of numbersWithWords(content)) problems.push(`${page}: ${problem}`);
+    for (const problem of numbersWithNames(content)) problems.push(`${page}: ${problem}`);
   const prose = content
     .replace(/^```[\s\S]*?^```/gm, "")
     .replace(/`[^`\n]*`/g, (span) => (span.includes("](") ? "" : span));

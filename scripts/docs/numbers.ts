@@ -12,7 +12,7 @@ const worded = new Map(
 );
 
 /** @returns a sentence for each NAME=NUMBER in the text whose number has a word */
-export function numbersWithWords(text: string): string[] {
+export function numbersWithNames(text: string): string[] {
   return [...text.matchAll(/\b([A-Z]\w+)=(\d+)\b/g)].flatMap(([pair, name = "", number]) => {
     const word = worded.has(name) ? writeValue(Number(number), worded.get(name)) : number;
     return word === number ? [] : [`write ${name}=${word}, not ${pair}`];

@@ -2,7 +2,7 @@ import { commonProperties } from "../../src/model/properties.ts";
 import type { PropertyOwner } from "../../src/model/properties.ts";
 import type { PropertyDefinition, PropertyTable } from "../../src/model/property-definition.ts";
 import { describeRange, writeValue } from "../../src/model/property-text.ts";
-import { describeInWords } from "../../src/model/property-text.ts";
+import { describeChoices } from "../../src/model/property-text.ts";
 import { builtInResourceTypes } from "../../src/model/resource-types.ts";
 import { UNSET } from "../../src/model/states.ts";
 import { code, page, sentence } from "./markdown.ts";
@@ -62,7 +62,7 @@ function sections(definitions: PropertyTable): string[] {
       Values: one.readOnly ? "" : rangeOf(one),
       "Unit in the API": one.unit ?? "",
     }).flatMap(([name, value]) => (value === "" ? [] : sentence(`*${name}:* ${value}`)));
-    return [`## ${one.name}`, sentence(describeInWords(one)), facts.join(" ")];
+    return [`## ${one.name}`, sentence(describeChoices(one)), facts.join(" ")];
   });
 }
 

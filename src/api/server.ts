@@ -59,6 +59,23 @@ import { HypothesesSchema } from "./schemas/what-if.ts";
 const PHASE_HEADER = "muster-phase";
 const REVOKE_TIMEOUT_MS = 5_000;
 
+/** The routes that report on the cluster and its parts. */
+const INSPECTION_ROUTES = [
+  shareSessionRoutes,
+  readinessRoutes,
+  validationRoutes,
+  unitRoutes,
+  nodeInventoryRoutes,
+  crashRoutes,
+  whatIfRoutes,
+  outputRoutes,
+  supportRoutes,
+  historyRoutes,
+  failoverRoutes,
+  nlbProxyRoutes,
+  databaseRoutes,
+];
+
 export interface ApiOptions {
   /** The token that TCP callers must present; a Unix socket is protected by its file's mode. */
   readonly token: string | (() => string);
@@ -115,19 +132,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       diskRoutes(routes as ApiServer, facade);
       vmRoutes(routes as ApiServer, facade);
       vmConsoleRoutes(routes as ApiServer, facade, token);
-      shareSessionRoutes(routes as ApiServer, facade);
-      readinessRoutes(routes as ApiServer, facade);
-      validationRoutes(routes as ApiServer, facade);
-      unitRoutes(routes as ApiServer, facade);
-      nodeInventoryRoutes(routes as ApiServer);
-      crashRoutes(routes as ApiServer, facade);
-      whatIfRoutes(routes as ApiServer, facade);
-      outputRoutes(routes as ApiServer, facade);
-      supportRoutes(routes as ApiServer, facade);
-      historyRoutes(routes as ApiServer, facade);
-      failoverRoutes(routes as ApiServer, facade);
-      nlbProxyRoutes(routes as ApiServer, facade);
-      databaseRoutes(routes as ApiServer, facade);
+      for (const addRoutes of INSPECTION_ROUTES) addRoutes(routes as ApiServer, facade);
       // By itself, because it reads its body in another way.
       void routes.register((own) => batchRoutes(own as ApiServer, facade));
       void routes.register((own) => imageUploadRoutes(own as ApiServer));

@@ -12,7 +12,7 @@ export function isFlag({ type, minimum = 0, maximum }: PropertyDefinition): bool
 }
 
 /** The description for people, who write a flag as yes or no. The API has 1 and 0. */
-export function describeInWords(definition: PropertyDefinition): string {
+export function describeChoices(definition: PropertyDefinition): string {
   const text = definition.description.replaceAll(" (4294967295)", "");
   return isFlag(definition) ? text.replace(/\b1 = /, "yes = ").replace(/\b0 = /, "no = ") : text;
 }

@@ -12,8 +12,8 @@ import { environmentOf, text } from "./application-place.ts";
 /** What a Generic Application does in addition when it has an Image (docs/safety.md, "Containers"). */
 
 /** With these, the container would leave the control group or lose the mark of its role, or outlive its client. */
-const ESCAPES =
-  /^(-[a-z]*d[a-z]*|--(detach|cgroups|cgroup-parent|pod|pod-id-file|restart|name|pull|rm|remote)(=.*)?|(--ulimit=)?(locks=.*|host))$/;
+const OWN_OPTIONS = "detach|cgroups|cgroup-parent|pod|pod-id-file|restart|name|pull|rm|remote";
+const ESCAPES = new RegExp(`^(-[a-z]*d[a-z]*|--(${OWN_OPTIONS})(=.*)?|(--ulimit=)?(locks=.*|host))$`);
 const REMOVE_LIMIT_MS = 10_000;
 const FETCH_PAUSE_MS = 60_000;
 
@@ -22,11 +22,11 @@ export function isContainer(values: PrivateValues): boolean {
 }
 
 function partsOf(values: PrivateValues): { readonly options: string[]; readonly args: string[] } {
-  const [program, verb, ...words] = parseCommandLine(text(values, "CommandLine"));
-  const at = words.indexOf(IMAGE_REFERENCE);
+  const [program, verb, ...rest] = parseCommandLine(text(values, "CommandLine"));
+  const at = rest.indexOf(IMAGE_REFERENCE);
   if (program !== PODMAN || verb !== "run" || at < 0)
     throw invalid("CommandLine", `with an ${IMAGE}, it is: podman run [OPTIONS] ${IMAGE_REFERENCE} [ARGUMENTS]`);
-  return { options: words.slice(0, at), args: words.slice(at + 1) };
+  return { options: rest.slice(0, at), args: rest.slice(at + 1) };
 }
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
@@ -36,7 +36,9 @@ export function validateContainer(values: PrivateValues): void {
     throw invalid(IMAGE, "all nodes must run the same digest. To set one: muster role set-image ROLE IMAGE");
   if (text(values, "User") !== "") throw invalid("User", "give the container's user in CommandLine, with --user");
   const { options } = partsOf(values);
-  const escape = options.find((word, at) => ESCAPES.test(word) && (/^-/.test(word) || options[at - 1] === "--ulimit"));
+  const escape = options.find(
+    (word, at) => ESCAPES.test(word) && (word.startsWith("-") || options[at - 1] === "--ulimit"),
+  );
   if (escape !== undefined)
     throw invalid("CommandLine", `leave out ${escape}: the cluster starts and stops the container`);
 }
@@ -63,7 +65,8 @@ export async function whyNoImage(
       else [started.problem, started.retryAtMs] = [problem, monotonicMs() + FETCH_PAUSE_MS];
     });
   }
-  return `${IMAGE}: ${download.problem === null ? "this node is still fetching it" : `it cannot be fetched: ${download.problem}`}`;
+  if (download.problem === null) return `${IMAGE}: this node is still fetching it`;
+  return `${IMAGE}: it cannot be fetched: ${download.problem}`;
 }
 
 function nameOf({ clusterId, resource }: ResourceContext): string {
@@ -78,7 +81,10 @@ export async function containerCommand(context: ResourceContext): Promise<string
   return [
     PODMAN,
     "run",
-    ...["--rm", "--replace", `--name=${nameOf(context)}`, "--pull=never"],
+    "--rm",
+    "--replace",
+    `--name=${nameOf(context)}`,
+    "--pull=never",
     // Otherwise Podman moves the container into a control group of its own, which the role does not freeze.
     "--cgroups=disabled",
     // The role has the output already.

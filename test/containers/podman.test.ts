@@ -22,7 +22,8 @@ async function build(site: Site, image: string, version: number): Promise<void> 
 /** @returns its address */
 async function startRegistry({ cluster }: Site): Promise<string> {
   const address = `${cluster.host("n3").addresses[0]!.ipv4}:5000`;
-  const configuration = `{ version: 0.1, http: { addr: "${address}" }, storage: { filesystem: { rootdirectory: /tmp/images } } }`;
+  const storage = "{ filesystem: { rootdirectory: /tmp/images } }";
+  const configuration = `{ version: 0.1, http: { addr: "${address}" }, storage: ${storage} }`;
   const serve = "cat > /tmp/registry.yml; systemd-run --unit registry docker-registry serve /tmp/registry.yml";
   await sh(cluster.host("n3"), serve, { input: configuration });
   const directory = "/etc/containers/registries.conf.d";

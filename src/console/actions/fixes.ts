@@ -39,7 +39,7 @@ function settingsOf({ name, subjects: [subject] = [], values = {} }: Choice): Fi
 }
 
 /** The second word may be a name with spaces. */
-function apiWords([noun = "", verb = ""]: readonly string[]): string[] {
+function apiArgs([noun = "", verb = ""]: readonly string[]): string[] {
   const name = apiName(`${noun} ${verb}`);
   return [name.slice(0, name.indexOf(" ")), name.slice(name.indexOf(" ") + 1)];
 }
@@ -60,7 +60,7 @@ export function fixOf(line: string, kindOf: (name: string) => Kind): Fix | null 
   if (args.shift() !== "muster") return null;
   // Every form has its help and its preview.
   args = args.filter((word) => word !== "--help" && word !== "--dry-run");
-  args.splice(0, 2, ...(args.length < 2 ? [apiName(args[0] ?? "")] : apiWords(args)));
+  args.splice(0, 2, ...(args.length < 2 ? [apiName(args[0] ?? "")] : apiArgs(args)));
   for (const length of [3, 2, 1]) {
     const name = args.slice(0, length).join(" ");
     const choice = actions.has(name) ? choiceOf(name, args.slice(length)) : null;

@@ -6,7 +6,7 @@ import { writeDuration } from "../../model/durations.ts";
 import { WINDOWS_HEARTBEAT_PROPERTIES } from "../../model/heartbeat.ts";
 import type { PropertyBag, PropertyDefinition, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
 import { writeList } from "../../model/property-lists.ts";
-import { describeInWords, isFlag, writeValue } from "../../model/property-text.ts";
+import { describeChoices, isFlag, writeValue } from "../../model/property-text.ts";
 import type { PendingChange } from "../../model/restart-pending.ts";
 import type { Api, Input, Option } from "./action.ts";
 import { settingsOf } from "./setting-labels.ts";
@@ -157,7 +157,7 @@ export function propertyInputs(table: PropertyTable, options: PropertyOptions = 
         name,
         label: settingOf(name).label,
         section: settingOf(name).section,
-        hint: sentenceCase(describeInWords(property).replace(/^Muster's own: /, "")),
+        hint: sentenceCase(describeChoices(property).replace(/^Muster's own: /, "")),
         written: "property",
         ...controlOf(property),
         current: value === undefined ? undefined : propertyText(value, property),

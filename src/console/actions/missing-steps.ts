@@ -10,8 +10,8 @@ export interface MissingStep {
   readonly target: { readonly choice: Choice } | { readonly href: string; readonly label: string };
 }
 
-/** @param isOnOneMachine such a cluster can have neither further nodes nor storage of its own */
-export async function missingSteps(api: Asker, isOnOneMachine: boolean): Promise<MissingStep[]> {
+/** @param isOnOneHost such a cluster can have neither further nodes nor storage of its own */
+export async function missingSteps(api: Asker, isOnOneHost: boolean): Promise<MissingStep[]> {
   const [quorum, networks, pools, disks, volumes, backups, alerts] = await Promise.all([
     api.ask("quorum show"),
     api.ask("network list"),
@@ -23,7 +23,7 @@ export async function missingSteps(api: Asker, isOnOneMachine: boolean): Promise
   ]);
   const nodes = quorum.nodes.length;
   const spare = networks.find(({ isLink, interfaces }) => !isLink && interfaces.length >= nodes);
-  const ofMachines: readonly (MissingStep | false)[] = [
+  const ofHosts: readonly (MissingStep | false)[] = [
     nodes < 2 && {
       title: "A second node",
       why: "Roles have no node to fail over to.",
@@ -60,5 +60,5 @@ export async function missingSteps(api: Asker, isOnOneMachine: boolean): Promise
       target: { choice: { name: "alert add" } },
     },
   ];
-  return [...(isOnOneMachine ? [] : ofMachines), ...ofAll].filter((step) => step !== false);
+  return [...(isOnOneHost ? [] : ofHosts), ...ofAll].filter((step) => step !== false);
 }

@@ -6,7 +6,7 @@ import type { PropertyTable } from "../../model/property-definition.ts";
 
 /** The few settings that most administrators change. They stand with the name of the object. */
 export const GENERAL = "General";
-const ADVANCED = "Advanced";
+export const ADVANCED = "Advanced";
 const HEALTH = "Health checks";
 
 /** The labels of a section, by the names of the properties; "" = the name in words. */
@@ -203,6 +203,11 @@ const OF_TYPES: Sections = {
     LimitNOFILE: "Open files",
   },
   [ADVANCED]: {
+    // Required, but written by the command that creates the object.
+    Uuid: "",
+    DiskId: "",
+    DiskDriver: "",
+    FileSystemUuid: "",
     DiskRunChkDsk: "Check the file system",
     DiskArbInterval: "Check the ownership every",
     HyperV: "Hyper-V",
@@ -212,9 +217,9 @@ const OF_TYPES: Sections = {
 const ACRONYMS = /^(url|dns|ip|ttl|ptr|id|uuid|cpu|tpm|dhcp|tsig|chap|api)$/;
 
 /** "HealthCheckUrl" is "Health check URL", and an agent's "config_file" is "Config file". */
-export function inWords(name: string): string {
-  const words = name.split(/_|(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/).map((word) => word.toLowerCase());
-  const text = words.map((word) => (ACRONYMS.test(word) ? word.toUpperCase() : word)).join(" ");
+export function labelOfName(name: string): string {
+  const parts = name.split(/_|(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/).map((word) => word.toLowerCase());
+  const text = parts.map((word) => (ACRONYMS.test(word) ? word.toUpperCase() : word)).join(" ");
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -239,7 +244,7 @@ export function settingsOf(table: PropertyTable): (name: string) => Setting {
     const rank = listed.findIndex((one) => one.name === name);
     const isRequired = table.some((one) => one.name === name && one.required === true);
     const { label = "", section = isRequired ? GENERAL : ADVANCED } = listed[rank] ?? {};
-    return { label: label || inWords(name), section, rank: rank >= 0 ? rank : isRequired ? -1 : listed.length };
+    return { label: label || labelOfName(name), section, rank: rank >= 0 ? rank : isRequired ? -1 : listed.length };
   };
 }
 

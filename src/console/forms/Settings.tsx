@@ -4,7 +4,7 @@ import type { Choice, Input } from "../actions/action.ts";
 import { actions } from "../actions/index.ts";
 import { propertyText } from "../actions/inputs.ts";
 import { mayRun } from "../actions/offered.ts";
-import { GENERAL, isAdvanced, sectionRank } from "../actions/setting-labels.ts";
+import { ADVANCED, GENERAL, isAdvanced, sectionRank } from "../actions/setting-labels.ts";
 import { guardUnsaved } from "../app/router.ts";
 import { showNotice } from "../data/notices.ts";
 import { session } from "../data/session.ts";
@@ -26,7 +26,11 @@ export function Settings({ choice }: { readonly choice: Choice }) {
 
 const COMPATIBILITY = "Kept for compatibility with Windows; they have no effect";
 
-function sectionOf({ property, section = GENERAL }: Input): string {
+/** The fields of a `set` command that few administrators need. */
+const ADVANCED_FIELDS = ["checkpoints", "force", "possibleOwners"];
+
+function sectionOf({ property, field = "", section = GENERAL }: Input): string {
+  if (ADVANCED_FIELDS.includes(field)) return ADVANCED;
   return property?.stored === true ? COMPATIBILITY : section;
 }
 

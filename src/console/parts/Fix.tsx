@@ -1,7 +1,7 @@
 import { fixOf } from "../actions/fixes.ts";
 import { actions } from "../actions/index.ts";
 import type { Kind } from "../actions/kinds.ts";
-import { inWords } from "../actions/setting-labels.ts";
+import { labelOfName } from "../actions/setting-labels.ts";
 import { place } from "../app/router.ts";
 import { allRoles, nodes } from "../data/live.ts";
 import { ActionButton } from "./Actions.tsx";
@@ -37,7 +37,7 @@ export function Fix({ command, label, variant = "primary" }: Props) {
   const text =
     label ??
     (properties.length > 0
-      ? `Change ${properties.map((one) => `“${inWords(one)}”`).join(" and ")}`
+      ? `Change ${properties.map((one) => `“${labelOfName(one)}”`).join(" and ")}`
       : [action.label, ...subjects].join(" "));
   return (
     <ActionButton

@@ -17,7 +17,7 @@ export const clusterProperties = propertyTable([
     maximum: 3,
     words: { low: 1, medium: 2, high: 3 },
     description:
-      "The balancer acts on nodes whose load exceeds this share of NodeCapacity: low = 80 %, medium = 70 %, high = 60 %.",
+      "The balancer acts on nodes loaded above this share of NodeCapacity: low = 80 %, medium = 70 %, high = 60 %.",
   },
   {
     name: "AutoBalancerMode",

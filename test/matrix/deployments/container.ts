@@ -25,8 +25,8 @@ export const container: Deployment = {
   name: "container",
   title: "Three nodes with a container",
   description:
-    `\`${APP.role}\` runs a locally built image with Podman. Its data is in a directory that all nodes share and that ` +
-    "has no fence, so only freezing and killing keep two copies apart.",
+    `\`${APP.role}\` runs a locally built image with Podman. Its data is in a directory that all nodes share and ` +
+    "that has no fence, so only freezing and killing keep two copies apart.",
   lab: { hosts: 3 },
   needs: [...HOST_PROGRAMS, "python3", "podman"],
   workloads: [APP],
@@ -43,7 +43,8 @@ export const container: Deployment = {
   prepare: (host) =>
     sh(
       host,
-      "mkdir -p /var/lib/containers /var/lib/muster/containers; mount --bind /var/lib/muster/containers /var/lib/containers",
+      "mkdir -p /var/lib/containers /var/lib/muster/containers; " +
+        "mount --bind /var/lib/muster/containers /var/lib/containers",
     ),
   async setUp(site) {
     const { shared } = site;
@@ -52,7 +53,8 @@ export const container: Deployment = {
       await sh(site.lab.host(name), `podman load --quiet --input ${shared}/image.tar`);
     mkdirSync(join(shared, "data"));
     // The program names its heartbeats after its host.
-    const line = `podman run --init --uts=host --volume ${shared}:${shared} %IMAGE% ${ledgerCommand(site, APP, join(shared, "data"))}`;
+    const program = ledgerCommand(site, APP, join(shared, "data"));
+    const line = `podman run --init --uts=host --volume ${shared}:${shared} %IMAGE% ${program}`;
     await site.muster(`role create ${ledgerOptions(APP)} --image ${IMAGE} 'CommandLine=${line}'`);
   },
 };

@@ -36,6 +36,7 @@ const CONFIDENTIAL = new Set([
   "clusterBackup",
   "shareSessions",
   "nodeLog",
+  "nodeInventory",
   "nodeSupportParts",
   "validationList",
   "validationShow",

@@ -31,6 +31,7 @@ export function List() {
   const kind: Column<OverviewRole> = {
     name: "Kind",
     value: ({ name }) => (answer.value === null ? "" : kindOfRole(byRole.get(name) ?? [])),
+    isMinor: true,
   };
   const empty = (
     <Empty icon={Boxes} title="No roles yet" next={{ name: "role create" }}>

@@ -66,7 +66,7 @@ export function copiesOf({ copies }: Pick<DiskView, "copies">) {
 
 function spaceColumn(name: string, field: "sizeBytes" | "freeBytes"): Column<DiskView> {
   const cell = ({ [field]: bytes }: DiskView) => (bytes === null ? <span class="quiet">–</span> : roundedSize(bytes));
-  return { name, value: (disk) => disk[field] ?? -1, cell, isMinor: field === "sizeBytes" };
+  return { name, value: (disk) => disk[field] ?? -1, cell, isMinor: true };
 }
 
 export function List() {

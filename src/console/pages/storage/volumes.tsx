@@ -56,6 +56,7 @@ export function List() {
             name: "Free",
             value: ({ freeBytes }) => freeBytes ?? -1,
             cell: ({ freeBytes }) => (typeof freeBytes === "number" ? roundedSize(freeBytes) : "–"),
+            isMinor: true,
           },
           linkColumn("Used by", "role", ({ usedBy }) => usedBy),
         ]}
