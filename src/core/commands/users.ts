@@ -105,9 +105,10 @@ function checkGroup(
 ): Pick<UserRecord, "realm" | "membersOf"> {
   if (realm === undefined && membersOf === undefined) return {};
   if (realm === undefined) throw invalid("realm", "the realm of the group is required. See: muster realm list");
+  const { name } = findRealm(state, realm);
   const group = requireText(membersOf ?? "", "membersOf").trim();
   if (group === "") throw invalid("membersOf", "a group of the realm is required");
-  return { realm: findRealm(state, realm).name, membersOf: group };
+  return { realm: name, membersOf: group };
 }
 
 /** A record is a local user or a group, so that no member of a realm can act as a local user. */

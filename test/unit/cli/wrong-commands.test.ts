@@ -32,6 +32,7 @@ const THERE: Readonly<Record<string, string>> = {
   network: "Network 1",
   user: "ada",
   alert: "ops",
+  realm: "corp",
   disk: "web program",
   volume: "data",
   pool: "main",
@@ -52,6 +53,7 @@ const WORLD: readonly string[] = [
   "user create ada --access read --login ada",
   "user create eve --access operate --roles idle",
   "alert add https://example.com/a-secret --name ops",
+  "realm add corp --type ldap --url ldaps://ldap.example.org",
 ];
 const NOWHERE = "no such thing";
 const WRONG = "!wrong!";
@@ -118,6 +120,9 @@ const REFUSED: Readonly<Record<string, readonly [line: string, code: ErrorCode] 
   "user create": ["user create Ada --access full", "MUSTER_NAME_IN_USE"],
   "user set": ["user set eve --login ada", "MUSTER_INVALID_ARGUMENT"],
   "user delete": null,
+  "realm add": ["realm add Corp --type ldap --url ldaps://ldap.example.org", "MUSTER_NAME_IN_USE"],
+  "realm set": ["realm set corp --url https://ldap.example.org", "MUSTER_INVALID_ARGUMENT"],
+  "realm delete": null,
   "alert add": ["alert add ops --to https://example.com", "MUSTER_NAME_IN_USE"],
   "alert set": ["alert set ops --to no-program", "MUSTER_INVALID_ARGUMENT"],
   "alert delete": null,
@@ -174,7 +179,8 @@ function complete({ verb, declaration, named }: NamedCommand, but?: string, chan
   if (named.name === "volume add" && but !== "disk") parts.push("--disk", "spare");
   if (named.name === "resource create") parts.push("CommandLine=true");
   const canRename = fields.some(([name, field]) => optionOf(name, field) === "rename");
-  const property = { update: "StopAfter=2h", pool: "--overcommit=150" }[parts[0]!] ?? "Description=new";
+  const property =
+    { update: "StopAfter=2h", realm: "--base=dc=org", pool: "--overcommit=150" }[parts[0]!] ?? "Description=new";
   if (changes && parts[1] === "set") parts.push(...(canRename ? ["--rename", "another"] : [property]));
   return parts;
 }

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { nodesOf } from "../../../src/client/where.ts";
 import { describePools, describeRoles } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
+import { cliName } from "../../../src/model/commands/nouns.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { Plan } from "../../../src/model/explanations.ts";
 import type { ProcedureOutcome } from "../../../src/model/procedures/declaration.ts";
@@ -192,7 +193,7 @@ async function compare(name: string, [before, args]: Case, isDegraded: boolean):
 
 test("the page and this test list the same commands", () => {
   const listed = [...PAGE.matchAll(/^\| `muster ([^`]+)` \|/gm)].map(([, name]) => name!);
-  assert.deepEqual(listed.toSorted(), Object.keys(CASES).toSorted());
+  assert.deepEqual(listed.toSorted(), Object.keys(CASES).map(cliName).toSorted());
 });
 
 for (const [name, cases] of Object.entries(CASES))
