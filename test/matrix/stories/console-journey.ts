@@ -16,13 +16,19 @@ import { GIB, report, withPoolSite } from "./pool-site.ts";
  */
 
 const NODES = ["n1", "n2"];
-const LIMIT_MS = 300_000;
+const LIMIT_MS = 120_000;
 const LDAP_PORT = 636;
 const SQL = "cd /; runuser -u postgres -- psql -XAt -h /run/muster-postgresql/5432/socket -c";
 
 async function onPrimary(site: Site, query: string): Promise<string> {
   const { ownerNode } = (await site.ask<{ ownerNode: string }>("/groups/orders"))!;
-  return sh(site.lab.host(ownerNode), `${SQL} '${query}'`);
+  return (await sh(site.lab.host(ownerNode), `${SQL} '${query}'`)).trim();
+}
+
+/** An outcome that needs reading keeps its dialog open. */
+async function closeOutcome({ page }: Visitor): Promise<void> {
+  await page.locator("dialog[open] button[type=submit]").waitFor({ state: "hidden" });
+  await page.keyboard.press("Escape");
 }
 
 async function createPool(root: Visitor): Promise<void> {
@@ -65,7 +71,9 @@ async function backUpAndRestore(root: Visitor, site: Site): Promise<void> {
   await root.confirm("Add backup job", "muster backup job add nightly --all");
   await root.navigate("Backups");
   await root.click("button", "Back up now");
-  await root.confirm("Back up now", "muster backup run");
+  await root.confirm("Back up now", "muster backup run", { staysOpen: true });
+  await root.reads("The guest's file systems were not frozen");
+  await closeOutcome(root);
   const restore = root.page
     .getByRole("row", { name: /^orders/ })
     .getByRole("button", { name: "Restore" })
@@ -74,7 +82,8 @@ async function backUpAndRestore(root: Visitor, site: Site): Promise<void> {
   await onPrimary(site, "delete from stock");
   await restore.click();
   await root.field("In place").check();
-  await root.confirm("Restore", /muster backup restore orders .*--in-place/);
+  await root.confirm("Restore", /muster backup restore orders .*--in-place/, { staysOpen: true });
+  await closeOutcome(root);
   assert.equal(await onPrimary(site, "select n from stock"), "42");
 }
 
