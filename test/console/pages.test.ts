@@ -89,7 +89,7 @@ test("the first page is small, and nothing but its own node may be asked", async
 test("why is it there, and what would come of moving it: then it moves", async () => {
   const { ownerNode } = await cluster.group("web");
   await root.errand(async () => {
-    await root.navigate("Nodes", "Map");
+    await root.navigate("Map");
     await root.click("link", /^web.*Online/);
     await root.reads(`'web' is online on ${ownerNode}.`);
     await root.click("button", /^Move to/);
@@ -105,7 +105,7 @@ test("why is it there, and what would come of moving it: then it moves", async (
 test("free a node for maintenance, and take it back", async () => {
   const { ownerNode: node } = await cluster.group("web");
   await root.errand(async () => {
-    await root.navigate("Nodes", "Map");
+    await root.navigate("Map");
     await root.click("link", node!);
     await root.click("button", "Drain");
     await root.confirm("Drain", `${node} → n`);
@@ -128,7 +128,7 @@ test("is it safe to take a node down? The page shows the cluster's answer", asyn
   const steps = [{ what: "nodesDown", nodes: [node] }];
   const plan = (await cluster.send("POST", "/v1/what-if", { body: { steps } })) as Plan;
   await root.errand(async () => {
-    await root.navigate("Nodes", "Map");
+    await root.navigate("Map");
     await root.click("button", `Simulate failure of ${node}`);
     await root.reads("1 role moves. Everything keeps running.");
   });
@@ -240,7 +240,7 @@ test("the actions on a role, its resource and a node each show their command, an
   await root.page.waitForURL(/\/roles$/);
   await assert.rejects(cluster.group("night"));
   await root.goto("/nodes/n2");
-  await root.act("node", "n2", "Pause");
+  await root.act("node", "n2", "Drain");
   await root.act("node", "n2", "Resume");
 });
 

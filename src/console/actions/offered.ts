@@ -59,7 +59,6 @@ const RULES: Readonly<Record<string, Rule>> = {
   "role leave-domain": ({ isFileServer }) => isFileServer === true,
   "resource rollback": ({ hasCheckpoints }) => hasCheckpoints === true,
   "node drain": isIn("Up"),
-  "node pause": isIn("Up"),
   "node check": isNotIn("Down"),
   "node resume": (of) => isIn("Paused")(of) || of.stopping === true,
   "node declare-off": isIn("Down"),

@@ -8,6 +8,7 @@ import {
   HardDrive,
   KeyRound,
   LayoutDashboard,
+  LayoutGrid,
   Monitor,
   Network,
   RefreshCw,
@@ -52,7 +53,10 @@ function section(title: string, icon: LucideIcon, pages: Page[], inside: Page[] 
 
 /** By their headings in the sidebar. */
 export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
-  "": [section("Overview", LayoutDashboard, [page("/", "Overview", overview.View)])],
+  "": [
+    section("Overview", LayoutDashboard, [page("/", "Overview", overview.View)]),
+    section("Map", LayoutGrid, [page("/map", "Map", map.View)]),
+  ],
   Workloads: [
     section(
       "Roles",
@@ -96,7 +100,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section(
       "Nodes",
       Server,
-      [list("node", "Nodes", nodes.List), page("/map", "Map", map.View), list("site", "Sites", later("SitesList"))],
+      [list("node", "Nodes", nodes.List), list("site", "Sites", later("SitesList"))],
       [one("node", node.One), one("site", later("SitesOne"))],
     ),
     section(

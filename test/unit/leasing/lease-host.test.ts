@@ -204,7 +204,8 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await until("the gate to open", () => isOpen(1));
     await sleep(300);
     const excluded = { epoch: 6, excluded: [1], weights };
-    const accepted = await nodes[1]!.ask<{ holds: TakeoverWait[]; nowMs: number }>("accept", excluded);
+    type Accepted = { beforeMs: number; holds: TakeoverWait[]; nowMs: number };
+    const accepted = await nodes[1]!.ask<Accepted>("accept", excluded);
     const [hold] = accepted.holds;
     assert.equal(hold?.node, 1);
     assert.ok(hold.leaseMs > 0 && hold.leaseMs <= PARAMETERS.takeoverWaitMs, `${hold.leaseMs}`);
@@ -214,12 +215,12 @@ describe("three lease workers with gates of their own", { skip: CANNOT }, () => 
     await nodes[2]!.ask("accept", excluded);
     await until("node 1 to lose its majority", async () => !(await isOpen(1)));
     // After the exclusion no echo is given: what is left only shrinks.
-    const again = await nodes[1]!.ask<{ holds: TakeoverWait[]; nowMs: number }>("accept", { ...excluded, epoch: 7 });
-    const elapsedMs = again.nowMs - accepted.nowMs;
-    assert.ok(
-      Math.abs(again.holds[0]!.leaseMs - Math.max(0, hold.leaseMs - elapsedMs)) <= 2,
-      `${again.holds[0]!.leaseMs} after ${elapsedMs} ms, ${hold.leaseMs} before`,
-    );
+    const again = await nodes[1]!.ask<Accepted>("accept", { ...excluded, epoch: 7 });
+    const leftAfter = (elapsedMs: number): number => Math.max(0, hold.leaseMs - elapsedMs);
+    const leastMs = leftAfter(again.nowMs - accepted.beforeMs);
+    const mostMs = leftAfter(again.beforeMs - accepted.nowMs);
+    const { leaseMs } = again.holds[0]!;
+    assert.ok(leaseMs >= leastMs - 2 && leaseMs <= mostMs + 2, `${leaseMs} ms are left, not ${leastMs} to ${mostMs}`);
   });
 
   test("what was never echoed is held from the start of the process", async () => {

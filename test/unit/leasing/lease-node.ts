@@ -33,7 +33,12 @@ serve({
     await host.start();
   },
   active: (view: ActiveView) => theHost().activeDelivered(view),
-  accept: (install: AcceptedInstall) => ({ holds: theHost().accept(install), nowMs: monotonicMs() }),
+  // The holds count from a moment between the two readings of the clock.
+  accept: (install: AcceptedInstall) => ({
+    beforeMs: monotonicMs(),
+    holds: theHost().accept(install),
+    nowMs: monotonicMs(),
+  }),
   own: (addresses: string[]) => theHost().ownAddresses(addresses),
   setClustered: (addresses: string[]) => theHost().setClustered(addresses),
   status: () => theHost().status(),

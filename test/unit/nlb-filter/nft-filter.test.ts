@@ -230,10 +230,11 @@ describe("the filter in nftables", { skip: CANNOT }, () => {
       await host.ask("addStaying", "the rule", [{ client: lab.host(2).address, leftMs: 5_000 }]);
       assert.ok(await connects(FOUR));
       await load(extended(all, "network"));
-      assert.ok(await connects(FOUR));
+      // Both versions: any packet of a client is remembered, also a late one of an earlier connection.
+      assert.ok((await connects(FOUR)) && (await connects(SIX)));
       assert.deepEqual(
         (await host.ask<readonly AffinityEntry[]>("staying", "the rule")).map(({ client: one }) => one),
-        ["10.77.0.0"],
+        ["10.77.0.0", "fd77::"],
       );
     },
   );
