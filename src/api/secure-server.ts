@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { RequestListener, Server } from "node:http";
 import { createSecureContext } from "node:tls";
@@ -8,7 +9,10 @@ import { clusterPaths } from "../service/directory/cluster-files.ts";
 
 export interface SecureServer {
   readonly server: Server;
-  /** From now on others than nodes see this certificate; "" = the cluster's own. Connections that are open stay. */
+  /**
+   * From now on clients see this certificate where it can be valid; "" = the cluster's own. The others keep that one,
+   * so that those which trust authority.pem still connect. Connections that are open stay.
+   */
   show(certificate: string): void;
   /** Reads the certificate of the node again. */
   reload(): void;
@@ -28,10 +32,12 @@ export function createSecureServer(directory: string, handler: RequestListener):
   let shown = "";
   let ownContext = createSecureContext(own);
   let context = ownContext;
+  let leaf = new X509Certificate(own.cert);
+  const isCovered = (name: string): boolean => name !== CLUSTER_SERVER_NAME && leaf.checkHost(name) !== undefined;
   const server = createTlsServer(
     {
       ...own,
-      SNICallback: (name, done) => done(null, name === CLUSTER_SERVER_NAME ? ownContext : context),
+      SNICallback: (name, done) => done(null, isCovered(name) ? context : ownContext),
       // User records identify client certificates, so any authority may have signed them.
       requestCert: true,
       rejectUnauthorized: false,
@@ -42,8 +48,9 @@ export function createSecureServer(directory: string, handler: RequestListener):
     const { chain: cert, key } =
       certificate === "" ? { chain: own.cert, key: own.key } : readApiCertificate(certificate);
     context = createSecureContext({ cert, key });
+    leaf = new X509Certificate(cert);
     // For clients that connect to an address, and so send no name.
-    server.setSecureContext({ cert, key });
+    server.setSecureContext(leaf.subjectAltName?.includes("IP Address:") === true ? { cert, key } : own);
     shown = certificate;
   };
   const reload = (): void => {

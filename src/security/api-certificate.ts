@@ -34,6 +34,19 @@ export function readApiCertificate(text: string): ApiCertificate {
   };
 }
 
+/**
+ * For a new certificate. One that is already stored must stay readable.
+ *
+ * @throws Error as {@link readApiCertificate}, and for the key of an authority in the chain
+ */
+export function checkApiCertificate(text: string): ApiCertificate {
+  const read = readApiCertificate(text);
+  const [own, ...others] = read.chain.match(CERTIFICATES)!.map((one) => new X509Certificate(one));
+  if (others.some((one) => !one.publicKey.equals(own!.publicKey) && one.verify(own!.publicKey)))
+    throw new Error("the key belongs to the authority that has signed the certificate. Give the server's key");
+  return read;
+}
+
 function privateKey(key: string): KeyObject {
   try {
     return createPrivateKey(key);

@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import { invalid } from "../../model/errors.ts";
 import { API_CERTIFICATE } from "../../model/properties/cluster.ts";
-import { readApiCertificate } from "../../security/api-certificate.ts";
+import { checkApiCertificate } from "../../security/api-certificate.ts";
 import type { ApiCertificate } from "../../security/api-certificate.ts";
 import { changing, printPlan, timeoutMs } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
@@ -38,13 +38,14 @@ async function setCertificate(files: readonly string[], options: CertificateOpti
   printNote(
     certificate === null
       ? "The nodes use the cluster's own certificate again."
-      : `All nodes use it from now on: ${certificate.names}, until ${until!.slice(0, 10)}.`,
+      : `All nodes use it from now on: ${certificate.names}, until ${until!.slice(0, 10)}.\n` +
+          "Clients that connect to these can no longer use authority.pem: their system must trust the issuer.",
   );
 }
 
 function read(text: string): ApiCertificate {
   try {
-    return readApiCertificate(text);
+    return checkApiCertificate(text);
   } catch (error) {
     throw invalid("files", (error as Error).message);
   }

@@ -44,7 +44,7 @@ import { checkAuthority } from "../../platform/authorities.ts";
 import { isLabHostWithSharedRoot } from "../../platform/lab-host.ts";
 import { builtInTypes } from "../../resources/index.ts";
 import { agentType } from "../../resources/ocf/index.ts";
-import { readApiCertificate } from "../../security/api-certificate.ts";
+import { checkApiCertificate } from "../../security/api-certificate.ts";
 import { nextScheduledWallMs } from "../../updating/schedule.ts";
 import { endpointOf } from "../../witness/s3.ts";
 import type { BucketAddress } from "../../witness/s3.ts";
@@ -127,7 +127,7 @@ function checkChapSecrets(_state: ClusterState, command: { chapSecret?: string; 
 function checkCertificate(text: string): void {
   if (text === "") return;
   try {
-    readApiCertificate(text);
+    checkApiCertificate(text);
   } catch (error) {
     throw new MusterError(
       "MUSTER_INVALID_ARGUMENT",

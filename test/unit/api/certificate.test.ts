@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -10,7 +11,7 @@ import { connect } from "node:tls";
 import type { TLSSocket } from "node:tls";
 import { createSecureServer } from "../../../src/api/secure-server.ts";
 import type { SecureServer } from "../../../src/api/secure-server.ts";
-import { readApiCertificate } from "../../../src/security/api-certificate.ts";
+import { checkApiCertificate, readApiCertificate } from "../../../src/security/api-certificate.ts";
 import { certify, createAuthority, createRequest, fingerprint } from "../../../src/security/certificates.ts";
 import type { KeyPair } from "../../../src/security/certificates.ts";
 import { connectPinned } from "../../../src/security/pinned.ts";
@@ -24,10 +25,10 @@ const NAME = "muster.example.com";
 const DAY_S = 86_400;
 
 /** A certificate like those of a public authority: it expires, and has an RSA key. */
-function publicCertificate(directory: string, days: number): string {
+function publicCertificate(directory: string, days: number, names = `DNS:${NAME}`): string {
   const paths = ["certificate.pem", "key.pem"].map((name) => join(directory, name));
   const args = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", String(days), "-subj", `/CN=${NAME}`];
-  execFileSync("openssl", [...args, "-addext", `subjectAltName=DNS:${NAME}`, "-out", paths[0]!, "-keyout", paths[1]!], {
+  execFileSync("openssl", [...args, "-addext", `subjectAltName=${names}`, "-out", paths[0]!, "-keyout", paths[1]!], {
     stdio: "ignore",
   });
   return paths.map((path) => readFileSync(path, "utf8")).join("");
@@ -36,6 +37,7 @@ function publicCertificate(directory: string, days: number): string {
 describe("the certificate that browsers and tools see", () => {
   const directory = mkdtempSync(join(tmpdir(), "muster-certificate-"));
   let authority: KeyPair;
+  let node: KeyPair;
   let secure: SecureServer;
   let port: number;
 
@@ -43,6 +45,7 @@ describe("the certificate that browsers and tools see", () => {
     authority = await createAuthority("a-cluster");
     const { key, request } = await createRequest("n1");
     const certificate = await certify(authority, "a-cluster", request, "n1", ["127.0.0.1"]);
+    node = { certificate, key };
     writeFileSync(clusterPaths.authority(directory), authority.certificate);
     writeFileSync(clusterPaths.certificate(directory), certificate);
     writeFileSync(clusterPaths.certificateKey(directory), key);
@@ -81,6 +84,27 @@ describe("the certificate that browsers and tools see", () => {
 
     secure.show("");
     await assert.rejects(open(second), /certificate/);
+  });
+
+  test("is not shown to clients that use an address or a name which it does not cover", async () => {
+    secure.show(publicCertificate(directory, 90));
+    const ca = authority.certificate;
+    // As Prometheus does, with the address of a node and authority.pem.
+    (await open(ca, "")).destroy();
+    const byName = connect({ host: "127.0.0.1", port, servername: "n1", ca, checkServerIdentity: () => undefined });
+    await once(byName, "secureConnect");
+    byName.destroy();
+    const withAddress = publicCertificate(directory, 90, "IP:127.0.0.1");
+    secure.show(withAddress);
+    (await open(withAddress, "")).destroy();
+  });
+
+  test("is refused with the key of the authority in its chain", () => {
+    const chain = `${node.certificate}\n${authority.certificate}\n`;
+    assert.throws(() => checkApiCertificate(chain + authority.key), /the key belongs to the authority/);
+    checkApiCertificate(chain + node.key);
+    const selfSigned = publicCertificate(directory, 1);
+    checkApiCertificate(selfSigned + selfSigned);
   });
 
   test("causes a warning from two weeks before it expires, and after that", () => {
