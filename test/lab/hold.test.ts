@@ -36,6 +36,10 @@ describe("on hold", () => {
       const { stdout } = await scene.cluster.try(other, "status");
       assert.match(stdout, /^ON HOLD for .* \(a new switch\)/);
 
+      const refusal = await scene.cluster.refused(owner, "node", "stop");
+      assert.equal(refusal.code, "MUSTER_ON_HOLD");
+      assert.match(refusal.message, /web would stay stopped/);
+
       await context.test("all nodes are alone", (one) =>
         goesOn(one, scene, "all alone", async () => {
           const heal = await faults.partitioned((names) => names.map((name) => [name]))(scene, owner);

@@ -1,4 +1,4 @@
-import type { ClusterClient } from "../../client/cluster-client.ts";
+import { ClusterClient } from "../../client/cluster-client.ts";
 import { nodesOf } from "../../client/where.ts";
 import type { NewCluster } from "../../host/create.ts";
 import { checkNewCluster } from "../../host/create.ts";
@@ -9,8 +9,10 @@ import { checkStart, isServiceRunning, ownMembership } from "../../host/service-
 import type { StartHow } from "../../host/service-control.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Plan } from "../../model/explanations.ts";
+import { quoteWord } from "../../model/quote.ts";
+import type { GroupView } from "../../model/views.ts";
 import { planText } from "../common.ts";
-import { connect } from "../connect.ts";
+import { connect, endpointsOf } from "../connect.ts";
 import type { HostPlan } from "../host-plan.ts";
 import { list } from "../output.ts";
 import type { CoreGroup } from "./core-group.ts";
@@ -143,15 +145,41 @@ export async function planStop(directory: string): Promise<HostPlan> {
   }
 }
 
+/** Roles on hold do not leave a node that stops. null = it runs none, or cannot tell, and so may stop. */
+export async function refusalOfStop(directory: string): Promise<MusterError | null> {
+  try {
+    if (!(await isServiceRunning(directory))) return null;
+    const { node } = ownMembership(directory).host;
+    const client = new ClusterClient(endpointsOf({ directory })[0]!);
+    const { hold } = await client.ask("cluster show", undefined, { timeoutMs: ASK_LIMIT_MS });
+    const isClusterHeld = hold !== null && hold.phase !== "over";
+    const held = (await rolesOn(client, node))
+      .filter(({ resources, properties }) => resources.length > 0 && (isClusterHeld || properties["OnHold"] === 1))
+      .map(({ name }) => name);
+    if (held.length === 0) return null;
+    const release = isClusterHeld ? "muster cluster release" : `muster role release ${quoteWord(held[0]!)}`;
+    return new MusterError("MUSTER_ON_HOLD", {
+      what: isClusterHeld ? "The cluster" : `A role of ${node}`,
+      why: `, so ${list(held)} would stay stopped until the release`,
+      next: `Release it first: ${release}. Or stop anyway: muster node stop ${node} --force`,
+    });
+  } catch {
+    return null;
+  }
+}
+
+async function rolesOn(client: ClusterClient, node: string): Promise<GroupView[]> {
+  const roles = await client.ask("role list", undefined, { timeoutMs: ASK_LIMIT_MS });
+  return roles.filter((group) => nodesOf(group).includes(node) && group.state !== "Offline");
+}
+
 async function leaving(
   client: ClusterClient,
   node: string,
 ): Promise<{ readonly roles: readonly string[]; readonly moves: Plan | null }> {
   const limit = { timeoutMs: ASK_LIMIT_MS };
   const { state, members } = await client.ask("cluster show", undefined, limit);
-  const roles = (await client.ask("role list", undefined, limit))
-    .filter((group) => nodesOf(group).includes(node) && group.state !== "Offline")
-    .map((group) => group.name);
+  const roles = (await rolesOn(client, node)).map((group) => group.name);
   // The same as the service does when it is asked to stop.
   if (state !== "Active" || members.length < 2) return { roles, moves: null };
   const { plan } = await client.run("node prepare-stop", { node }, { ...limit, dryRun: true });

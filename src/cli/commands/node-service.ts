@@ -10,7 +10,7 @@ import { directoryOf, requireRoot } from "../local-host.ts";
 import { json, printNote } from "../output.ts";
 import { reaching, runOverSsh } from "../over-ssh.ts";
 import type { SshOptions } from "../over-ssh.ts";
-import { planStart, planStop } from "./host-plans.ts";
+import { planStart, planStop, refusalOfStop } from "./host-plans.ts";
 
 interface StartNodeOptions extends HostChangeOptions, StartOptions, SshOptions {
   readonly clearQuarantine?: boolean;
@@ -18,6 +18,7 @@ interface StartNodeOptions extends HostChangeOptions, StartOptions, SshOptions {
 
 interface StopNodeOptions extends HostChangeOptions, SshOptions {
   readonly timeout: string;
+  readonly force?: boolean;
 }
 
 const NODES = "[node...]";
@@ -45,9 +46,11 @@ export function nodeServiceCommands(node: Program, program: Program): void {
     ),
   )
     .option("--timeout <time>", "maximum time to wait: 90s, 25m", "25m")
+    .option("--force", "also if its roles are on hold; they stay stopped until the release")
     .action(async (names: readonly string[], options: StopNodeOptions) => {
       const limitMs = limitOf(options);
-      await forNodes(names, options, ["node", "stop", "--timeout", options.timeout], () => stopOwn(options, limitMs));
+      const args = ["node", "stop", "--timeout", options.timeout, ...(options.force === true ? ["--force"] : [])];
+      await forNodes(names, options, args, () => stopOwn(options, limitMs));
     });
 
   const service = program.command("service", { hidden: true }).description("the Cluster Service as a process");
@@ -103,10 +106,16 @@ async function startOwn(options: StartNodeOptions): Promise<void> {
   else printNote(`The Cluster Service of ${host.node} is running. See: muster status`);
 }
 
-async function stopOwn(options: HostChangeOptions, limitMs: number): Promise<void> {
+async function stopOwn(options: StopNodeOptions, limitMs: number): Promise<void> {
   requireRoot("Stopping the Cluster Service");
   const directory = directoryOf(options);
-  if (options.dryRun === true) return showHostPlan(await planStop(directory), options);
+  const refusal = options.force === true ? null : await refusalOfStop(directory);
+  if (options.dryRun === true) {
+    const plan = await planStop(directory);
+    const notes = [...(plan.notes ?? []), ...(refusal === null ? [] : [`It would be refused. ${refusal.sentences}`])];
+    return showHostPlan({ ...plan, notes }, options);
+  }
+  if (refusal !== null) throw refusal;
   const ran = await stopService(directory, limitMs);
   if (options.json) json({ stopped: true, ran });
   else printNote(ran ? "The Cluster Service has stopped." : "The Cluster Service was not running.");

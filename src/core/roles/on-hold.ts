@@ -15,7 +15,11 @@ import { endOwnerWait } from "./owner-wait.ts";
 
 /** Whether the role is left as it is. A transition that was in progress when the hold began finishes first. */
 export function isLeftAlone(context: StepContext, group: GroupRecord): boolean {
-  if (isOnHold(context.state, group) || isolationOfRole(context.state, group.id) !== null) return true;
+  if (isOnHold(context.state, group)) {
+    logNotStarted(context, group);
+    return true;
+  }
+  if (isolationOfRole(context.state, group.id) !== null) return true;
   const node = unheardOwner(context.state, group.id);
   if (node === null) return false;
   if (clusterHold(context.state) === null) logUnheard(context, group, node);
@@ -29,6 +33,14 @@ export function releaseOf(state: ClusterState, group: GroupRecord): string {
   return resource === null
     ? `muster role release ${quoteWhole(group.name)}`
     : `muster resource release ${quoteWhole(resource.name)}`;
+}
+
+/** A restart of all nodes forgets why a role is offline. */
+function logNotStarted(context: StepContext, group: GroupRecord): void {
+  const { reason, owner } = context.group(group.id);
+  if (reason.rule !== "initial" || owner !== null || !wantsAnything(context.state, group.id)) return;
+  const text = "It is not started, because it is on hold.";
+  context.setGroup(group.id, { reason: context.reason("on hold", text, releaseOf(context.state, group)) });
 }
 
 /** After a hold: a role that a node may still be running is started nowhere before that node is accounted for. */

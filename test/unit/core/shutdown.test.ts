@@ -85,3 +85,15 @@ test("roles that stay on stopping nodes stop in order, also on hold", () => {
   assert.deepEqual(rounds(driver), STOPS);
   assert.ok(mayStop(driver, "node2"));
 });
+
+test("after all nodes have restarted during a hold, the roles name the hold as their reason", () => {
+  const driver = cluster();
+  driver.wait(60_000);
+  driver.do({ verb: "cluster.hold" });
+  driver.state = core.loadState(core.durableRows(driver.state));
+  driver.view();
+  const { rule, command, forMs } = core.describeGroup(driver.state, "db").reason;
+  assert.deepEqual([rule, command, forMs], ["on hold", "muster cluster release", 0]);
+  driver.do({ verb: "cluster.release" });
+  assert.equal(driver.groupState("db"), "Online node2");
+});
