@@ -210,12 +210,23 @@ export function checkAccountName(name: string, field: string): void {
 const PLAIN_TEXT = /^(?! )(?!.*(?: {2}| $))[^\p{C}%"\\\u2028\u2029]*$/u;
 const NOT_PLAIN = 'it cannot contain %, ", \\, control characters, two spaces in a row, or a space at either end';
 
+function checkShareName({ name, protocol }: Share): void {
+  if (protocol === "nfs" && !/^[a-z0-9][\w.-]{0,62}\$?$/i.test(name))
+    throw invalid("share", `for NFS, '${name}' must have at most 63 ASCII letters, digits, ., _ and -`);
+  // With another spelling of a letter, two names could look the same.
+  if (!/^[\p{L}\d](?:[\p{L}\p{M}\d_.-]| (?=[^ $])){0,62}\$?$/u.test(name) || name !== name.normalize("NFKC"))
+    throw invalid(
+      "share",
+      `'${name}' must have at most 63 letters, digits, single spaces, ., _ and -. A $ at the end hides it`,
+    );
+  // Samba reads [glo bal] as [global].
+  if (/^(global|globals|homes|printers|ipc\$|admin\$|print\$)$/i.test(name.replaceAll(" ", "")))
+    throw invalid("share", `'${name}' is reserved`);
+}
+
 function checkShare(share: Share, configuration: ShareConfiguration): void {
   const { name, protocol, path, comment, write, read } = share;
-  if (!/^[a-z0-9][\w.-]{0,62}\$?$/i.test(name))
-    throw invalid("share", `'${name}' must have at most 63 letters, digits, ., _ and -. A $ at the end hides it`);
-  if (/^(global|globals|homes|printers|ipc\$|admin\$|print\$)$/i.test(name))
-    throw invalid("share", `'${name}' is reserved`);
+  checkShareName(share);
   if (!SHARE_PROTOCOLS.includes(protocol)) throw invalid("protocol", `one of ${SHARE_PROTOCOLS.join(", ")}`);
   if (!PLAIN_TEXT.test(path)) throw invalid("path", NOT_PLAIN);
   if (!/^(\/(?!\.\.?(\/|$))[^/]+)+$/.test(path) || path.length > SHARE_PATH_MAX)

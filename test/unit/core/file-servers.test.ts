@@ -63,6 +63,17 @@ test("a share that could leave its disk, break the configuration or name an unkn
   assert.deepEqual(stored(driver).shares.at(-1)!.write, ["@LAB\\domain users"]);
 });
 
+test("the name of an SMB share can have spaces and any letters, but cannot stand for another section", () => {
+  const driver = fileServer();
+  for (const share of ["Company Files", "Büro", "共有$"]) driver.do({ verb: "share.add", role, share });
+  assert.equal(stored(driver).shares[2]!.path, "/srv/data/Company Files");
+  driver.refused({ verb: "share.add", role, share: "BÜRO" }, "MUSTER_NAME_IN_USE");
+  for (const share of ["glo bal", "G lobals", "a ", "a  b", "a $", "a\tb", "docſ", "Bu\u0308ro"])
+    driver.refused({ verb: "share.add", role, share, path: "other" }, "MUSTER_INVALID_ARGUMENT");
+  const nfs = { verb: "share.add", role, share: "a b", protocol: "nfs", read: ["10.0.0.9"] } as const;
+  driver.refused(nfs, "MUSTER_INVALID_ARGUMENT");
+});
+
 test("the numbers of users and exports are never used again, and a removed user leaves all shares", () => {
   const driver = fileServer();
   const { shares, users } = stored(driver);
