@@ -65,8 +65,9 @@ test("the inputs of every action of the console", async () => {
     lines.add(`${name} | ${fieldsText(action)}`);
     // The reference has the definitions of properties.
     for (const { name: input, property, options, ...rest } of await inputsOf(name)) {
-      const fields =
-        property === undefined ? { ...rest, options: options?.map(({ value }) => value) } : { property: 1 };
+      // The suggestions for these two are the accounts and services of the machine that runs the test.
+      const values = ["login", "unit"].includes(input) ? undefined : options?.map(({ value }) => value);
+      const fields = property === undefined ? { ...rest, options: values } : { property: 1 };
       lines.add(`${name} | ${input}: ${fieldsText(fields)}`);
     }
   }
