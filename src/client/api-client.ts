@@ -222,18 +222,9 @@ export class ApiClient {
 
   #unreachable(error: Error, timeoutMs: number): MusterError {
     const { code = "" } = error as NodeJS.ErrnoException;
-    if (error.name === "NotPinnedError")
-      return new MusterError(
-        "MUSTER_OTHER_CLUSTER",
-        { address: this.address, cluster: "of the token" },
-        { cause: error },
-      );
-    if (!("socket" in this.endpoint) && this.endpoint.trust !== undefined && OTHER_AUTHORITY.includes(code))
-      return new MusterError(
-        "MUSTER_OTHER_CLUSTER",
-        { address: this.address, cluster: "this machine knows" },
-        { cause: error },
-      );
+    const hasTrust = !("socket" in this.endpoint) && this.endpoint.trust !== undefined;
+    if (error.name === "NotPinnedError" || (hasTrust && OTHER_AUTHORITY.includes(code)))
+      return new MusterError("MUSTER_OTHER_CLUSTER", { address: this.address }, { cause: error });
     if (!("socket" in this.endpoint) && OTHER_AUTHORITY.includes(code))
       return new MusterError(
         "MUSTER_NOT_REACHABLE",

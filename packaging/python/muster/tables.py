@@ -321,7 +321,7 @@ ERRORS = {
     "MUSTER_INVALID_ARGUMENT": ["{field}: {problem}", "Correct {field} and try again."],
     "MUSTER_NOT_AS_ASKED": ["{what}", "See why: {command}"],
     "MUSTER_NOT_REACHABLE": ["No node answers at {address}: {problem}.", "On that machine, start the service: muster node start. To ask another node, add --connect URL."],
-    "MUSTER_OTHER_CLUSTER": ["The server at {address} is not part of cluster '{cluster}': its certificate is signed by another authority.", "Check the address, or make a new token on a node of the cluster: muster node token"],
+    "MUSTER_OTHER_CLUSTER": ["The certificate of the server at {address} is not signed by the expected authority.", "Check the address and authority.pem. For the names in a certificate that you have installed, the system must trust its issuer instead. To join, make a new token on a node: muster node token"],
     "MUSTER_RESOURCE_FAILED": ["Resource '{name}' has failed: {reason}", "See more: muster resource show {name}"],
     "MUSTER_SERVICE_TOO_OLD": ["The node runs an earlier release of Muster, which cannot carry out this '{request}'. Nothing was changed.", "Upgrade and restart its service, or use a node that was upgraded. To see the releases: muster node list"],
     "MUSTER_TIMEOUT": ["No answer within {timeoutMs} ms. The request may still take effect.", "Before you repeat it, check: muster status"],

@@ -105,7 +105,8 @@ export const hostErrors = {
     exitCode: 73,
     message: "This machine is already node {node} of cluster '{cluster}' ({path}).",
     next:
-      "First remove it, on another node of that cluster: muster node remove {node}. If it was removed while this " +
+      "Nothing was changed. If that is the cluster you want, see: muster status. Otherwise first remove it, on " +
+      "another node of that cluster: muster node remove {node}. If it was removed while this " +
       "machine was off: muster node reset --force. If it is the only node: muster cluster destroy",
   },
   MUSTER_NOT_MEMBER: {
@@ -129,9 +130,10 @@ export const hostErrors = {
   MUSTER_OTHER_CLUSTER: {
     httpStatus: 403,
     exitCode: 77,
-    message:
-      "The server at {address} is not part of cluster '{cluster}': its certificate is signed by another authority.",
-    next: "Check the address, or make a new token on a node of the cluster: muster node token",
+    message: "The certificate of the server at {address} is not signed by the expected authority.",
+    next:
+      "Check the address and authority.pem. For the names in a certificate that you have installed, the system must " +
+      "trust its issuer instead. To join, make a new token on a node: muster node token",
   },
   MUSTER_KEYS_UNAVAILABLE: {
     httpStatus: 409,
