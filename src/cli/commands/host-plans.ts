@@ -145,7 +145,7 @@ export async function planStop(directory: string): Promise<HostPlan> {
   }
 }
 
-/** Roles on hold do not leave a node that stops. null = it runs none, or cannot tell, and so may stop. */
+/** Roles on hold do not leave a node that stops. null = it runs none, or does not answer, and so may stop. */
 export async function refusalOfStop(directory: string): Promise<MusterError | null> {
   try {
     if (!(await isServiceRunning(directory))) return null;
