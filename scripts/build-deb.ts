@@ -100,6 +100,7 @@ pack("python3-muster", "all", () => {
   const python = join(root, "packaging", "python");
   copyTree(join(python, "muster"), "usr/lib/python3/dist-packages/muster", (path) => path.endsWith(".py"));
   copy(join(root, "docs/how-to/automation.md"), "usr/share/doc/python3-muster/automation.md", 0o644);
+  copy(join(root, "docs/reference/automation.md"), "usr/share/doc/python3-muster/objects.md", 0o644);
   copy(join(root, "LICENSE"), "usr/share/doc/python3-muster/copyright", 0o644);
   writeChangelog("python3-muster");
   writeControl("control-python", "all");

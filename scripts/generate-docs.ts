@@ -18,6 +18,7 @@ import { answerSchemas } from "./docs/answer-schemas.ts";
 import { cataloguePages } from "./docs/catalogues.ts";
 import { commandPages } from "./docs/commands.ts";
 import { faultMatrixPage } from "./docs/fault-matrix.ts";
+import { whyTooLong } from "./docs/length.ts";
 import { code, table } from "./docs/markdown.ts";
 import { numbersWithNames } from "./docs/numbers.ts";
 import { propertyPages } from "./docs/properties.ts";
@@ -26,8 +27,8 @@ import { powershellFiles } from "./powershell/index.ts";
 
 /**
  * Generates the reference, and the generated parts of other pages: `npm run docs`. With `--check` it writes nothing,
- * and fails if a page is out of date. Both fail for a broken link, a missing source file, or a page outside the
- * sidebar.
+ * and fails if a page is out of date. Both fail for a broken link, a missing source file, a page outside the
+ * sidebar, or a how-to page that is too long.
  */
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -42,10 +43,10 @@ for (const path of globSync("{commands,properties}/*.md", { cwd: join(root, "doc
   if (!isCheck && !(path in reference)) rmSync(join(root, "docs/reference", path));
 publishPart("docs/reference/layers.md", "layers", layersTable());
 publishPart("docs/how-to/maintenance.md", "ways of taking a node out", takingOutTable());
-publishPart("docs/how-to/troubleshooting.md", "status messages", momentsTable());
-publishPart("docs/how-to/management-tools.md", "classes", classesTable());
+publishPart("docs/reference/status-messages.md", "status messages", momentsTable());
+publishPart("docs/reference/management-tools.md", "classes", classesTable());
 publishPart("docs/reference/from-elsewhere.md", "commands from elsewhere", elsewhereTables());
-publishPart("docs/how-to/automation.md", "objects for scripts", objectsTable());
+publishPart("docs/reference/automation.md", "objects for scripts", objectsTable());
 publishPart("docs/reference/cluster-api.md", "functions of the cluster API", functionTables());
 publishPart("docs/reference/cluster-api.md", "control codes", counterpartTable("code", controlCodes));
 publish("src/automation/model.ts", typescriptModel());
@@ -218,6 +219,8 @@ function checkPage(page: string): void {
   // The pages about other interfaces, and the history of releases, have the numbers of the API.
   if (/^README|^docs\/(how-to|tutorials|concepts)\/(?!management-tools|powershell)/.test(page))
     for (const problem of numbersWithNames(content)) problems.push(`${page}: ${problem}`);
+  const excess = whyTooLong(page, content);
+  if (excess !== null) problems.push(`${page}: ${excess}`);
   const prose = content
     .replace(/^```[\s\S]*?^```/gm, "")
     .replace(/`[^`\n]*`/g, (span) => (span.includes("](") ? "" : span));

@@ -1,6 +1,6 @@
 import type { ResourceId } from "./identifiers.ts";
 
-/** Shared storage that does not answer (docs/how-to/disks.md, "When the storage does not answer"). */
+/** Shared storage that does not answer (docs/reference/storage.md, "When the storage does not answer"). */
 
 /** The owner checks its storage this often, by default. */
 export const STORAGE_CHECK_MS = 10_000;

@@ -8,13 +8,15 @@ import { describeGroup } from "../../src/core/index.ts";
 import { addServers } from "../unit/api/servers.ts";
 import { openOffice, TOKEN } from "./cluster.ts";
 
-/** Every example of docs/how-to/automation.md does what stands below it, in both languages. */
+/** Every example in the guide and the reference for scripts prints what follows it, in both languages. */
 
 const root = join(import.meta.dirname, "..", "..");
 const place = mkdtempSync(join(tmpdir(), "muster-examples-"));
 after(() => rmSync(place, { recursive: true, force: true }));
 
-const page = readFileSync(join(root, "docs/how-to/automation.md"), "utf8");
+const page = ["docs/how-to/automation.md", "docs/reference/automation.md"]
+  .map((path) => readFileSync(join(root, path), "utf8"))
+  .join("\n");
 const blocks = [...page.matchAll(/^```(python|js|text)\n([^]*?)^```$/gm)].map(([, language = "", text = ""]) => ({
   language,
   text,

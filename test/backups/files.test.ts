@@ -75,7 +75,7 @@ test("files return with their owners, ACLs and attributes: in place, as a copy, 
     const copy = site.cluster.host((await site.cluster.group("n3", "old")).ownerNode!);
     assert.equal(await sh(copy, describe("/var/lib/old")), before);
 
-    // As docs/how-to/backups.md shows it.
+    // As docs/reference/backups.md shows it.
     await backups.restic(`restore latest --tag backup=${id},part=0 --target /var/lib/alone`, "n1");
     assert.equal(await sh(owner, describe("/var/lib/alone/files")), before);
   }));

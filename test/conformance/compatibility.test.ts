@@ -13,7 +13,7 @@ import { EVENTS, FEATURES, FEATURE_PATTERNS, NLB_EVENTS, PROPERTIES } from "./fa
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const page = readFileSync(join(root, "docs/windows-compatibility.md"), "utf8");
 
-/** The options of update runs are parameters of cmdlets in Windows; docs/how-to/updating.md compares them. */
+/** The options of update runs are parameters of cmdlets in Windows; docs/reference/update-runs.md compares them. */
 type Owner = Exclude<PropertyOwner, "update">;
 
 const HEADINGS: Readonly<Record<Owner, string>> = {

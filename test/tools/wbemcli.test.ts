@@ -89,7 +89,7 @@ describe("wbemcli", () => {
     assert.match(await works("cm", `${ROLE}.Name="web"`, 'MoveToNewNode.Node="n2"'), /NodeName.*n\d/);
   });
 
-  test("it subscribes a listener to events, as docs/how-to/management-tools.md shows", async () => {
+  test("it subscribes a listener to events, as docs/reference/management-tools.md shows", async () => {
     const keys = (of: string, name: string): string =>
       `SystemCreationClassName="x",SystemName="x",CreationClassName="${of}",Name="${name}"`;
     const objects = [
