@@ -2,7 +2,7 @@ import { request as httpRequest } from "node:http";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { TLSSocket } from "node:tls";
-import { connectPinned } from "../security/pinned.ts";
+import { connectPinned, isClusterAuthority } from "../security/pinned.ts";
 import type { Endpoint } from "./endpoint.ts";
 
 /** A procedure can take hours, so its time limit does not detect a node that has lost power. */
@@ -56,6 +56,6 @@ async function pinned(endpoint: Endpoint, limitMs: number): Promise<TLSSocket | 
 
 function secure(endpoint: Endpoint): { readonly ca?: string; readonly checkServerIdentity?: () => undefined } {
   if ("socket" in endpoint || endpoint.trust === undefined || !("authority" in endpoint.trust)) return {};
-  // The cluster's authority signs only its own nodes, so the host name does not need to be checked.
-  return { ca: endpoint.trust.authority, checkServerIdentity: () => undefined };
+  const ca = endpoint.trust.authority;
+  return isClusterAuthority(ca) ? { ca, checkServerIdentity: () => undefined } : { ca };
 }

@@ -32,6 +32,7 @@ const RENEW_BEFORE_MS = 90 * 86_400_000;
 
 /** A new authority for one cluster. @throws MusterError MUSTER_PROGRAM_MISSING, MUSTER_INTERNAL with openssl's words */
 export function createAuthority(clusterId: string): Promise<KeyPair> {
+  // All clients recognize it by this subject: see isClusterAuthority.
   return selfSigned(`/O=Muster/OU=${clusterId}/CN=Muster cluster`, "keyUsage=critical,keyCertSign,cRLSign");
 }
 

@@ -1,5 +1,5 @@
-import type { X509Certificate } from "node:crypto";
-import { connect } from "node:tls";
+import { X509Certificate } from "node:crypto";
+import { checkServerIdentity, connect } from "node:tls";
 import type { TLSSocket } from "node:tls";
 import { fingerprintOfPublicKey } from "../platform/key-ring.ts";
 import type { KeyPair } from "./certificates.ts";
@@ -9,6 +9,23 @@ export type Pin = { readonly certificate: string } | { readonly authority: strin
 
 /** Asked for by a name that no public certificate has, a node shows the one that the cluster signed. */
 export const CLUSTER_SERVER_NAME = "cluster.muster.internal";
+
+const CLUSTER_AUTHORITY = /^O=Muster\nOU=.+\nCN=Muster cluster$/;
+
+/**
+ * Whether Muster has made every authority in a PEM text for a cluster, as their subjects show in all releases. These
+ * sign only nodes, so a host name need not be checked. Any other authority also signs for strangers.
+ */
+export function isClusterAuthority(pem: string): boolean {
+  // OpenSSL also trusts certificates with other labels, so every block counts.
+  const [, ...blocks] = pem.split("-----BEGIN");
+  try {
+    const subjects = blocks.map((block) => new X509Certificate(`-----BEGIN${block}`).subject);
+    return subjects.length > 0 && subjects.every((subject) => CLUSTER_AUTHORITY.test(subject));
+  } catch {
+    return false;
+  }
+}
 
 export class NotPinnedError extends Error {
   override readonly name = "NotPinnedError";
@@ -63,21 +80,22 @@ function handshake(
     socket.once("secureConnect", () => {
       clearTimeout(limit);
       const peer = socket.getPeerX509Certificate();
-      if (peer === undefined || !isPinned(peer, pin)) return void socket.destroy(new NotPinnedError(url.host));
+      if (peer === undefined || !isPinned(peer, pin, host)) return void socket.destroy(new NotPinnedError(url.host));
       socket.off("error", fail);
       resolve({ socket, peer });
     });
   });
 }
 
-function isPinned(peer: X509Certificate, pin: Pin): boolean {
+function isPinned(peer: X509Certificate, pin: Pin, host: string): boolean {
   if ("certificate" in pin) return plain(peer.fingerprint256) === plain(pin.certificate);
   if ("key" in pin) return fingerprintOfPublicKey(peer.publicKey) === pin.key;
   const authority = peer.issuerCertificate;
   return (
     authority !== undefined &&
     plain(authority.fingerprint256) === plain(pin.authority) &&
-    peer.verify(authority.publicKey)
+    peer.verify(authority.publicKey) &&
+    (CLUSTER_AUTHORITY.test(authority.subject) || checkServerIdentity(host, peer.toLegacyObject()) === undefined)
   );
 }
 

@@ -6,6 +6,7 @@ import { after, describe, test } from "node:test";
 import { hostPaths } from "../../src/nlb/host/files.ts";
 import { openOffice, TOKEN } from "../automation/cluster.ts";
 import { Balanced } from "../nlb/support/balanced.ts";
+import { assertHostNamesChecked } from "../support/host-names.ts";
 import { localShell } from "../support/sh.ts";
 import { CANNOT } from "../unit/network/test-network.ts";
 import { installPowerShell, runScript } from "./pwsh.ts";
@@ -29,6 +30,11 @@ describe("the PowerShell module", { skip: installPowerShell() }, () => {
     assert.ok(!(await load()).startsWith(cache), "it has loaded a file that other users can replace");
     chmodSync(cache, 0o700);
   });
+
+  test("sends no token to another host of a public authority", (context) =>
+    assertHostNamesChecked(context, (file, names) =>
+      runScript(shell, ["try-connections.ps1", ...names], { MUSTER_CONNECTIONS: file }),
+    ));
 
   test("manages shared volumes, whose storage is simulated", async (context) => {
     const { api, url, facade } = await openOffice();

@@ -25,6 +25,8 @@ SILENCE_S = 45
 RETRY_FIRST_S = 0.1
 RETRY_LAST_S = 5
 ANSWER_BYTES_MAX = 64 * 1024 * 1024
+# OpenSSL's codes for a certificate of another host name, and of another address.
+NAME_MISMATCHES = (62, 64)
 # How every release refuses an unknown route or field.
 UNKNOWN_TO_SERVICE = r"path: there is no .*; see /openapi\.json$|\w+: must NOT have additional properties$"
 
@@ -146,6 +148,9 @@ class Connection:
                 with connection.getresponse() as response:
                     yield response
         except ssl.SSLCertVerificationError as problem:
+            if getattr(problem, "verify_code", None) in NAME_MISMATCHES:
+                why = problem.verify_message.rstrip(".")
+                raise error("MUSTER_NOT_REACHABLE", address=self.address, problem=why) from problem
             raise error("MUSTER_OTHER_CLUSTER", address=self.address, cluster="that was asked for") from problem
         except socket.timeout as problem:
             raise error("MUSTER_TIMEOUT", timeoutMs=timeout * 1000) from problem
@@ -166,10 +171,16 @@ class Connection:
         if self._authority is None:
             return ssl.create_default_context()
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        # The CA is the cluster's own, so any certificate that it signed identifies the cluster at any address.
-        context.check_hostname = False
         context.load_verify_locations(cadata=self._authority)
+        context.check_hostname = not _trusts_only_clusters(context)
         return context
+
+
+def _trusts_only_clusters(context):
+    """The authority that Muster makes for a cluster signs only its nodes. Any other one also signs for strangers."""
+    subjects = ["/".join(value for part in one["subject"] for _, value in part) for one in context.get_ca_certs()]
+    own = [subject for subject in subjects if re.fullmatch("Muster/[^/]+/Muster cluster", subject)]
+    return len(own) == context.cert_store_stats()["x509"]
 
 
 def _keep_alive(sock):

@@ -11,7 +11,7 @@ import type { Connection, Connections } from "../../host/connections.ts";
 import { knownAuthority } from "../../host/credentials.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
-import { fetchAuthority } from "../../security/pinned.ts";
+import { fetchAuthority, isClusterAuthority } from "../../security/pinned.ts";
 import { print, printing } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { json, list, printNote, table } from "../output.ts";
@@ -134,7 +134,7 @@ async function withNodes(connection: Connection): Promise<Connection> {
   const client = clients[results.findIndex(({ status }) => status === "fulfilled")]!;
   const nodes = await client.ask("node list", undefined, limit);
   // Only the cluster's own authority vouches for the nodes' addresses. All nodes serve the API on the same port.
-  const remote = authority === undefined ? undefined : addresses.find((url) => url.startsWith("https://"));
+  const remote = isClusterAuthority(authority ?? "") ? addresses.find((url) => url.startsWith("https://")) : undefined;
   const further = nodes.flatMap(({ addresses: [address] }) =>
     remote === undefined || address === undefined ? [] : [withHost(remote, address)],
   );

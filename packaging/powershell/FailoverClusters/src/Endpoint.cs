@@ -6,6 +6,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Muster.FailoverClusters.PowerShell;
 
@@ -42,7 +43,7 @@ internal sealed record Endpoint(string Address, string Token = null, string Auth
         catch (OperationCanceledException) when (Stopping.IsCancellationRequested) { throw new PipelineStoppedException(); }
         catch (HttpRequestException error) when (error.InnerException is AuthenticationException)
         {
-            throw new ClusterCmdletException("MUSTER_OTHER_CLUSTER", $"The certificate of {Address} is not signed by the cluster's authority. Check the address, and the authority of the connection.");
+            throw new ClusterCmdletException("MUSTER_OTHER_CLUSTER", $"The certificate of {Address} is not signed by the cluster's authority, or is for another host. Check the address, and the authority of the connection.");
         }
         catch (OperationCanceledException) { throw Unreachable("it has not answered in time"); }
         catch (Exception error) when (error is HttpRequestException or System.Text.Json.JsonException or FormatException or NotSupportedException or InvalidOperationException)
@@ -75,7 +76,7 @@ internal sealed record Endpoint(string Address, string Token = null, string Auth
         }
     }
 
-    /// <summary>The authority is the cluster's own, so a certificate that it signed identifies the cluster at any address.</summary>
+    /// <summary>The authority that Muster makes for a cluster signs only its nodes. With any other one, the host name must match.</summary>
     private bool IsSignedByAuthority(object sender, X509Certificate certificate, X509Chain presented, SslPolicyErrors errors)
     {
         if (certificate is not X509Certificate2 leaf) return false;
@@ -85,6 +86,7 @@ internal sealed record Endpoint(string Address, string Token = null, string Auth
         policy.ExtraStore.AddRange(presented.ChainPolicy.ExtraStore);
         if (Authority != null) policy.CustomTrustStore.ImportFromPem(Authority);
         else policy.CustomTrustStore.AddRange(policy.ExtraStore.Where(one => one.GetCertHashString(HashAlgorithmName.SHA256).Is(Fingerprint.Replace(":", ""))).ToArray());
-        return chain.Build(leaf);
+        var trustsOnlyClusters = policy.CustomTrustStore.All(one => Regex.IsMatch(one.Subject, "^CN=Muster cluster, OU=[^,]+, O=Muster$"));
+        return (trustsOnlyClusters || !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)) && chain.Build(leaf);
     }
 }
