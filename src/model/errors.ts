@@ -105,6 +105,11 @@ export function invalid(field: string, problem: string): MusterError {
   return new MusterError("MUSTER_INVALID_ARGUMENT", { field, problem });
 }
 
+/** An error for a correct request that the present state prevents. Both are sentences, and `next` has a command. */
+export function notNow(what: string, next: string): MusterError {
+  return new MusterError("MUSTER_NOT_AS_ASKED", { what, next });
+}
+
 /** As `fill`; in a command to paste, names with blanks are quoted. */
 function fillCommands(template: string, details: ErrorDetails): string {
   return template.replace(/\{(\w+)\}/g, (whole, key: string, at: number) => {

@@ -1,6 +1,6 @@
 import { recordOfCopy } from "../../model/disk-ledger.ts";
 import { copiesOf, diskOf } from "../../model/disks.ts";
-import { invalid } from "../../model/errors.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
 import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import { footprintOf, inExtents, POOL_DEVICE_PREFIX, volumeDeviceId, volumePrefixOf } from "../../model/pools.ts";
 import type { PoolDisk, PoolMember, PoolRecord } from "../../model/pools.ts";
@@ -102,11 +102,11 @@ function resizeDisk(configuring: Configuring, command: CommandOf<"disk.resize">)
   for (const copy of copies) {
     const member = memberOfCopy(pool, copy);
     if (member === undefined || !ledger.complete.includes(copy))
-      throw invalid(
-        "resource",
-        `its copy on ${nodeOfCopy(copy)} is not complete, and both must grow together. Bring that node back, or ` +
-          `wait for the rebuild. See: muster disk show ${quote(resource.name)}`,
-      );
+      throw new MusterError("MUSTER_DISK_NOT_GROWN", {
+        name: resource.name,
+        reason: `its copy on ${nodeOfCopy(copy)} is not complete, and both must grow together`,
+        next: `Bring that node back, or wait for the rebuild. See: muster disk show ${quote(resource.name)}`,
+      });
     requireSpace(state, pool, member, footprintOf(sizeBytes) - footprintOf(entry.sizeBytes));
   }
   // DRBD does not grow during a verification, which can take hours. The pool repeats that afterwards.

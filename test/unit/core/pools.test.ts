@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { storageRisks } from "../../../src/core/answers/storage-risks.ts";
 import * as core from "../../../src/core/index.ts";
+import { MusterError } from "../../../src/model/errors.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { nodeOfCopy } from "../../../src/model/ledger.ts";
 import { labelOf } from "../../../src/model/pool-orders.ts";
@@ -289,6 +290,17 @@ test("copies are compared monthly, one disk at a time, and a growth postpones th
   assert.equal(running(), 0);
   rig.pass(0);
   assert.equal(running(), 1);
+});
+
+test("a disk with a missing copy does not grow, which is no usage error", () => {
+  const rig = new Rig();
+  rig.add("db", 100);
+  rig.driver.down(2);
+  rig.pass(0);
+  const { outcome } = rig.driver.command({ verb: "disk.resize", resource: "db-data", sizeBytes: 200 * MIB });
+  const { code, sentences } = MusterError.fromBody(outcome!.error!);
+  assert.equal(code, "MUSTER_DISK_NOT_GROWN");
+  assert.match(sentences, /its copy on node2 is not complete.*muster disk show db-data$/);
 });
 
 test("a volume that the log does not know is listed and counted, and erased only on request", () => {

@@ -62,7 +62,7 @@ const REFUSALS: readonly (readonly [before: readonly string[], line: string, err
   [[], `${CREATE} --file-system xfs`, /XFS needs at least 300M/],
   [[CREATE], "disk add more own-n2 --force", /holds a copy of 'data'/],
   [[...ADDED, "disk format data --force"], "disk repair data", /muster disk cancel data/],
-  [[...ADDED, "node pause n1 n2 n3"], "disk repair data", /no node could take 'data'/],
+  [[...ADDED, "node pause n1 n2 n3"], "disk repair data", /No node could take 'data'/],
 ];
 
 for (const [before, line, error] of REFUSALS)

@@ -4,7 +4,7 @@ import { levelOf, offlineProviders } from "../../../core/index.ts";
 import type { Pending } from "../../../model/commands/declaration.ts";
 import { repairCommand } from "../../../model/disks.ts";
 import type { DiskView } from "../../../model/disks.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import { EventCatalogue } from "../../../model/events.ts";
 import type { Plan } from "../../../model/explanations.ts";
 import type { Command } from "../../../model/inputs.ts";
@@ -69,7 +69,7 @@ export async function repairDisk(work: Work, input: InputOf<"disk repair">): Pro
 /** Reports what the repair interrupts and may lose. @throws MusterError if the disk would not start after its stop */
 function preview(work: Work, { name, role, fileSystem }: DiskView, { events }: Plan, isForced: boolean): void {
   if (!events.some(({ code, resource }) => code === ResourceOnline.code && resource === name))
-    throw invalid("resource", `no node could take '${name}' now. See: muster why ${quoteWord(role)}`);
+    throw notNow(`No node could take '${name}' now.`, `See why: muster why ${quoteWord(role)}`);
   const stops = events.filter(({ code, resource }) => code === ResourceOffline.code && resource !== name);
   for (const group of new Set(stops.map((event) => event.group)))
     work.warn(`Role '${group}' is interrupted until the repair has finished.`);

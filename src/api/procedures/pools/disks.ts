@@ -3,7 +3,7 @@ import { diskSpecNamed, poolOfDisk, replicatedDisks, userOfDisk } from "../../..
 import type { PooledDisk } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import type { DiskView, FileSystem } from "../../../model/disks.ts";
-import { invalid } from "../../../model/errors.ts";
+import { invalid, notNow } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import { nodeOfCopy } from "../../../model/ledger.ts";
 import { inExtents } from "../../../model/pools.ts";
@@ -188,9 +188,9 @@ export async function moveCopy(
     throw invalid("--from", `name the copy that is given up: ${view.copies.map(({ node }) => node).join(" or ")}`);
   const kept = view.copies.find((one) => one !== old)!.node;
   if (to !== old.node && userOfDisk(work.state, disk) === old.node)
-    throw invalid(
-      "--from",
-      `the disk is in use on ${old.node}. First run: muster role move ${quoteWord(view.role)} --to ${kept}`,
+    throw notNow(
+      `Disk '${name}' is in use on ${old.node}.`,
+      `First run: muster role move ${quoteWord(view.role)} --to ${kept}`,
     );
   const isInPlace = to === old.node && old.state !== "DeviceFailed";
   if (isInPlace) work.warn(`The copy on ${to} is erased. It ${old.text}.`);

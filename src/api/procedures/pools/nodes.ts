@@ -1,5 +1,5 @@
 import { findPool } from "../../../core/index.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import type { FindingCode } from "../../../model/findings.ts";
 import type { PoolAnswer, PoolOrder, PoolOrderName, PoolResult } from "../../../model/pool-orders.ts";
 import type { PoolRecord } from "../../../model/pools.ts";
@@ -23,7 +23,7 @@ export async function askNode<Name extends PoolOrderName>(
 ): Promise<PoolResult<Name>> {
   const method = CHANGES.includes(name) ? "poolChange" : "poolQuery";
   const answer = (await facade.rpc.ask(node, method, { name, order })) as PoolAnswer<Name> | null;
-  if (answer === null) throw invalid(field, `${node} does not answer`);
+  if (answer === null) throw notNow(`${node} does not answer.`, `See why: muster why ${node}`);
   if ("problem" in answer) throw invalid(field, `on ${node}, ${answer.problem}`);
   return answer.result;
 }

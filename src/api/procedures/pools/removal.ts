@@ -7,7 +7,7 @@ import {
   userOfDisk,
 } from "../../../core/index.ts";
 import { deviceOfCopy } from "../../../model/disk-ledger.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import { nodeOfCopy } from "../../../model/ledger.ts";
 import type { JobAnswer } from "../../../model/operations.ts";
@@ -47,9 +47,10 @@ export async function removeDevice(work: Work, input: InputOf<"pool remove-devic
   )
     return moveOffDevice(work, pool, member, uuid, word!);
   if (uuid !== undefined && !isLast)
-    throw invalid(
-      FIELD,
-      `the data on ${member.node} cannot be moved now. To give up all its devices, name only the node`,
+    throw notNow(
+      `The data on ${member.node} cannot be moved now.`,
+      `To give up all its devices: muster pool remove-device ${pool.name} ${member.node} --dry-run` +
+        (isLost ? " --force" : ""),
     );
   if (isLost !== (input.force === true))
     throw isLost
@@ -137,7 +138,10 @@ async function evacuateNode(work: Work, pool: PoolRecord, member: PoolMember): P
   const contents = contentsOf(work.state, pool);
   const [stuck] = disksWithoutSpace(work.state, contents, node);
   if (stuck !== undefined)
-    throw invalid(FIELD, `no other node has space for the copy of disk '${stuck.resource.name}'. Add a device first`);
+    throw notNow(
+      `No other node has space for the copy of disk '${stuck.resource.name}'.`,
+      "Add a device first: muster pool add-device --help",
+    );
   const command = { verb: "pool.reduce", pool: pool.name, node } as const;
   await work.rehearse([command], { examine: false });
   const disks = copiesOnMember(contents, member).map(({ disk }) => disk);
@@ -196,10 +200,9 @@ export async function deletePool(work: Work, input: InputOf<"pool delete">): Pro
   const { name, members, disks } = describePool(work.state, pool.name);
   const lost = members.find(({ state }) => state === "NodeDown" || state === "Failed");
   if (lost !== undefined && disks.length === 0)
-    throw invalid(
-      "pool",
-      `${lost.node} cannot give its devices back. To leave them as they are: ` +
-        `muster pool remove-device ${name} ${quoteWord(lost.node)} --force`,
+    throw notNow(
+      `${lost.node} cannot give its devices back.`,
+      `To leave them as they are: muster pool remove-device ${name} ${quoteWord(lost.node)} --force`,
     );
   for (const { node } of members) work.step(`Remove the pool's thin pool and labels on ${node}`);
   if (pool.ceph !== undefined) work.step(`Forget Ceph's pool '${pool.ceph.pool}'. Its images and cluster disks stay`);

@@ -1,6 +1,6 @@
 import { findDisk } from "../../../client/disk-choice.ts";
 import { describePool, diskSpecNamed } from "../../../core/index.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import {
   MEMBER_SNAPSHOTS_MAX,
   SNAPSHOT_NAME,
@@ -34,9 +34,9 @@ export async function createSnapshot(work: Work, { resource, snapshot: name }: I
   if (!isOnline && disk.state !== "Offline") throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { name: disk.name });
   const copy = disk.copies.find(({ node, state }) => state === "Complete" && (!isOnline || node === disk.ownerNode));
   if (pool.ceph === undefined && copy === undefined)
-    throw invalid(
-      "resource",
-      `it has no complete copy where it is needed. See: muster disk show ${quoteWord(disk.name)}`,
+    throw notNow(
+      `Disk '${disk.name}' has no complete copy where it is needed.`,
+      `See: muster disk show ${quoteWord(disk.name)}`,
     );
   const node = copy?.node ?? (isOnline ? disk.ownerNode! : work.here);
   if (pool.ceph === undefined) requireSpace(work, pool, node);
@@ -66,9 +66,9 @@ export async function createSnapshot(work: Work, { resource, snapshot: name }: I
 function requireSpace(work: Work, pool: PoolRecord, node: string): void {
   const { sizeBytes, usedBytes } = describePool(work.state, pool.name).members.find((one) => one.node === node)!;
   if (100 * usedBytes >= USE_PERCENT.warning * sizeBytes)
-    throw invalid(
-      "resource",
-      `pool '${pool.name}' is more than ${USE_PERCENT.warning} % full on ${node}. See: muster pool show ${pool.name}`,
+    throw notNow(
+      `Pool '${pool.name}' is more than ${USE_PERCENT.warning} % full on ${node}.`,
+      `See: muster pool show ${pool.name}`,
     );
   const { volumes } = pool.members.find((one) => one.node === node)!.report!;
   if (volumes.filter(({ name }) => snapshotOfVolume(name) !== null).length >= MEMBER_SNAPSHOTS_MAX)
