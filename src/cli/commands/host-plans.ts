@@ -149,23 +149,34 @@ export async function planStop(directory: string): Promise<HostPlan> {
 export async function refusalOfStop(directory: string): Promise<MusterError | null> {
   try {
     if (!(await isServiceRunning(directory))) return null;
-    const { node } = ownMembership(directory).host;
-    const client = new ClusterClient(endpointsOf({ directory })[0]!);
-    const { hold } = await client.ask("cluster show", undefined, { timeoutMs: ASK_LIMIT_MS });
-    const isClusterHeld = hold !== null && hold.phase !== "over";
-    const held = (await rolesOn(client, node))
-      .filter(({ resources, properties }) => resources.length > 0 && (isClusterHeld || properties["OnHold"] === 1))
-      .map(({ name }) => name);
-    if (held.length === 0) return null;
-    const release = isClusterHeld ? "muster cluster release" : `muster role release ${quoteWord(held[0]!)}`;
-    return new MusterError("MUSTER_ON_HOLD", {
-      what: isClusterHeld ? "The cluster" : `A role of ${node}`,
-      why: `, so ${list(held)} would stay stopped until the release`,
-      next: `Release it first: ${release}. Or stop anyway: muster node stop ${node} --force`,
-    });
+    return await refusalOnHold(new ClusterClient(endpointsOf({ directory })[0]!), ownMembership(directory).host.node);
   } catch {
     return null;
   }
+}
+
+/** null = no role of the node is on hold. @throws MusterError if the cluster does not answer */
+export async function refusalOnHold(client: ClusterClient, node: string): Promise<MusterError | null> {
+  const { hold } = await client.ask("cluster show", undefined, { timeoutMs: ASK_LIMIT_MS });
+  const isClusterHeld = hold !== null && hold.phase !== "over";
+  const heldResources = (await client.ask("resource list", undefined, { timeoutMs: ASK_LIMIT_MS })).filter(isHeld);
+  const releaseOf = (role: GroupView): string | null => {
+    if (isClusterHeld) return "muster cluster release";
+    if (isHeld(role)) return `muster role release ${quoteWord(role.name)}`;
+    const resource = heldResources.find(({ name }) => role.resources.includes(name));
+    return resource === undefined ? null : `muster resource release ${quoteWord(resource.name)}`;
+  };
+  const held = (await rolesOn(client, node)).filter((role) => role.resources.length > 0 && releaseOf(role) !== null);
+  if (held.length === 0) return null;
+  return new MusterError("MUSTER_ON_HOLD", {
+    what: isClusterHeld ? "The cluster" : `A role of ${node}`,
+    why: `, so ${list(held.map(({ name }) => name))} would stay stopped until the release`,
+    next: `Release it first: ${releaseOf(held[0]!)}. Or stop anyway: muster node stop ${node} --force`,
+  });
+}
+
+function isHeld({ properties }: Pick<GroupView, "properties">): boolean {
+  return properties["OnHold"] === 1;
 }
 
 async function rolesOn(client: ClusterClient, node: string): Promise<GroupView[]> {
