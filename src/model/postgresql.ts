@@ -100,6 +100,11 @@ export function psqlCommand({ Port: port = POSTGRESQL_PORT, User: user = "postgr
   return `runuser -u ${quoteWord(String(user))} -- psql -h ${socket} -p ${port} postgres`;
 }
 
+/** Resumes the paused replay of the replica on a node, from any machine. */
+export function resumeReplayCommand(node: string, values: PropertyBag): string {
+  return `ssh ${node} ${quoteWord(`${psqlCommand(values)} -c "select pg_wal_replay_resume()"`)}`;
+}
+
 /** For clients; they add their user and database. */
 export function connectionString(address: string, port: number): string {
   return `postgresql://${address.includes(":") ? `[${address}]` : address}:${port}/postgres?sslmode=require`;

@@ -83,6 +83,8 @@ export interface ReplicaReport {
   readonly fitness: Fitness;
   /** Why it is not fit, as a clause; "" = it is. */
   readonly problem: string;
+  /** The command that solves the problem, if there is one. */
+  readonly command?: string;
   /** The end of its log, while the role has no primary. Promoting the highest saves the others a rewind. */
   readonly position: number | null;
   /** It answers queries, and is within MaximumLag. */

@@ -1,3 +1,4 @@
+import { resumeReplayCommand } from "../model/postgresql.ts";
 import { quoteWord } from "../model/quote.ts";
 import type { Fitness, ReplicaAssignment } from "../model/replicas.ts";
 import { RunningTime } from "../model/running-time.ts";
@@ -259,7 +260,7 @@ export class Member implements Parts {
 
   // ---- what it reports ---------------------------------------------------------
 
-  #fitness(): readonly [Fitness, string] {
+  #fitness(): readonly [Fitness, problem: string, command?: string] {
     const { directory, server, assignment, context } = this;
     const standby = this.#primary === null ? this.#standby : null;
     const isCreating =
@@ -271,7 +272,8 @@ export class Member implements Parts {
     if (this.#disk.isFull) return ["impaired", "its disk is full"];
     const [unserved] = server.unserved(assignment.primaryAddresses);
     if (unserved !== undefined) return ["impaired", `its server listens on ${unserved} only after a restart`];
-    if (standby !== null && server.isPaused) return ["impaired", "its replay is paused"];
+    if (standby !== null && server.isPaused)
+      return ["impaired", "its replay is paused", resumeReplayCommand(context.nodeName, context.values)];
     const isSlow =
       standby?.activity === "starting" && server.isRunning && monotonicMs() - server.startedAtMs > START_WAIT_MS;
     return isSlow ? ["impaired", "its server is still recovering"] : ["fit", ""];
@@ -281,7 +283,7 @@ export class Member implements Parts {
     if (this.#isOver) return;
     const { context } = this;
     const standby = this.#primary === null ? this.#standby : null;
-    const [fitness, problem] = this.#fitness();
+    const [fitness, problem, remedy] = this.#fitness();
     // Coming back takes more than staying, so that the read address does not move to and fro.
     const lagMaxMs = Number(context.values["MaximumLag"]) / (this.#isReadable ? 1 : 2);
     this.#isReadable =
@@ -294,6 +296,7 @@ export class Member implements Parts {
       activity,
       fitness,
       problem,
+      ...(remedy !== undefined && { command: remedy }),
       position,
       isReadable: this.#isReadable,
       restartFor,

@@ -60,7 +60,7 @@ export function problemOf(state: ClusterState, set: ReplicaSet, member: Member):
   const report = reportOn(state, set, id);
   if (report?.activity === "copying") return { text: "it is getting a fresh copy", command: list };
   if (report?.activity === "rewinding") return { text: "it is being rewound", command: list };
-  if (report !== null && report.fitness !== "fit") return { text: report.problem, command: log };
+  if (report !== null && report.fitness !== "fit") return { text: report.problem, command: report.command ?? log };
   const primary = runningPrimary(state, set)?.node;
   if (report === null || primary === id || isComplete(state, set, member)) return null;
   if (primary === undefined) return isSynchronous ? { text: "it has no primary to follow", command: list } : null;

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { findReplicaSet } from "../../../src/core/index.ts";
 import type { Hypothesis } from "../../../src/model/explanations.ts";
 import { PROMOTION_MS } from "../../../src/model/fault-times.ts";
+import { resumeReplayCommand } from "../../../src/model/postgresql.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { addReplicatedRole, CERTIFICATE, changeLedger, reportAll, ROLE } from "./replicated-role.ts";
 import { openSite, TOKEN } from "./site.ts";
@@ -54,6 +55,13 @@ test("status names each member that does not do its part", async () => {
   assert.match(await run("status"), /Restart pending: max_connections on n3/);
   await run(`role set ${ROLE} AcceptedRisk=1`);
   assert.equal(await lines("risks"), "");
+});
+
+test("status shows the command that a member gives for its problem", async () => {
+  const { facade, lines } = await open(["n1", "n2"]);
+  const command = resumeReplayCommand("n2", { Port: 5433 });
+  reportAll(facade, { n2: { fitness: "impaired", problem: "its replay is paused", command } });
+  assert.match(await lines("broken"), /paused\. > ssh n2 'runuser .* -p 5433 .*"select pg_wal_replay_resume\(\)"'$/);
 });
 
 test("MinimumCopies is a risk if one loss would undercut it, and a problem afterwards", async () => {
