@@ -24,12 +24,13 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
 import { completionScripts } from "../src/cli/completion-scripts.ts";
+import { METAPACKAGES } from "../src/model/metapackages.ts";
 import { manualPages } from "./manual.ts";
 
 /**
- * Makes muster_VERSION_ARCH.deb of dist/, of the installed dependencies that are not part of it and of packaging/, and
- * python3-muster_VERSION_all.deb for scripts: `npm run build:deb`. Nothing is fetched. The same sources, the same
- * node_modules and the same SOURCE_DATE_EPOCH give the same bytes.
+ * Makes muster_VERSION_ARCH.deb of dist/, of the installed dependencies that are not part of it and of packaging/,
+ * python3-muster_VERSION_all.deb for scripts, and the metapackages: `npm run build:deb`. Nothing is fetched. The same
+ * sources, the same node_modules and the same SOURCE_DATE_EPOCH give the same bytes.
  */
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -53,6 +54,9 @@ const LEFT_OUT = [
   /\.(map|d\.[cm]?ts|html|md|sh|tsbuildinfo|cc|hh|inc|S|asm)$/i,
   /(^|\/)(\.[^/]+|tsconfig[^/]*|eslint\.config\.[^/]+)$/i,
 ];
+
+/** What replaces each @NAME@ of a template. */
+type Values = Readonly<Record<string, string>>;
 
 interface Package {
   readonly name: string;
@@ -105,6 +109,16 @@ pack("python3-muster", "all", () => {
   writeControl("control-python", "all");
   for (const script of ["postinst", "prerm"]) copy(join(python, script), `DEBIAN/${script}`, 0o755);
 });
+for (const [name, { purpose, packages, conflictingUnits }] of Object.entries(METAPACKAGES))
+  pack(name, "all", () => {
+    const values = { NAME: name, PURPOSE: purpose, DEPENDS: packages.join(", "), UNITS: conflictingUnits.join(" ") };
+    copy(join(root, "LICENSE"), `usr/share/doc/${name}/copyright`, 0o644);
+    writeChangelog(name);
+    writeControl("metapackage/control", "all", values);
+    if (conflictingUnits.length === 0) return;
+    for (const script of ["preinst", "postinst"])
+      write(`DEBIAN/${script}`, filledIn("metapackage/script", { ...values, SCRIPT: script }), 0o755);
+  });
 
 /** Builds one package from the files that `fill` stages. */
 function pack(name: string, hardware: string, fill: () => void): void {
@@ -221,7 +235,7 @@ function writeChangelog(name: string): void {
   write(join("usr/share/doc", name, "changelog.gz"), gzipSync(changelog, { level: 9 }));
 }
 
-function writeControl(template: string, hardware: string): void {
+function writeControl(template: string, hardware: string, values: Values = {}): void {
   const files = staged()
     .filter((entry) => entry.isFile())
     .map((entry) => relative(stage, join(entry.parentPath, entry.name)));
@@ -231,17 +245,14 @@ function writeControl(template: string, hardware: string): void {
         .update(readFileSync(join(stage, path)))
         .digest("hex")}  ${path}\n`,
   );
-  const control = readFileSync(join(root, "packaging", "debian", template), "utf8");
-  const values: Readonly<Record<string, string>> = {
-    VERSION: version,
-    ARCHITECTURE: hardware,
-    INSTALLED_SIZE: String(installedKiB()),
-  };
-  write(
-    "DEBIAN/control",
-    control.replace(/@(\w+)@/g, (_whole, name: string) => values[name]!),
-  );
+  const common = { VERSION: version, ARCHITECTURE: hardware, INSTALLED_SIZE: String(installedKiB()) };
+  write("DEBIAN/control", filledIn(template, { ...common, ...values }));
   write("DEBIAN/md5sums", sums.join(""));
+}
+
+function filledIn(template: string, values: Values): string {
+  const text = readFileSync(join(root, "packaging", "debian", template), "utf8");
+  return text.replace(/@(\w+)@/g, (_whole, name: string) => values[name]!);
 }
 
 function maintainer(): string {
@@ -285,9 +296,9 @@ function copy(from: string, to: string, mode: number): void {
   chmodSync(join(stage, to), mode);
 }
 
-function write(to: string, content: string | Buffer): void {
+function write(to: string, content: string | Buffer, mode = 0o644): void {
   mkdirSync(join(stage, dirname(to)), { recursive: true });
-  writeFileSync(join(stage, to), content, { mode: 0o644 });
+  writeFileSync(join(stage, to), content, { mode });
 }
 
 /** @returns the standard output. @throws Error with the program's output */

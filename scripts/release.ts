@@ -2,15 +2,32 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { parseArgs } from "node:util";
 import { version } from "../src/model/version.ts";
+import { checkUrl, signingKey, SOURCES_FILE, writeRepository } from "./apt-repository.ts";
 import { SBOM_FILE } from "./bundled-packages.ts";
 
 /**
- * Writes the Debian packages, the npm package, the SBOM and SHA256SUMS to release/: `npm run release`. It builds a
- * fresh clone of HEAD, so the same commit gives the same bytes with the same versions of dpkg and npm.
+ * Writes the Debian packages, the npm package, the SBOM and SHA256SUMS to release/, and makes that a signed apt
+ * repository: `npm run release -- [--url URL] [--key ID]`. It builds a fresh clone of HEAD, so the same commit gives
+ * the same packages with the same versions of dpkg and npm.
  */
 
 const root = dirname(import.meta.dirname);
+/** Without a web server, each machine gets a copy of the repository. */
+const LOCAL_URL = "file:/srv/muster";
+
+/** Exits with a message if the repository could not be made, before minutes are spent on the build. */
+function checkedOptions(): { readonly url: string; readonly key: string } {
+  try {
+    const { values } = parseArgs({ options: { url: { type: "string", default: LOCAL_URL }, key: { type: "string" } } });
+    checkUrl(values.url);
+    return { url: values.url, key: signingKey(values.key) };
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n`);
+    return process.exit(1);
+  }
+}
 
 function run(cwd: string, program: string, ...args: string[]): string {
   return execFileSync(program, args, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
@@ -20,6 +37,7 @@ if (run(root, "git", "status", "--porcelain", "--untracked-files=no") !== "") {
   process.stderr.write("A release is built from a commit. Commit your changes first, or run: npm run build:deb\n");
   process.exit(1);
 }
+const options = checkedOptions();
 process.umask(0o022);
 const temporary = mkdtempSync(join(tmpdir(), "muster-release-"));
 const [clone, output] = [join(temporary, "muster"), join(temporary, "release")];
@@ -34,9 +52,14 @@ try {
   copyFileSync(join(clone, "dist", SBOM_FILE), join(output, `muster_${version}.cdx.json`));
   const sums = run(output, "sha256sum", ...readdirSync(output).sort());
   writeFileSync(join(output, "SHA256SUMS"), sums);
+  writeRepository(output, options);
   rmSync(join(root, "release"), { recursive: true, force: true });
   cpSync(output, join(root, "release"), { recursive: true });
   process.stdout.write(`release/SHA256SUMS:\n${sums}`);
+  process.stdout.write(
+    `release/ is an apt repository, signed with the key ${options.key}. Copy it to ${options.url}. ` +
+      `For another address, change URIs in release/${SOURCES_FILE}.\n`,
+  );
 } finally {
   rmSync(temporary, { recursive: true, force: true });
 }

@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import type { StdioOptions } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Writable } from "node:stream";
+import { installAdvice } from "../model/metapackages.ts";
 import { sleepMs } from "../platform/clock.ts";
 import { isInstalled, killGroup, TOOL_PATH } from "../platform/run.ts";
 import { findUser } from "../platform/users.ts";
@@ -61,7 +62,7 @@ export class ProgramFailure extends Error {
 export function requirePrograms(...programs: readonly string[]): void {
   const missing = programs.find((program) => !isInstalled(program));
   if (missing !== undefined)
-    throw new Error(`there is no program '${missing}'. On Debian: apt install ${PACKAGES[missing] ?? missing}`);
+    throw new Error(`there is no program '${missing}'. ${installAdvice(PACKAGES[missing] ?? missing)}`);
 }
 
 /** A bash script that stops at its first error. */

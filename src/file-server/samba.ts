@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { isBelow, SHARE_GROUP_ID } from "../model/file-servers.ts";
 import type { Share, ShareConfiguration } from "../model/file-servers.ts";
+import { installAdvice } from "../model/metapackages.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
 import type { Examining, ResourceContext } from "../monitor/resource-type.ts";
 import { wildcardPorts } from "../platform/listening-ports.ts";
@@ -30,9 +31,9 @@ const PRIVATE = 0o700;
 export async function whyNoSamba({ probe }: Examining, ...more: readonly string[]): Promise<string | null> {
   if (process.getuid?.() !== 0) return "the Cluster Service must run as root to serve files";
   if ((await probe.whyNoProgram("smbd", "/", TOOL_PATH)) !== null)
-    return "there is no program 'smbd'. On Debian: apt install samba samba-vfs-modules";
+    return `there is no program 'smbd'. ${installAdvice("samba", "samba-vfs-modules")}`;
   const module = [...Object.keys(WINDOWS_MODULES), ...more].find((name) => !hasLibrary(`samba/vfs/${name}.so`));
-  if (module !== undefined) return `Samba has no module '${module}'. On Debian: apt install samba-vfs-modules`;
+  if (module !== undefined) return `Samba has no module '${module}'. ${installAdvice("samba-vfs-modules")}`;
   return (await wildcardPorts()).has(SMB_PORT)
     ? `another server has port ${SMB_PORT} on all addresses. Run: systemctl disable --now smbd nmbd`
     : null;

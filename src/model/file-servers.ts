@@ -4,6 +4,7 @@ import { itemsOf, readEntries, writeEntry } from "./entry-lists.ts";
 import type { Entry } from "./entry-lists.ts";
 import { invalid } from "./errors.ts";
 import { hashText, printHash } from "./hash.ts";
+import { installAdvice } from "./metapackages.ts";
 import type { ResourceRecord } from "./objects.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import { ACCESS_LIST_MAX, COMMENT_MAX, SHARE_PATH_MAX, SHARE_PROTOCOLS } from "./share-limits.ts";
@@ -69,7 +70,7 @@ export const SHARE_PROBLEMS = {
   link: "its path leads through a symbolic link. Replace the link by a directory, or share another path",
   directory: "its directory is missing or cannot be created. Check the path and the free space, or create it there",
   export: "nfs-ganesha does not export it. The role's log has the reason",
-  package: "this node has no NFS server. On Debian: apt install nfs-ganesha nfs-ganesha-vfs",
+  package: `this node has no NFS server. ${installAdvice("nfs-ganesha", "nfs-ganesha-vfs")}`,
   port: "another NFS server has port 2049 on this node. Run: systemctl disable --now nfs-ganesha nfs-server",
 } as const;
 export type ShareProblem = keyof typeof SHARE_PROBLEMS;

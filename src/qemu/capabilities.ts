@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { Duplex } from "node:stream";
+import { installAdvice } from "../model/metapackages.ts";
 import type { VmSpec } from "../model/vms.ts";
 import { findExecutable, SYSTEM_PATH } from "../platform/executables.ts";
 import { Qmp } from "./qmp.ts";
@@ -33,7 +34,7 @@ let cached: { readonly key: string; readonly answer: Promise<QemuCapabilities> }
 /** @throws Error that names the package to install */
 export function qemuPath(): string {
   const path = findExecutable(QEMU_PROGRAM, "/", `${process.env["PATH"] ?? ""}:${SYSTEM_PATH}`);
-  if (path === null) throw new Error(`there is no program '${QEMU_PROGRAM}'. On Debian: apt install qemu-system-x86`);
+  if (path === null) throw new Error(`there is no program '${QEMU_PROGRAM}'. ${installAdvice("qemu-system-x86")}`);
   return path;
 }
 

@@ -1,5 +1,6 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
+import { installAdvice } from "../model/metapackages.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
 import type { VmFiles, VmOrder } from "../model/vm-requests.ts";
 import { rbdDiskOf, savedStatePath, STATE_FILES } from "../model/vms.ts";
@@ -30,7 +31,7 @@ export const NOBODY = 65_534;
 
 export function requireProgram(program: string): void {
   if (!isInstalled(program))
-    throw new Error(`there is no program '${program}'. On Debian: apt install ${PACKAGES.get(program) ?? program}`);
+    throw new Error(`there is no program '${program}'. ${installAdvice(PACKAGES.get(program) ?? program)}`);
 }
 
 /** Runs a program. @returns its output */

@@ -13,6 +13,7 @@ import { Warnings } from "../file-server/warnings.ts";
 import { invalid } from "../model/errors.ts";
 import { CTDB_LIMIT_MS, PROBE_LIMIT_MS } from "../model/fault-times.ts";
 import { SCALE_OUT_FILE_SERVER, STATE_FOLDER } from "../model/file-servers.ts";
+import { installAdvice } from "../model/metapackages.ts";
 import type { ScaleOutPlan } from "../model/scale-out.ts";
 import { isOnVolume } from "../model/volumes.ts";
 import { defineResourceType } from "../monitor/resource-type.ts";
@@ -48,7 +49,7 @@ export const scaleOutFileServer = defineResourceType<Instance>({
 
   async whyNotHere(values, place) {
     const noCtdb = await place.probe.whyNoProgram("ctdbd", "/", TOOL_PATH);
-    if (noCtdb !== null) return "there is no program 'ctdbd'. On Debian: apt install samba samba-vfs-modules ctdb";
+    if (noCtdb !== null) return `there is no program 'ctdbd'. ${installAdvice("samba", "samba-vfs-modules", "ctdb")}`;
     const options = values["SambaOptions"] as readonly string[];
     return (await whyNoSamba(place, "fileid")) ?? (await whyWrongOption(options)) ?? whyNoMembership(values, place);
   },

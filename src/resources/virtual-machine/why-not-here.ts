@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
+import { installAdvice } from "../../model/metapackages.ts";
 import { rbdDiskOf } from "../../model/vms.ts";
 import type { VmDisk, VmSpec } from "../../model/vms.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
@@ -63,9 +64,9 @@ async function whyNoHardware(spec: VmSpec, memoryBytes: number, verb: string): P
   if (spec.processors > processors)
     return `Processors: the guest needs ${spec.processors}, and this node has ${processors}`;
   const firmware = Object.values(spec.firmware === "uefi" ? firmwareOf(spec) : {}).find((path) => !existsSync(path));
-  if (firmware !== undefined) return `Firmware: there is no ${firmware}. On Debian: apt install ovmf`;
+  if (firmware !== undefined) return `Firmware: there is no ${firmware}. ${installAdvice("ovmf")}`;
   if (spec.hasTpm === true && !isInstalled(TPM_PROGRAM))
-    return `Tpm: there is no program '${TPM_PROGRAM}'. On Debian: apt install swtpm`;
+    return `Tpm: there is no program '${TPM_PROGRAM}'. ${installAdvice("swtpm")}`;
   const missing = spec.networks.find(({ bridge }) => !existsSync(`/sys/class/net/${bridge}/bridge`));
   if (missing !== undefined) return `Networks: there is no bridge '${missing.bridge}'. See: ip link show type bridge`;
   if (spec.networks.length > 0 && !existsSync("/dev/net/tun"))
@@ -77,7 +78,7 @@ async function whyNoDisk(disk: VmDisk, probe: Probe): Promise<string | null> {
   if (disk.kind === "empty") return null;
   if (disk.kind === "file") return probe.whyNoFile(disk.source);
   if (!(await qemuCapabilities()).blockDrivers.includes(disk.kind))
-    return `QEMU has no driver for ${disk.kind}. On Debian: apt install qemu-block-extra`;
+    return `QEMU has no driver for ${disk.kind}. ${installAdvice("qemu-block-extra")}`;
   // The portal of an iSCSI disk may belong to a role that is offline now.
   if (disk.kind === "iscsi") return null;
   try {

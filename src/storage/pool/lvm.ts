@@ -1,3 +1,4 @@
+import { installAdvice } from "../../model/metapackages.ts";
 import { runOutlasting } from "../../platform/outlasting.ts";
 import { isInstalled, runProgram, TOOL_PATH } from "../../platform/run.ts";
 import type { RunResult } from "../../platform/run.ts";
@@ -26,7 +27,7 @@ export function whyNoLvm(): string | null {
   const missing = ["lvm", "thin_check"].find((program) => !isInstalled(program));
   return missing === undefined
     ? null
-    : `there is no program '${missing}'. On Debian: apt install lvm2 thin-provisioning-tools`;
+    : `there is no program '${missing}'. ${installAdvice("lvm2", "thin-provisioning-tools")}`;
 }
 
 /** @param devices the only ones that LVM reads, so that another disk that hangs does no harm; none = all */

@@ -54,7 +54,7 @@ export const systemChecks: Readonly<Record<string, Check>> = {
     title: "Muster's build is equal",
     why: "Different builds are meant for the duration of an upgrade only.",
     needs: "severalMachines",
-    judge: (seen) => equal(seen, "build", "build of Muster", warning, "apt-get install ./muster_VERSION_amd64.deb"),
+    judge: (seen) => equal(seen, "build", "build of Muster", warning, "apt-get update && apt-get install muster"),
   },
   packages: {
     title: "Packages have equal versions",

@@ -7,6 +7,7 @@ import { readBags } from "../../../model/commands/syntax.ts";
 import { POSTGRESQL_ROOT } from "../../../model/database-templates.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
+import { installAdvice } from "../../../model/metapackages.ts";
 import { DEFAULT_ACCESS_RULES } from "../../../model/postgresql-settings.ts";
 import {
   connectionString,
@@ -128,7 +129,10 @@ async function plannedRole(work: Work, input: Input): Promise<ReplicatedRole> {
 function newestVersion(): number {
   const [version] = installedVersions(POSTGRESQL_ROOT, "bin/postgres");
   if (version === undefined)
-    throw invalid("--template", "this node has no PostgreSQL. On every member, run: apt install postgresql");
+    throw invalid(
+      "--template",
+      `this node has no PostgreSQL, which every member needs. ${installAdvice("postgresql")}`,
+    );
   return Number(version);
 }
 

@@ -3,6 +3,7 @@ import type { FreshCopy } from "../../../model/disk-ledger.ts";
 import { describeContent } from "../../../model/disks.ts";
 import { isAttached } from "../../../model/drbd.ts";
 import { DEVICE_HUNG_MS } from "../../../model/fault-times.ts";
+import { installAdvice } from "../../../model/metapackages.ts";
 import { METADATA_SUFFIX, volumeOfDevice } from "../../../model/pools.ts";
 import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import { isInstalled, runTool } from "../../../platform/run.ts";
@@ -62,7 +63,7 @@ export async function drbdsetup(...args: string[]): Promise<string> {
 
 /** Loads the module. @returns why this node cannot keep a copy, as a clause; null = it can */
 export async function whyNoDrbd(): Promise<string | null> {
-  if (!isInstalled("drbdsetup")) return "there is no program 'drbdsetup'. On Debian: apt install drbd-utils";
+  if (!isInstalled("drbdsetup")) return `there is no program 'drbdsetup'. ${installAdvice("drbd-utils")}`;
   if (readProcDrbd() === null) await runTool("modprobe", ["drbd"], LIMIT_MS).catch(() => undefined);
   const version = /^version: (\S+)/.exec(readProcDrbd() ?? "")?.[1];
   if (version === undefined) return "the kernel module drbd cannot be loaded. Try: modprobe drbd";

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { installAdvice } from "../../../model/metapackages.ts";
 import { nodeOfClient } from "../../../model/volumes.ts";
 import { isInstalled, runScript, runTool } from "../../../platform/run.ts";
 import { addressOf, LINK, macOf, namesOfId, RUN, SERVER_ADDRESS, SERVER_MAC } from "./names.ts";
@@ -130,7 +131,7 @@ echo Y > $file || [ "$(cat $file)" = Y ]`;
 /** Loads the module. @returns why this node cannot be a coordinator, as a clause; null = it can */
 export async function whyNoServer(): Promise<string | null> {
   const missing = PROGRAMS.find((program) => !isInstalled(program));
-  if (missing !== undefined) return `there is no program '${missing}'. On Debian: apt install nfs-kernel-server`;
+  if (missing !== undefined) return `there is no program '${missing}'. ${installAdvice("nfs-kernel-server")}`;
   const isLoaded = (): boolean => /\tnfsd$/m.test(readFileSync("/proc/filesystems", "utf8"));
   if (!isLoaded()) await runTool("modprobe", ["nfsd"], LIMIT_MS).catch(() => undefined);
   return isLoaded() ? null : "the kernel module nfsd cannot be loaded. Try: modprobe nfsd";

@@ -1,0 +1,64 @@
+/** The Debian packages that each feature needs. The build makes the metapackages from this, and messages name them. */
+
+export interface Metapackage {
+  /** Completes "what Muster needs for". */
+  readonly purpose: string;
+  /** They have these names in Debian 12 and 13. */
+  readonly packages: readonly string[];
+  /** Units that these packages may enable, and that take the ports or devices of roles. */
+  readonly conflictingUnits: readonly string[];
+}
+
+export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
+  "muster-storage": {
+    purpose: "pools, disks and shared volumes",
+    packages: [
+      "drbd-utils",
+      "e2fsprogs",
+      "kmod",
+      "lvm2",
+      "nfs-kernel-server",
+      "sg3-utils",
+      "thin-provisioning-tools",
+      "xfsprogs",
+    ],
+    conflictingUnits: ["drbd.service", "nfs-server.service"],
+  },
+  "muster-file-server": {
+    purpose: "SMB and NFS shares",
+    packages: ["ctdb", "nfs-ganesha", "nfs-ganesha-vfs", "samba", "samba-vfs-modules"],
+    conflictingUnits: [
+      "ctdb.service",
+      "nfs-ganesha.service",
+      "nfs-ganesha-lock.service",
+      "nmbd.service",
+      "samba-ad-dc.service",
+      "smbd.service",
+    ],
+  },
+  "muster-vm": {
+    purpose: "virtual machines",
+    packages: ["genisoimage", "ovmf", "qemu-block-extra", "qemu-system-x86", "qemu-utils", "swtpm"],
+    conflictingUnits: [],
+  },
+  "muster-postgresql": {
+    purpose: "PostgreSQL databases",
+    packages: ["postgresql"],
+    conflictingUnits: ["postgresql.service"],
+  },
+  "muster-backup": {
+    purpose: "backups",
+    packages: ["libnbd-bin", "openssh-client", "restic"],
+    conflictingUnits: [],
+  },
+};
+
+/**
+ * How to get missing packages, as a sentence without a full stop. It names them too, because a machine without
+ * Muster's apt repository has no metapackages.
+ */
+export function installAdvice(...packages: readonly string[]): string {
+  const found = Object.entries(METAPACKAGES).find(([, one]) => packages.every((name) => one.packages.includes(name)));
+  const names = packages.join(" ");
+  return `On Debian: apt install ${found === undefined ? names : `${found[0]} (or only ${names})`}`;
+}
