@@ -449,9 +449,9 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "packaging",
-    covers: "the package on fresh Debian 12 and 13",
+    covers: "the packages and their apt repository on fresh Debian 12 and 13",
     command: nodeTest(1, "test/packaging/*.test.ts"),
-    needs: ["mmdebstrap", "ip"],
+    needs: ["mmdebstrap", "ip", "apt-ftparchive", "gpg", "gpg-agent", "nginx"],
     isBuilt: true,
   },
   {

@@ -1,75 +1,26 @@
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
-import {
-  appendFileSync,
-  chmodSync,
-  copyFileSync,
-  existsSync,
-  linkSync,
-  lstatSync,
-  mkdtempSync,
-  readdirSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { appendFileSync, linkSync, mkdtempSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { fileURLToPath } from "node:url";
+import { buildPackages, CODENAMES, execute, isInstalled, LIMIT_MS, makeRoot, reason, systemIn } from "./debian.ts";
 import { removeAtEnd } from "./remove-at-end.ts";
 
-// Of the suites: what is installed keeps its compiled code where the package specifies.
-delete process.env["NODE_COMPILE_CACHE"];
+/** The package on fresh Debian 12 and 13: installed, upgraded, removed, purged. */
 
-/**
- * The package on fresh Debian 12 and 13: installed, upgraded, removed, purged. Everything is run in
- * namespaces of its own (mounts, processes, and the network where none is needed), which end with it.
- */
-
-const project = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-const CODENAMES = ["bookworm", "trixie"];
 const OLD = "0.1.9";
 const NEW = "0.2.0";
-/** It takes about a minute; a machine that has other things to do may take its time. */
-const LIMIT_MS = 600_000;
 const LIBRARY = "/usr/lib/muster";
 const RELEASES = "/usr/lib/muster-releases";
 const PYTHON = `python3-muster_${NEW}_all.deb`;
 const NEEDRESTART = "/etc/needrestart/conf.d/muster.conf";
-
-function isInstalled(program: string): boolean {
-  return spawnSync("sh", ["-c", `command -v ${program}`], { stdio: "ignore" }).status === 0;
-}
-
-/** The mirror of Debian that this machine uses; null = none. */
-function findMirror(): string | null {
-  const args = ["indextargets", "--format", "$(REPO_URI)", "Created-By: Packages", "Label: Debian"];
-  return spawnSync("apt-get", args, { encoding: "utf8" }).stdout.split("\n")[0] || null;
-}
-
-const mirror = process.getuid?.() === 0 && isInstalled("apt-get") ? findMirror() : null;
-const reason =
-  process.getuid?.() !== 0
-    ? "only root can make a root directory of Debian"
-    : !isInstalled("mmdebstrap") || !isInstalled("dpkg-deb")
-      ? "mmdebstrap is not installed"
-      : mirror === null
-        ? "apt of this machine knows no mirror of Debian"
-        : process.arch !== "x64"
-          ? "it is a package for amd64"
-          : false;
 
 const base = mkdtempSync(join(tmpdir(), "muster-deb-test-"));
 after(removeAtEnd(base));
 
 before(async () => {
   if (reason !== false) return;
-  // apt reads packages as a user of its own.
-  chmodSync(base, 0o755);
-  const build = [`TMPDIR=${base}`, process.execPath, join(project, "scripts/build-deb.ts"), "--skip-build"];
-  if (process.env["MUSTER_BUILT"] === undefined) await succeed("npm", ["run", "build"]);
-  for (const version of [OLD, NEW])
-    await succeed("env", [...build, "--compression", "none", "--version", version, "--output", base]);
+  for (const version of [OLD, NEW]) await buildPackages(base, "--version", version);
 });
 
 for (const codename of CODENAMES)
@@ -77,71 +28,14 @@ for (const codename of CODENAMES)
 
 function testOn(codename: string): void {
   const root = join(base, codename);
+  const { inside, succeedInside, has, wanted } = systemIn(root);
 
   before(async () => {
-    await makeRoot();
+    await makeRoot(codename, root);
     for (const file of [fileOf(OLD), fileOf(NEW), PYTHON]) linkSync(join(base, file), join(root, file));
   });
 
-  async function makeRoot(): Promise<void> {
-    // Lists of packages stay: the dependencies are fetched by them.
-    await succeed("unshare", [
-      "--mount",
-      "--pid",
-      "--fork",
-      "--kill-child",
-      "mmdebstrap",
-      "--quiet",
-      "--mode=root",
-      "--format=directory",
-      "--variant=minbase",
-      "--skip=cleanup/apt/lists",
-      "--dpkgopt=force-unsafe-io",
-      codename,
-      root,
-      mirror!,
-    ]);
-    writeFileSync(join(root, "usr/sbin/policy-rc.d"), "#!/bin/sh\nexit 101\n", { mode: 0o755 });
-    if (existsSync("/etc/resolv.conf")) copyFileSync("/etc/resolv.conf", join(root, "etc/resolv.conf"));
-  }
-
-  /** Runs a shell script in the new system. @param network of this machine, or one that has a single address */
-  async function inside(script: string, network: "machine" | "own" = "own"): Promise<Outcome> {
-    const netns = network === "own" ? ["--net"] : [];
-    const links =
-      network === "own"
-        ? "ip link set lo up; ip link add net0 type veth peer name net1; ip address add 192.0.2.1/24 dev net0; " +
-          "ip link set net0 up; ip link set net1 up;"
-        : "";
-    const mounts =
-      `mount --bind ${root} ${root}; mount --rbind /sys ${root}/sys; ` +
-      `mount -t proc proc ${root}/proc; mount -t tmpfs tmpfs ${root}/run; mount -t tmpfs -o mode=1777 tmpfs ` +
-      `${root}/dev/shm;`;
-    return execute("unshare", [
-      "--mount",
-      "--pid",
-      "--ipc",
-      "--uts",
-      "--fork",
-      "--kill-child",
-      ...netns,
-      "sh",
-      "-ec",
-      // A lab enters mount namespaces, which would leave a chroot.
-      `hostname first; ${links} ${mounts} cd ${root}; pivot_root . .; umount --lazy .; cd /; exec sh -ec "$0"`,
-      script,
-    ]);
-  }
-
-  async function succeedInside(script: string, network: "machine" | "own" = "own"): Promise<Outcome> {
-    const outcome = await inside(script, network);
-    assert.equal(outcome.status, 0, `${script}\n${outcome.stdout}${outcome.stderr}`);
-    return outcome;
-  }
-
-  const has = (path: string): boolean => lstatSync(join(root, path), { throwIfNoEntry: false }) !== undefined;
   const modeOf = (path: string): string => (statSync(join(root, path)).mode & 0o7777).toString(8);
-  const wanted = (unit: string): boolean => has(`/etc/systemd/system/multi-user.target.wants/${unit}`);
 
   test("is installed by apt with what it needs, and starts nothing", async () => {
     const { stdout, stderr } = await succeedInside(
@@ -379,36 +273,4 @@ esac
 
 function fileOf(version: string): string {
   return `muster_${version}_amd64.deb`;
-}
-
-interface Outcome {
-  readonly status: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-function execute(program: string, args: readonly string[]): Promise<Outcome> {
-  // Killed whenever this process exits, which also removes its namespaces.
-  const child = spawn("setpriv", ["--pdeathsig", "KILL", program, ...args], {
-    cwd: project,
-    stdio: ["ignore", "pipe", "pipe"],
-    timeout: LIMIT_MS,
-    killSignal: "SIGKILL",
-    env: { ...process.env, LC_ALL: "C.UTF-8", DEBIAN_FRONTEND: "noninteractive", SOURCE_DATE_EPOCH: "1767225600" },
-  });
-  const texts = { stdout: "", stderr: "" };
-  for (const name of ["stdout", "stderr"] as const)
-    child[name].setEncoding("utf8").on("data", (part: string) => (texts[name] += part));
-  return new Promise((resolve, reject) => {
-    child.on("error", reject);
-    child.on("close", (status) => resolve({ status, ...texts }));
-  });
-}
-
-async function succeed(program: string, args: readonly string[]): Promise<void> {
-  const { status, stdout, stderr } = await execute(program, args);
-  if (status !== 0)
-    throw new Error(
-      `${program} ${args.join(" ")} ended with ${status}: ${stdout.slice(-2_000)}${stderr.slice(-2_000)}`,
-    );
 }

@@ -10,14 +10,22 @@ export type Shell = (
 ) => Promise<{ readonly code: number | null; readonly stdout: string; readonly stderr: string }>;
 
 /** Queries that a reader would repeat while the cluster settles. All other commands must succeed the first time. */
-const REPEATABLE = /^curl |muster status$/;
+const REPEATABLE = /^curl |^journalctl |muster (status|role list|pool list)$/;
 
-/** Runs every `console` block of a page in order. Each command must succeed, and print the output shown. */
-export async function runExamples(page: string, shell: Shell): Promise<void> {
+/** The code blocks of a page, with continued lines joined. @param headings only of these sections; default: of all */
+export function blocksOf(page: string, language: "console" | "sh", headings?: readonly string[]): string[] {
   const text = readFileSync(new URL(`../../${page}`, import.meta.url), "utf8").replaceAll("\\\n", "");
-  const examples = [...text.matchAll(/```console\n([^]*?)```/g)].flatMap(([, block]) =>
-    block!.split(/^(?=\$ |\w+# )/m),
+  const sections = headings?.map(
+    (heading) =>
+      text.split(/^## /m).find((one) => one.startsWith(`${heading}\n`)) ?? assert.fail(`${page} lacks '${heading}'`),
   );
+  const blocks = (sections?.join("") ?? text).matchAll(new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``, "g"));
+  return [...blocks].map(([, block]) => block!);
+}
+
+/** Runs the `console` blocks of a page in order. Each command must succeed, and print the output shown. */
+export async function runExamples(page: string, shell: Shell, headings?: readonly string[]): Promise<void> {
+  const examples = blocksOf(page, "console", headings).flatMap((block) => block.split(/^(?=\$ |\w+# )/m));
   assert.ok(examples.length > 0, `${page} has no examples`);
   for (const example of examples) {
     const [, host = "", command, shown = ""] = /^(?:\$|(\w+)#) (.+)\n([^]*)/.exec(example) ?? [];

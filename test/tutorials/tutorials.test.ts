@@ -9,8 +9,9 @@ import { installUnit } from "../lab/support/units.ts";
 import { withLab } from "../lab/support/with-lab.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
 import { sh } from "../support/sh.ts";
-import { runExamples } from "./examples.ts";
+import { blocksOf, runExamples } from "./examples.ts";
 import type { Shell } from "./examples.ts";
+import { TWO_SERVERS } from "./two-servers.ts";
 
 /** The console examples of the README and the tutorials, run against real clusters. */
 
@@ -33,7 +34,20 @@ function shellOf(lab: Lab): Shell {
 }
 
 test("every tutorial is tested", () => {
-  assert.deepEqual(globSync("docs/tutorials/*.md", { cwd: ROOT }).sort(), [FIRST_CLUSTER, POSTGRESQL, THREE_HOSTS]);
+  assert.deepEqual(globSync("docs/tutorials/*.md", { cwd: ROOT }).sort(), [
+    FIRST_CLUSTER,
+    POSTGRESQL,
+    THREE_HOSTS,
+    TWO_SERVERS,
+  ]);
+});
+
+// test/matrix/stories/two-servers.ts runs this page.
+test(`${TWO_SERVERS} sets everything up with at most ten commands`, () => {
+  const [setUp = "", rest] = blocksOf(TWO_SERVERS, "console").join("").split("n1# poweroff");
+  assert.ok(rest !== undefined);
+  const commands = [setUp, ...blocksOf(TWO_SERVERS, "sh")].join("").match(/(?:^|[#;&|(] *)muster /gm)!;
+  assert.ok(commands.length <= 10, `it takes ${commands.length}`);
 });
 
 for (const page of ["README.md", FIRST_CLUSTER])

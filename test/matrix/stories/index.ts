@@ -26,6 +26,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/pool/interruptions": "pool-interruptions.ts",
   "stories/pool/ceph": "pool-ceph.ts",
   "stories/backup/disaster": "backup-disaster.ts",
+  "stories/two-servers": "two-servers.ts",
 };
 
 const STORY_LIMIT_MS = 3_600_000;
