@@ -99,7 +99,8 @@ function testOn(codename: string): void {
     (await succeedInside(`exec 2>&1; ${script}`, "machine")).stdout;
   const follow = (page: string, heading: string): Promise<string> =>
     online(blocksOf(page, "sh", [heading]).join("").replaceAll(URL_OF_PAGES, `${origin}/muster`));
-  const enabled = (): string[] => globSync("etc/systemd/system/*.wants/*", { cwd: root }).map((path) => basename(path));
+  const enabled = (): string[] =>
+    globSync("etc/systemd/system/*.target.wants/*", { cwd: root }).map((path) => basename(path));
 
   before(async () => {
     await makeRoot(codename, root);
@@ -158,6 +159,7 @@ function testOn(codename: string): void {
           .filter((unit) => CONFLICTING.test(unit));
       const output = await succeedOn(shell, "n1", install("muster-file-server muster-postgresql"));
       assert.match(output, /smbd\.service.* disabled/);
+      assert.doesNotMatch(output, /left alone/);
       // PostgreSQL's servers stop after the unit that they are part of.
       await until(
         "no port is taken",
