@@ -68,7 +68,7 @@ export interface LabOptions {
   readonly hasSystemd?: boolean;
   /** Each host has its own root file system with Muster's Debian package, and can reboot. Needs `hasSystemd`. */
   readonly ownRoot?: OwnRootOptions;
-  /** Each host but the client boots its own kernel. Not together with `hasSystemd`. */
+  /** Each host but the client boots its own kernel. With `hasSystemd`, a reboot switches the host off. */
   readonly kernel?: KernelOptions;
   /** A pause can stop the monotonic clock of a host. Needs a C compiler. Not together with `kernel`. */
   readonly hasOwnClocks?: boolean;
@@ -142,10 +142,10 @@ export class Lab {
     checkLabName(name);
     checkNetworks(networks);
     const plans = [...planHosts(hosts, networks)];
-    if (options.kernel !== undefined) checkKernelOptions(options.kernel, hasSystemd, stateBytesMax);
+    if (options.kernel !== undefined) checkKernelOptions(options.kernel, stateBytesMax);
     if (hasOwnClocks && options.kernel !== undefined)
       throw invalid("--own-clocks", "it cannot be combined with --kernel");
-    if (ownRoot !== undefined) checkOwnRoot(ownRoot, hasSystemd);
+    if (ownRoot !== undefined) checkOwnRoot(ownRoot, hasSystemd && options.kernel === undefined);
     const storage = options.kernel?.storage;
     if (storage === "iscsi" || storage === "ceph") plans.splice(-1, 0, planStorage(plans, networks));
     if (hasDomain) plans.splice(-1, 0, planController(plans, networks));

@@ -106,7 +106,7 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
       ].join("\n"),
       PORTS: ports.join("\n"),
       DEVICES: devices.join("\n"),
-      INIT: record.hasSystemd === true ? SYSTEMD_SCRIPT : hasKernel ? CHASSIS_INIT_SCRIPT : INIT_SCRIPT,
+      INIT: hasKernel ? CHASSIS_INIT_SCRIPT : record.hasSystemd === true ? SYSTEMD_SCRIPT : INIT_SCRIPT,
       SYSTEMD: SYSTEMD_BOOT_SCRIPT,
       GROUP: groupOf(record.name, host.name),
       OWN_ROOT: isOwnRoot ? "yes" : "",

@@ -22,6 +22,33 @@ echo 0 > "$groups/$GROUP/cgroup.procs"
 exec unshare --cgroup sh -c "$SYSTEMD" muster-lab "$number"
 `;
 
+/** Variable: OWN_ROOT is not empty if the journal is to survive a reboot. */
+export const PREPARE_UNITS = `
+# Nothing of the machine is mounted, started, set up or cleaned: what the host needs, its user starts.
+: > /etc/fstab
+if [ ! -e /etc/systemd/system/.muster-lab ]; then
+  rm -rf /etc/systemd/system /etc/tmpfiles.d
+  # The K links go too: with only those, "systemctl enable" fails instead of creating the links again.
+  rm -f /etc/rc?.d/[SK]*
+fi
+mkdir -p /etc/systemd/system /etc/tmpfiles.d
+: > /etc/systemd/system/.muster-lab
+for unit in /lib/systemd/system/sysinit.target.wants/* /lib/systemd/system/local-fs.target.wants/* \
+    /lib/systemd/system/multi-user.target.wants/* /lib/systemd/system/timers.target.wants/*; do
+  case "\${unit##*/}" in
+    systemd-journald.service | dbus.service | systemd-logind.service | systemd-user-sessions.service) ;;
+    \\*) ;;
+    systemd-journal-flush.service) [ -n "$OWN_ROOT" ] || ln -sf /dev/null "/etc/systemd/system/\${unit##*/}" ;;
+    *) ln -sf /dev/null "/etc/systemd/system/\${unit##*/}" ;;
+  esac
+done
+# Its private directory would be left in the machine's /var/tmp when the host loses power.
+mkdir -p /etc/systemd/system/systemd-logind.service.d
+{ echo '[Service]'; echo PrivateTmp=no; } > /etc/systemd/system/systemd-logind.service.d/muster-lab.conf
+mkdir -p /run/log/journal /run/systemd/system.conf.d
+{ echo '[Manager]'; echo "DefaultEnvironment=$(env | grep ^MUSTER_SHARED_PROCESSORS=)"; } \
+  > /run/systemd/system.conf.d/muster-lab.conf`;
+
 /** Boots a host that is already in its own control group. Parameter: its number on the machine. */
 export const SYSTEMD_BOOT_SCRIPT = `
 set -eu
@@ -50,30 +77,7 @@ ln -sfn /proc/self/fd /run/devices/fd
 mount -n --move /dev/shm /run/devices/shm
 mount -n --move /run/devices /dev
 
-# Nothing of the machine is mounted, started, set up or cleaned: what the host needs, its user starts.
-: > /etc/fstab
-if [ ! -e /etc/systemd/system/.muster-lab ]; then
-  rm -rf /etc/systemd/system /etc/tmpfiles.d
-  # The K links go too: with only those, "systemctl enable" fails instead of creating the links again.
-  rm -f /etc/rc?.d/[SK]*
-fi
-mkdir -p /etc/systemd/system /etc/tmpfiles.d
-: > /etc/systemd/system/.muster-lab
-for unit in /lib/systemd/system/sysinit.target.wants/* /lib/systemd/system/local-fs.target.wants/* \
-    /lib/systemd/system/multi-user.target.wants/* /lib/systemd/system/timers.target.wants/*; do
-  case "\${unit##*/}" in
-    systemd-journald.service | dbus.service | systemd-logind.service | systemd-user-sessions.service) ;;
-    \\*) ;;
-    systemd-journal-flush.service) [ -n "$OWN_ROOT" ] || ln -sf /dev/null "/etc/systemd/system/\${unit##*/}" ;;
-    *) ln -sf /dev/null "/etc/systemd/system/\${unit##*/}" ;;
-  esac
-done
-# Its private directory would be left in the machine's /var/tmp when the host loses power.
-mkdir -p /etc/systemd/system/systemd-logind.service.d
-{ echo '[Service]'; echo PrivateTmp=no; } > /etc/systemd/system/systemd-logind.service.d/muster-lab.conf
-mkdir -p /run/log/journal /run/systemd/system.conf.d
-{ echo '[Manager]'; echo "DefaultEnvironment=$(env | grep ^MUSTER_SHARED_PROCESSORS=)"; } \
-  > /run/systemd/system.conf.d/muster-lab.conf
+${PREPARE_UNITS}
 echo "ready $1" >&3
 exec 3>&- </dev/null >/dev/null 2>&1
 exec env -i PATH="$PATH" MUSTER_LAB="$MUSTER_LAB" container=muster-lab /lib/systemd/systemd --unit=multi-user.target

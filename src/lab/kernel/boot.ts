@@ -5,6 +5,7 @@ import { programPath } from "../../platform/programs.ts";
 import type { HostPlan } from "../plan.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
+import { PREPARE_UNITS } from "../systemd.ts";
 import type { Kit } from "./kit.ts";
 import { QEMU_STAGE_SCRIPT, qemuArgs } from "./qemu.ts";
 import { AGENT, RELAY_ADDRESS } from "./wire.ts";
@@ -24,6 +25,14 @@ export const CHASSIS = {
 export const WIRING = "muster-lab";
 
 const SYSTEM_DISK_BYTES = 16 * 1024 ** 3;
+
+const START_SYSTEMD = `
+[ -e /etc/systemd/system/.muster-lab ] || : > /etc/machine-id
+# Unlike Debian's other kernels, this one has RT_GROUP_SCHED, which denies real-time priority to the groups of units.
+echo -1 > /proc/sys/kernel/sched_rt_runtime_us
+OWN_ROOT=yes
+${PREPARE_UNITS}
+exec env -i PATH="$PATH" /lib/systemd/systemd --unit=multi-user.target`;
 
 /** The name of a shared disk in the kernel. ubda is the system disk. */
 export function diskName(position: number): string {
@@ -138,7 +147,7 @@ ip link set lo up
 ip netns add ${WIRING}
 ${networkScript(host)}
 nsenter --net=/run/netns/${WIRING} ${quoteWord(process.execPath)} ${quoteWord(programPath("labAgent"))} &
-exec env --ignore-signal=CHLD sleep infinity
+${record.hasSystemd === true ? START_SYSTEMD : "exec env --ignore-signal=CHLD sleep infinity"}
 `;
 }
 

@@ -108,6 +108,7 @@ export class KernelHost extends LabHost {
     await this.runInChassis(chassisScript(this.record, this.plan, this.ownDisks), initScript(this.record, this.plan));
     await until(() => !this.isOn || this.console.includes(READY), BOOT_LIMIT_MS).catch(() => {});
     if (!this.console.includes(READY)) throw this.#didNotBoot();
+    await super.boot();
     await this.startServices();
     await this.afterChange();
   }

@@ -28,12 +28,7 @@ const DISK_BYTES_MIN = 1024 ** 2;
 const DISK_BYTES_MAX = 1024 ** 4;
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function checkKernelOptions(
-  { disks = [], storage }: KernelOptions,
-  hasSystemd: boolean,
-  stateBytesMax: number | null,
-): void {
-  if (hasSystemd) throw invalid("--kernel", "hosts with their own kernel run without systemd");
+export function checkKernelOptions({ disks = [], storage }: KernelOptions, stateBytesMax: number | null): void {
   if (stateBytesMax !== null) throw invalid("--state-size", "it cannot be combined with --kernel");
   if (disks.length > DISKS_MAX || ((storage === "iscsi" || storage === "drbd") && disks.length === 0))
     throw invalid("--disks", `there must be 1 to ${DISKS_MAX} disks`);
