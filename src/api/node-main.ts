@@ -21,6 +21,7 @@ import { readToken } from "../service/directory/key-files.ts";
 import type { ServiceFacade } from "../service/facade.ts";
 import { isRestartWithKeptRoles, leaveInGoodOrder, untilEmpty } from "../service/leaving.ts";
 import { ClusterService } from "../service/service.ts";
+import { disconnectCopiesAtShutdown } from "../service/storage/shutdown.ts";
 import { createSecureServer } from "./secure-server.ts";
 import type { SecureServer } from "./secure-server.ts";
 import { createApi } from "./server.ts";
@@ -213,6 +214,7 @@ class NodeProcess {
     if (!this.#leaving) this.#options.observer?.stopping(reason);
     this.#log(`stops: ${reason}`);
     await this.#service?.stop(reason, this.#keepVms);
+    if (this.#service !== null) await disconnectCopiesAtShutdown((line) => this.#log(line));
     for (const server of this.#servers) {
       server.close();
       server.closeAllConnections();

@@ -47,7 +47,7 @@ const CLEAN_AGAIN_MS = 10_000;
 /** DRBD takes 63 characters. */
 const SECRET_LENGTH = 48;
 
-/** The copies of replicated disks on this node. They stay attached and connected when the service stops. */
+/** The copies of replicated disks on this node. They stay attached and connected when only the service stops. */
 export class Replicas {
   readonly #options: ReplicasOptions;
   readonly #keepers = new Map<string, OwnCopy>();
