@@ -181,7 +181,12 @@ export const LONG_ORDERS: readonly VmOrderName[] = [
 ];
 export type VmOrder<Name extends VmOrderName> = Parameters<VmOrders[Name]>[0];
 export type VmResult<Name extends VmOrderName> = ReturnType<VmOrders[Name]>;
-export type VmAnswer<Name extends VmOrderName> = { readonly result: VmResult<Name> } | { readonly problem: string };
+export type VmAnswer<Name extends VmOrderName> =
+  | {
+      readonly result: VmResult<Name>;
+      /** An examination ran out of time, so its result means nothing. */ readonly isUnfinished?: true;
+    }
+  | { readonly problem: string };
 
 /** What an import can take from a guest. Each kind must be accepted by its name. */
 export const IMPORT_LOSS_KINDS = ["isolation", "boot", "keys", "devices"] as const;

@@ -62,7 +62,9 @@ export async function answerVmOrder<Name extends VmOrderName>(
   control: JobControl = { signal: new AbortController().signal, progress: () => undefined },
 ): Promise<VmAnswer<Name>> {
   try {
-    return { result: ((await handlers[name](order, monitor, control)) ?? null) as VmResult<Name> };
+    const result = await handlers[name](order, monitor, control);
+    const isUnfinished = name === "examine" && result === undefined;
+    return { result: (result ?? null) as VmResult<Name>, ...(isUnfinished ? { isUnfinished } : {}) };
   } catch (error) {
     return { problem: (error as Error).message };
   }

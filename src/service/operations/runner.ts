@@ -24,6 +24,8 @@ interface Sample {
 const POLL_MS = 1_000;
 /** The time left follows the speed of this many looks. */
 const SAMPLES_KEPT = 30;
+/** Before this fraction, the speed is mostly that of the preparation. */
+const ESTIMATE_FROM = 0.01;
 /** More wait for the next look. */
 const COMMANDS_MAX = 32;
 
@@ -126,5 +128,6 @@ function fractionOf(state: ClusterState, { kind, resource }: Pick<DiskOperation,
 export function progressOf(samples: readonly Sample[]): OperationProgress {
   const [first, last] = [samples[0]!, samples.at(-1)!];
   const perMs = (last.fraction - first.fraction) / (last.atMs - first.atMs);
-  return { fraction: last.fraction, leftMs: perMs > 0 ? Math.round((1 - last.fraction) / perMs) : null };
+  const isKnown = perMs > 0 && last.fraction >= ESTIMATE_FROM;
+  return { fraction: last.fraction, leftMs: isKnown ? Math.round((1 - last.fraction) / perMs) : null };
 }

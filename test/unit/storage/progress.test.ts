@@ -28,4 +28,11 @@ test("the time left follows the speed, and is unknown without any", () => {
   assert.deepEqual(progressOf([first, { atMs: 3_000, fraction: 0.5 }]), { fraction: 0.5, leftMs: 4_000 });
   assert.equal(progressOf([first]).leftMs, null);
   assert.equal(progressOf([first, { ...first, atMs: 2_000 }]).leftMs, null);
+  assert.equal(
+    progressOf([
+      { atMs: 0, fraction: 0 },
+      { atMs: 1_000, fraction: 0.000_002 },
+    ]).leftMs,
+    null,
+  );
 });

@@ -50,6 +50,7 @@ export async function checkNodes(
   const problems = nodes.flatMap((node, at) => {
     const answer = answers[at] ?? null;
     if (answer === null) work.warn(`${node} does not answer and was not checked. Later: muster node check`);
+    else if ("isUnfinished" in answer) work.warn(`The check on ${node} did not finish. Later: muster node check`);
     const problem = answer && ("problem" in answer ? answer.problem : answer.result);
     return problem === null ? [] : [{ node, problem: problem.replace(/\.$/, "") }];
   });
