@@ -186,7 +186,7 @@ export const QUICK: readonly Suite[] = [
     covers: "core, quorum, log, lease, load balancing; the log of the previous release",
     command: oneProcess(
       "test/unit/{quorum,core,log,lease,nlb,model,postgresql}/*.test.ts",
-      "test/{conformance,matrix,recorded}/*.test.ts",
+      "test/{conformance,matrix,recorded,soak}/*.test.ts",
     ),
     ...UNIT,
   },
@@ -469,7 +469,7 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "tutorials",
-    covers: "the console examples of the README and the tutorials, on real clusters",
+    covers: "the console examples of the tutorials, on real clusters",
     command: nodeTest(1, "test/tutorials/*.test.ts"),
     needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "curl", "python3", "mkfs.ext4", "pg_createcluster"],
     isBuilt: true,

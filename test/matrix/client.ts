@@ -10,8 +10,16 @@ const PROGRAM = fileURLToPath(new URL("programs/client.py", import.meta.url));
 const READ_LIMIT_MS = 60_000;
 
 export interface Endpoint {
-  readonly protocol: "ledger" | "guest" | "postgresql" | "postgresql-busy" | "postgresql-reader" | "smb";
-  /** Several are separated by commas. */
+  readonly protocol:
+    | "ledger"
+    | "guest"
+    | "postgresql"
+    | "postgresql-busy"
+    | "postgresql-reader"
+    | "mariadb"
+    | "smb"
+    | "iscsi";
+  /** Several are separated by commas. For iSCSI: ADDRESS/IQN. */
   readonly address: string;
 }
 

@@ -46,7 +46,12 @@ export async function runRounds(deployment: Deployment, rounds: Iterator<Round>,
   }
 }
 
-async function runRound(site: Site, [first, ...candidates]: Round, options: RunOptions): Promise<readonly Problem[]> {
+/** Runs and reports one round, and arranges the site for the next. */
+export async function runRound(
+  site: Site,
+  [first, ...candidates]: Round,
+  options: RunOptions,
+): Promise<readonly Problem[]> {
   const startMs = Date.now();
   let { name } = first;
   let seen: Observation | null = null;

@@ -191,19 +191,23 @@ export class Site {
       roles.find(({ name }) => name === role)?.ownerNode ?? undefined;
     const owner = nodeOf(this.deployment.workloads[0]!.role) ?? nodes[0]!;
     const coordinator = nodeOf(this.deployment.volumeRole) ?? owner;
-    const standby = nodes.find((node) => node !== owner && node !== coordinator)!;
+    const standby = nodes.find((node) => node !== owner && node !== coordinator) ?? coordinator;
     const orderer = view?.orderer ?? owner;
     return { hosts: { owner, coordinator, standby, orderer, witness: "witness", storage: "storage" }, roles };
   }
 
   /**
    * Gives each cell the same start: all workloads on one node, the coordinator on another, and no restart or failover
-   * used up. @throws if the cluster does not become healthy
+   * used up.
+   *
+   * @param owner the node for the workloads; default: the one that has the first of them
+   * @throws if the cluster does not become healthy
    */
-  async arrange(): Promise<void> {
+  async arrange(owner?: string): Promise<void> {
     const { workloads, volumeRole } = this.deployment;
     await this.#untilHealthy();
     const { hosts, roles } = await this.placement();
+    const home = owner ?? hosts.owner;
     const resources = (await this.ask<ResourceView[]>("/resources"))!;
     const put = async (name: string, node: string | null): Promise<void> => {
       const { ownerNode, failovers } = roles.find((role) => role.name === name)!;
@@ -216,13 +220,14 @@ export class Site {
       } else if (node !== null && ownerNode !== node) await this.muster(`role move '${name}' --to ${node}`);
     };
     if (volumeRole !== undefined) {
-      await put(volumeRole, hosts.coordinator === hosts.owner ? hosts.standby : hosts.coordinator);
+      await put(
+        volumeRole,
+        [hosts.coordinator, ...this.nodes].find((node) => node !== home)!,
+      );
       await this.#untilHealthy();
     }
     await Promise.all(
-      workloads.map(({ role, instance, followsReplicas }) =>
-        put(role, instance || followsReplicas ? null : hosts.owner),
-      ),
+      workloads.map(({ role, instance, followsReplicas }) => put(role, instance || followsReplicas ? null : home)),
     );
     // A move that is shorter than a gap must not count as a restart in the next cell.
     const movedMs = Date.now();

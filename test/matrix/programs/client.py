@@ -6,9 +6,12 @@
 
 import io
 import itertools
+import select
 import socket
 import struct
+import subprocess
 import sys
+import tempfile
 import threading
 import time
 
@@ -112,6 +115,69 @@ class PostgresqlReader(Postgresql):
         return "unknown"
 
 
+class Mariadb(Stream):
+    """The user `ledger` has no password."""
+
+    def __init__(self):
+        self.stream = connect(3306)
+        self.receive()
+        protocol_41, secure_connection = 0x200, 0x8000
+        self.exchange(1, struct.pack("<IIB23x", protocol_41 | secure_connection, 1 << 24, 8) + b"ledger\0\0")
+
+    def receive(self):
+        (header,) = struct.unpack("<I", self.stream.read(4))
+        packet = self.stream.read(header & 0xFFFFFF)
+        if packet[0] == 0xFF:
+            raise OSError(packet)
+        return packet
+
+    def exchange(self, sequence, body):
+        self.send(struct.pack("<I", len(body) | sequence << 24) + body)
+        return self.receive()
+
+    def write(self, number):
+        self.exchange(0, b"\3insert into shop.ledger values (%d)" % number)
+        return "unknown"
+
+    def read(self):
+        query = ["mariadb", "--no-defaults", "-h", address, "-u", "ledger", "-Ne", "select id from shop.ledger"]
+        return subprocess.check_output(query, text=True).split()
+
+
+class Iscsi:
+    """QEMU is the initiator. A number is stored by filling the sector that has it."""
+
+    SECTOR = 512
+
+    def __init__(self):
+        portal, target = address.split("/")
+        lun = f"portal={portal},target={target},lun=0,initiator-name=iqn.2026-01.lab.muster:client"
+        self.image = ["--image-opts", f"driver=iscsi,transport=tcp,{lun}"]
+        self.child = None
+
+    def write(self, number):
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "bufsize": 0}
+        self.child = self.child or subprocess.Popen(["qemu-io", "-t", "writethrough", *self.image], **pipes)
+        self.child.stdin.write(b"write -P 1 %d %d\n" % (number * self.SECTOR, self.SECTOR))
+        answer = b""
+        while b"ops/sec" not in answer:
+            is_ready = select.select([self.child.stdout], [], [], SILENCE_LIMIT_S)[0]
+            more = self.child.stdout.read(4096) if is_ready else b""
+            answer += more
+            if not more or b"failed" in answer:
+                raise OSError(answer)
+        return "unknown"
+
+    def read(self):
+        with tempfile.NamedTemporaryFile() as copy:
+            subprocess.check_call(["qemu-img", "convert", *self.image, copy.name])
+            return [number for number, byte in enumerate(copy.read()[:: self.SECTOR]) if byte == 1]
+
+    def close(self):
+        self.child.kill()
+        self.child.communicate()
+
+
 class Smb:
     RECORD = b"%8d"
 
@@ -147,7 +213,9 @@ Session = {
     "postgresql": Postgresql,
     "postgresql-busy": Postgresql,
     "postgresql-reader": PostgresqlReader,
+    "mariadb": Mariadb,
     "smb": Smb,
+    "iscsi": Iscsi,
 }[protocol]
 
 if command == "read":

@@ -1,0 +1,40 @@
+"""Prints what Muster uses on this node, as JSON: footprint.py ROOT_OF_THE_BUILD. See footprint.ts."""
+
+import glob
+import json
+import os
+import re
+import sys
+
+STATE = "/var/lib/muster"
+# The lab keeps the data of roles there too.
+NOT_STATE = ("containers", "member-disk")
+RECORDS = re.compile(r"\.log(\.1)?$|/(database|history|events)\.sqlite")
+ROOT = re.escape(sys.argv[1].rstrip("/"))
+OWN = re.compile(rf"^\S*node .*{ROOT}/(dist|bin)/|^\S*corosync ")
+
+used = dict.fromkeys("processes memoryKb descriptors threads stateKb stateFiles recordsKb".split(), 0)
+for process in glob.glob("/proc/[0-9]*"):
+    try:
+        line = open(f"{process}/cmdline").read().replace("\0", " ")
+        if not OWN.search(line) or "/lab/" in line:
+            continue
+        status = dict(field.split(":", 1) for field in open(f"{process}/status"))
+        used["descriptors"] += len(os.listdir(f"{process}/fd"))
+    except OSError:
+        continue
+    used["processes"] += 1
+    used["memoryKb"] += int(status["RssAnon"].split()[0])
+    used["threads"] += int(status["Threads"])
+
+for directory, directories, files in os.walk(STATE):
+    directories[:] = [name for name in directories if name not in NOT_STATE]
+    for path in (os.path.join(directory, name) for name in files if name not in NOT_STATE):
+        try:
+            is_cached = "/restic-cache/" in path
+            used["recordsKb" if is_cached or RECORDS.search(path) else "stateKb"] += os.lstat(path).st_size // 1024
+            used["stateFiles"] += not is_cached
+        except OSError:
+            pass
+
+print(json.dumps({**used, "mounts": len(open("/proc/1/mountinfo").readlines())}))
