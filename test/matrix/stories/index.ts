@@ -26,6 +26,8 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/pool/interruptions": "pool-interruptions.ts",
   "stories/pool/ceph": "pool-ceph.ts",
   "stories/backup/disaster": "backup-disaster.ts",
+  "stories/upgrade/drbd": "upgrade-drbd.ts",
+  "stories/upgrade/guest": "upgrade-guest.ts",
   "stories/two-servers": "two-servers.ts",
 };
 
