@@ -1,3 +1,5 @@
+import { install } from "../scripts/testing/packages.ts";
+import { HOST_PROGRAMS } from "../scripts/testing/suites.ts";
 import type { Lab } from "../src/lab/lab.ts";
 import { standardNetworks } from "../src/lab/plan.ts";
 import { withLab } from "../test/lab/support/with-lab.ts";
@@ -37,6 +39,7 @@ const IDLE_SECONDS = 15;
 const ATTEMPTS_MAX = 3;
 
 needRoot();
+install([...HOST_PROGRAMS, "pacemakerd", "crm_attribute", "ocf-tester", "keepalived"]);
 cleanUpAfterExit();
 const options = readOptions();
 const trials = options.trials ?? TRIALS;

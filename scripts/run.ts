@@ -19,6 +19,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
   bench: {
     api: { file: "bench/api.ts" },
     cim: { file: "bench/cim.ts", nodeOptions: ["--expose-gc", ...SMALL_HEAP.split(" ")] },
+    compare: { file: "bench/compare.ts", needsBuild: true, env: BUILT },
     console: { file: "bench/console.ts" },
     core: { file: "bench/core.ts", nodeOptions: ["--expose-gc"] },
     database: { file: "bench/database.ts", needsBuild: true },
@@ -37,6 +38,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     volumes: { file: "bench/volumes.ts", needsBuild: true, env: BUILT },
   },
   soak: {
+    clusters: { file: "test/soak/clusters.ts", needsBuild: true, env: BUILT },
     local: { file: "test/soak/local.ts" },
     nlb: { file: "test/nlb/soak.ts" },
   },

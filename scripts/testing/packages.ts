@@ -42,6 +42,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   mariadb: "mariadb-client-core",
   "mariadb-install-db": "mariadb-server-core",
   mariadbd: "mariadb-server",
+  pacemakerd: "pacemaker",
   mformat: "mtools",
   "mkfs.ext4": "e2fsprogs",
   "mkfs.xfs": "xfsprogs",
@@ -91,11 +92,11 @@ export function install(programs: readonly string[]): void {
   const missing = programs.filter((program) => !isThere(program));
   if (missing.length === 0) return;
   if (process.getuid?.() !== 0 || !isThere("apt-get")) {
-    process.stdout.write(`Not installed and not root: ${missing.join(", ")}\n`);
+    process.stderr.write(`Not installed and not root: ${missing.join(", ")}\n`);
     return;
   }
   const packages = missing.flatMap((program) => (PACKAGES[program] ?? program).split(" "));
-  process.stdout.write(`Installing ${packages.join(", ")}\n`);
+  process.stderr.write(`Installing ${packages.join(", ")}\n`);
   withoutServices(() => {
     const args = ["install", "--yes", "--no-install-recommends", ...packages];
     if (apt(args, "ignore") === 0) return;

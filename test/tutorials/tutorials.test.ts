@@ -13,7 +13,7 @@ import { blocksOf, runExamples } from "./examples.ts";
 import type { Shell } from "./examples.ts";
 import { TWO_SERVERS } from "./two-servers.ts";
 
-/** The console examples of the README and the tutorials, run against real clusters. */
+/** The console examples of the tutorials, run against real clusters. */
 
 const FIRST_CLUSTER = "docs/tutorials/first-cluster.md";
 const POSTGRESQL = "docs/tutorials/postgresql.md";
@@ -50,21 +50,20 @@ test(`${TWO_SERVERS} sets everything up with at most ten commands`, () => {
   assert.ok(commands.length <= 10, `it takes ${commands.length}`);
 });
 
-for (const page of ["README.md", FIRST_CLUSTER])
-  test(page, async (context) => {
-    const sandbox = new Sandbox(DEMO_ADDRESS);
-    context.after(() => sandbox.dispose());
-    const inClone = { currentDirectory: ROOT };
-    const demo = await Launcher.start(sandbox, {
-      ...inClone,
-      command: ["npm", "start", "--", "--address", DEMO_ADDRESS],
-    });
-    await runExamples(page, async (command) => {
-      const result = await sandbox.run("sh", ["-c", command.replaceAll("127.0.0.100", DEMO_ADDRESS)], inClone);
-      return { ...result, code: result.exitCode };
-    });
-    await demo.interrupt();
+test(FIRST_CLUSTER, async (context) => {
+  const sandbox = new Sandbox(DEMO_ADDRESS);
+  context.after(() => sandbox.dispose());
+  const inClone = { currentDirectory: ROOT };
+  const demo = await Launcher.start(sandbox, {
+    ...inClone,
+    command: ["npm", "start", "--", "--address", DEMO_ADDRESS],
   });
+  await runExamples(FIRST_CLUSTER, async (command) => {
+    const result = await sandbox.run("sh", ["-c", command.replaceAll("127.0.0.100", DEMO_ADDRESS)], inClone);
+    return { ...result, code: result.exitCode };
+  });
+  await demo.interrupt();
+});
 
 test(THREE_HOSTS, () =>
   withLab({ hosts: 3, hasSystemd: true }, (lab) => {
