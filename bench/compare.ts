@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { PROFILES } from "../src/model/heartbeat.ts";
+import { seconds } from "../test/matrix/judge.ts";
 import { medianOf } from "./failover/results.ts";
 import type { TrialResult } from "./failover/trial.ts";
 import type { CaseResult } from "./report.ts";
@@ -39,8 +40,8 @@ const failover = run<Failover>("failover", "node killed", "link cut", "cost");
 const postgresql = run<{ results: CaseResult[] }>("postgresql", "power-off");
 if (failover.failures.length > 0) process.exitCode = 1;
 
-function seconds(ms: number | null | undefined): string | null {
-  return ms == null ? null : `${(ms / 1_000).toFixed(1)} s`;
+function timeCell(ms: number | null | undefined): string | null {
+  return ms == null ? null : seconds(ms);
 }
 
 function trialsOf(column: Column, fault: string): readonly TrialResult[] {
@@ -53,7 +54,7 @@ function ofDatabase(column: Column, what: string): number | undefined {
 
 function outage(column: Column, fault: string): string | null {
   const trials = trialsOf(column, fault);
-  const time = seconds(medianOf(trials.map(({ outageMs }) => outageMs)));
+  const time = timeCell(medianOf(trials.map(({ outageMs }) => outageMs)));
   return trials.some(({ holders }) => holders > 1) ? `${time}, two owners` : time;
 }
 
@@ -65,7 +66,7 @@ function cost({ failover: name }: Column): string | null {
 const ROWS: Readonly<Record<string, (column: Column) => string | null | undefined>> = {
   "Outage of a program, power lost": (column) => outage(column, "node killed"),
   "Outage of a program, link cut": (column) => outage(column, "link cut"),
-  "Outage of PostgreSQL, power lost": (column) => seconds(ofDatabase(column, "power-off")),
+  "Outage of PostgreSQL, power lost": (column) => timeCell(ofDatabase(column, "power-off")),
   "PostgreSQL transactions per second": (column) => ofDatabase(column, "throughput")?.toFixed(0),
   "Idle node: memory, share of a core": cost,
 };

@@ -127,6 +127,8 @@ function configurationText(name: string, advertisementSeconds: number, priority:
   script_user root
   enable_script_security
   vrrp_version 3
+  # Otherwise the master may not learn that there was a second one, and clients keep the other's hardware address.
+  vrrp_higher_prio_send_advert true
 }
 vrrp_script server {
   script "/usr/bin/pgrep --full --count ${SERVER}"

@@ -54,11 +54,12 @@ export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
 };
 
 /**
- * How to get missing packages, as a sentence without a full stop. It names them too, because a machine without
+ * How to get missing packages, as text whose last words are a command. It names them too, because a machine without
  * Muster's apt repository has no metapackages.
  */
 export function installAdvice(...packages: readonly string[]): string {
   const found = Object.entries(METAPACKAGES).find(([, one]) => packages.every((name) => one.packages.includes(name)));
   const names = packages.join(" ");
-  return `On Debian: apt install ${found === undefined ? names : `${found[0]} (or only ${names})`}`;
+  if (found === undefined) return `On Debian: apt install ${names}`;
+  return `Install ${packages.join(", ")}. With Muster's apt repository: apt install ${found[0]}`;
 }

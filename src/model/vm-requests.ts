@@ -1,6 +1,5 @@
 import type { WithConditions } from "./conditions.ts";
 import type { Checksum, ImageUpload, ImageView } from "./images.ts";
-import type { PropertyBag } from "./property-definition.ts";
 import type { PendingChange } from "./restart-pending.ts";
 import type { ResourceState } from "./states.ts";
 import type { ReasonView } from "./views.ts";
@@ -111,8 +110,6 @@ export interface ImportedFile {
 /** The RPCs about machines, and their results. Each fails with a clause that explains why. */
 export interface VmOrders {
   support(order: object): VmSupport;
-  /** Why the node could not run a machine with these values; paths in `following` need not exist yet. */
-  examine(order: { readonly values: PropertyBag; readonly following: readonly string[] }): string | null;
   /** Fails unless the existing disks have their format and refer to no other file. */
   checkDisks(order: { readonly disks: readonly VmDisk[] }): null;
   /** Creates all or nothing. */
@@ -181,12 +178,7 @@ export const LONG_ORDERS: readonly VmOrderName[] = [
 ];
 export type VmOrder<Name extends VmOrderName> = Parameters<VmOrders[Name]>[0];
 export type VmResult<Name extends VmOrderName> = ReturnType<VmOrders[Name]>;
-export type VmAnswer<Name extends VmOrderName> =
-  | {
-      readonly result: VmResult<Name>;
-      /** An examination ran out of time, so its result means nothing. */ readonly isUnfinished?: true;
-    }
-  | { readonly problem: string };
+export type VmAnswer<Name extends VmOrderName> = { readonly result: VmResult<Name> } | { readonly problem: string };
 
 /** What an import can take from a guest. Each kind must be accepted by its name. */
 export const IMPORT_LOSS_KINDS = ["isolation", "boot", "keys", "devices"] as const;

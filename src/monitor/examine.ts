@@ -22,14 +22,16 @@ export interface Proposal {
   };
   /** Paths that may exist only where the role runs. */
   readonly following?: readonly string[];
+  /** Replaces the usual time limit. */
+  readonly limitMs?: number;
 }
 
 /** A clause; null = no problem was found; undefined = the check did not finish. */
 export type Examined = string | null | undefined;
 
 /** How long a type may take, ms. A command waits for the answer to a proposal. */
-export function examineLimitMs({ readiness }: Proposal): number {
-  return readiness === undefined ? 1_500 : 10_000;
+export function examineLimitMs({ readiness, limitMs }: Proposal): number {
+  return limitMs ?? (readiness === undefined ? 1_500 : 10_000);
 }
 
 let shared = { round: Number.NaN, answers: new Map<string, Promise<unknown>>() };

@@ -55,8 +55,8 @@ function crashSoon(): true {
   return true;
 }
 
-async function vmOrder({ monitor }: Incarnation, about: NamedOrder, control?: JobControl): Promise<VmAnswer> {
-  return (await import("./vm-orders.ts")).answerVmOrder(about, monitor, control);
+async function vmOrder(about: NamedOrder, control?: JobControl): Promise<VmAnswer> {
+  return (await import("./vm-orders.ts")).answerVmOrder(about, control);
 }
 
 async function poolOrder({ subsystems }: Incarnation, about: NamedPoolOrder): Promise<PoolAnswer> {
@@ -100,9 +100,9 @@ export class RpcHandlers implements Rpc {
         (await import("../storage/drivers/rbd/administration.ts")).administerImage(order),
       poolQuery: poolOrder,
       poolChange: poolOrder,
-      machineQuery: vmOrder,
-      machineChange: vmOrder,
-      vmJob: (incarnation, about) => this.#vmJobs.answer(about, (...job) => vmOrder(incarnation, ...job)),
+      machineQuery: (_incarnation, about) => vmOrder(about),
+      machineChange: (_incarnation, about) => vmOrder(about),
+      vmJob: (_incarnation, about) => this.#vmJobs.answer(about, vmOrder),
       backupJob: (_incarnation, about) =>
         this.#backupJobs.answer(about, async (order, control) =>
           (await import("./backups/orders.ts")).answerBackupOrder(order, options, control),

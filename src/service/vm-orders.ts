@@ -1,7 +1,5 @@
 import type { JobControl } from "../model/operations.ts";
 import type { VmAnswer, VmOrder, VmOrderName, VmResult } from "../model/vm-requests.ts";
-import { VIRTUAL_MACHINE } from "../model/vms.ts";
-import type { MonitorHost } from "../monitor/contract.ts";
 import { qemuCapabilities } from "../qemu/capabilities.ts";
 import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../qemu/disk-changes.ts";
 import { copyState, readSeed, takeFrozenSnapshot } from "../qemu/disk-copy.ts";
@@ -15,13 +13,8 @@ import { capacityOf, handleToken, sumOfSizes } from "../qemu/storage-checks.ts";
 import { whyUnfit } from "../storage/file-servers.ts";
 import type { NamedOrder } from "./peers/payloads.ts";
 
-type Monitor = Pick<MonitorHost, "examine">;
 type Handlers = {
-  readonly [Name in VmOrderName]: (
-    order: VmOrder<Name>,
-    monitor: Monitor,
-    control: JobControl,
-  ) => Promise<VmResult<Name> | void>;
+  readonly [Name in VmOrderName]: (order: VmOrder<Name>, control: JobControl) => Promise<VmResult<Name> | void>;
 };
 
 const handlers: Handlers = {
@@ -30,10 +23,8 @@ const handlers: Handlers = {
     const usable = cpuModels.filter(({ missingFeatures }) => missingFeatures.length === 0);
     return { hasKvm, machineTypes, deprecatedMachineTypes, cpuModels: usable.map(({ name }) => name) };
   },
-  examine: ({ values, following }, monitor) =>
-    monitor.examine({ type: VIRTUAL_MACHINE, privateProperties: values, following }),
   checkDisks: ({ disks }) => checkDisks(disks),
-  create: (order, _monitor, control) => createFiles(order, control),
+  create: createFiles,
   remove: removeFiles,
   examineDisks,
   capacity: ({ disk }) => capacityOf(disk),
@@ -42,14 +33,14 @@ const handlers: Handlers = {
   mounts: async ({ paths }) => whyUnfit(paths),
   wake: ({ uuid }) => wakeGuest(uuid),
   snapshots: listSnapshots,
-  snapshot: (order, _monitor, control) => changeSnapshot(order, control),
+  snapshot: changeSnapshot,
   resize: resizeDisk,
-  frozenSnapshot: (order, _monitor, control) => takeFrozenSnapshot(order, control),
+  frozenSnapshot: takeFrozenSnapshot,
   copyState,
   readSeed,
   listImages,
   sizeOfDownload: ({ url }) => sizeOfDownload(url),
-  storeImage: (order, _monitor, control) => storeImage(order, control),
+  storeImage,
   leaveLibvirt: ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
   checkImportedFile: whyFileUnusable,
   copyImportedFile: (order) => copyImportedFile(order, order.directory),
@@ -58,13 +49,11 @@ const handlers: Handlers = {
 /** Does this node's part of a `muster vm` command. Never throws: a failure is the answer's `problem`. */
 export async function answerVmOrder<Name extends VmOrderName>(
   { name, order }: NamedOrder<Name>,
-  monitor: Monitor,
   control: JobControl = { signal: new AbortController().signal, progress: () => undefined },
 ): Promise<VmAnswer<Name>> {
   try {
-    const result = await handlers[name](order, monitor, control);
-    const isUnfinished = name === "examine" && result === undefined;
-    return { result: (result ?? null) as VmResult<Name>, ...(isUnfinished ? { isUnfinished } : {}) };
+    const result = await handlers[name](order, control);
+    return { result: (result ?? null) as VmResult<Name> };
   } catch (error) {
     return { problem: (error as Error).message };
   }

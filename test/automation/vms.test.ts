@@ -18,6 +18,7 @@ async function open(context: TestContext) {
   context.after(() => api.close());
   const done: string[] = [];
   const snapshots: object[] = [];
+  facade.answers.examine = () => ({ before: null, after: null });
   facade.answers.machineQuery = facade.answers.machineChange = async (_node, { name, order }) => {
     const { isRunning, action, name: snapshot } = order as VmOrder<"snapshot">;
     if (name === "snapshot" || name === "resize") done.push(`${action ?? name} ${isRunning ? "running" : "stopped"}`);

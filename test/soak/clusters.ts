@@ -85,7 +85,7 @@ async function finishBackups(site: Site): Promise<null> {
   return null;
 }
 
-/** Half of the faults come during a backup. */
+/** A backup is started just before half of the faults. */
 function withBackups(deployment: Deployment, random: Random): Deployment {
   return {
     ...deployment,

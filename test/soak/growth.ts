@@ -1,3 +1,5 @@
+import { spreadOf } from "../../bench/support/statistics.ts";
+
 /** Whether a node uses more and more. Pure. */
 
 /** Of Muster's own processes, corosync included, and of the node's state directory. */
@@ -37,13 +39,9 @@ export function trendsOf(samples: readonly Footprint[]): Trend[] {
   const edges = [0, 1, 2, 3].map((third) => Math.round((samples.length * third) / 3));
   return (Object.keys(samples[0] ?? {}) as (keyof Footprint)[]).map((figure) => {
     const values = samples.map((sample) => sample[figure]);
-    const thirds = edges.slice(1).map((edge, at) => median(values.slice(edges[at], edge)));
+    const thirds = edges.slice(1).map((edge, at) => spreadOf(values.slice(edges[at], edge)).median);
     const limit = Math.max(...values.slice(edges[1], edges[2])) * (1 + (TOLERANCES[figure] ?? 0));
     const isJudged = figure !== "recordsKb" && samples.length >= SAMPLES_MIN;
     return { figure, thirds, hasGrown: isJudged ? thirds[2]! > limit : null };
   });
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((one, other) => one - other)[Math.floor(values.length / 2)] ?? Number.NaN;
 }

@@ -4,6 +4,8 @@ export interface ExaminationResult {
   readonly before: string | null;
   /** Why it could not run there as it is to be; null = nothing is known against it. */
   readonly after: string | null;
+  /** The check ran out of time, so `after` is null although the resource may not run there. */
+  readonly isUnfinished?: true;
 }
 
 /**

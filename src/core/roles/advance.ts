@@ -32,7 +32,7 @@ import { followInstance, leaveWithInstance, touchWaitingInstance, waitsForPrimar
 import { leftoverOf, whyStartWaits } from "./leftovers.ts";
 import { isMigrating, superviseMigration } from "./migration.ts";
 import { changeOwner, finishMove, isStopped, offlineReason, whyNotThere } from "./moving.ts";
-import { isLeftAlone, settleInProgress } from "./on-hold.ts";
+import { isLeftAlone, logLeftAlone, settleInProgress } from "./on-hold.ts";
 import { endWaiting, placeGroup, logWaiting } from "./placing.ts";
 import { endPreemption, isPreempted, freeCapacity, whyCapacityIsTaken } from "./preemption.ts";
 import { tryQueuedMove } from "./queued-moves.ts";
@@ -56,7 +56,8 @@ export function advanceGroup(context: StepContext, id: string): void {
   if (group === undefined) return;
   superviseMigration(context, id);
   if (isClusterStopped(context.state)) logClusterStopped(context, group);
-  else if (context.view?.open === true && !isLeftAlone(context, group)) {
+  else if (context.view?.open === true && isLeftAlone(context.state, group)) logLeftAlone(context, group);
+  else if (context.view?.open === true) {
     for (let round = 0; advanceOnce(context, group); round++) {
       if (round === ROUNDS_MAX)
         throw new MusterError("MUSTER_INTERNAL", { problem: `the group ${group.name} does not settle` });

@@ -14,16 +14,16 @@ import { endOwnerWait } from "./owner-wait.ts";
 /** Behavior of roles on hold (docs/safety.md, "On hold"). */
 
 /** Whether the role is left as it is. A transition that was in progress when the hold began finishes first. */
-export function isLeftAlone(context: StepContext, group: GroupRecord): boolean {
-  if (isOnHold(context.state, group)) {
-    logNotStarted(context, group);
-    return true;
-  }
-  if (isolationOfRole(context.state, group.id) !== null) return true;
+export function isLeftAlone(state: ClusterState, group: GroupRecord): boolean {
+  return isOnHold(state, group) || isolationOfRole(state, group.id) !== null || unheardOwner(state, group.id) !== null;
+}
+
+/** Gives a role that is left alone its reason, if nothing else has. */
+export function logLeftAlone(context: StepContext, group: GroupRecord): void {
+  if (isOnHold(context.state, group)) return logNotStarted(context, group);
+  if (isolationOfRole(context.state, group.id) !== null || clusterHold(context.state) !== null) return;
   const node = unheardOwner(context.state, group.id);
-  if (node === null) return false;
-  if (clusterHold(context.state) === null) logUnheard(context, group, node);
-  return true;
+  if (node !== null) logUnheard(context, group, node);
 }
 
 /** The command that releases the hold that the role is under. */

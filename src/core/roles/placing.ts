@@ -69,7 +69,7 @@ export function placeFollowed(context: StepContext, group: GroupRecord): void {
   if (context.view?.open !== true) return;
   for (const id of followedBy(context.state, group).flatMap(({ role }) => instancesOf(context.state, role.id))) {
     const instance = context.state.tables.groups.get(id)!;
-    if (context.group(id).owner === null && !isLeftAlone(context, instance)) placeGroup(context, instance);
+    if (context.group(id).owner === null && !isLeftAlone(context.state, instance)) placeGroup(context, instance);
   }
 }
 

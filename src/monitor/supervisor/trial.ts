@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -141,8 +142,15 @@ class Runner {
   }
 
   async #examine(): Promise<string | null> {
-    const { type, record, privateProperties } = this.#trial;
-    return (await this.#host.examine({ type, privateProperties, ...(record === undefined ? {} : { record }) })) ?? null;
+    const { type, record, privateProperties, limitMs } = this.#trial;
+    const proposal = { type, privateProperties, limitMs, ...(record === undefined ? {} : { record }) };
+    const problem = await Promise.race([this.#host.examine(proposal), this.#interruption()]);
+    return problem === undefined ? `its check has not finished after ${limitMs / 1_000} s` : problem;
+  }
+
+  async #interruption(): Promise<string> {
+    if (!this.#signal.aborted) await once(this.#signal, "abort");
+    return INTERRUPTED;
   }
 
   #online(): Promise<string | null> {

@@ -43,7 +43,8 @@ export async function examineHere(
   const probe = new Probe(undefined, about.following);
   const missing = program.startsWith("/") ? await probe.whyNoProgram(program, "/", process.env["PATH"]) : null;
   if (missing !== null) return { before: null, after: `ScoreCommand: ${missing}` };
-  const problem = (await monitor.examine({ ...about, privateProperties: after })) ?? null;
+  const problem = await monitor.examine({ ...about, privateProperties: after });
+  if (problem === undefined) return { before: null, after: null, isUnfinished: true };
   if (problem === null || before === null) return { before: null, after: problem };
   return { before: (await monitor.examine({ ...about, privateProperties: before })) ?? null, after: problem };
 }

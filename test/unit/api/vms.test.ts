@@ -21,6 +21,7 @@ async function open(context: TestContext) {
     await hooks[name]?.(order as never);
     return { result: (results as Record<string, unknown>)[name] ?? null } as never;
   };
+  facade.answers.examine = () => ({ before: null, after: null });
   return { facade, hooks, client: new ClusterClient({ url, token: TOKEN }) };
 }
 
@@ -33,6 +34,16 @@ test("a create whose last step is refused removes its files and its role", async
   await assert.rejects(client.procedure("vm create", INPUT), /vm1 machine/);
   assert.equal(removals, 1);
   assert.ok(!describeRoles(facade.state()).some(({ name }) => name === "vm1"));
+});
+
+test("a node whose check did not finish is named, and does not count as usable", async (context) => {
+  const { facade, client } = await open(context);
+  let problem: string | null = "there is no bridge";
+  facade.answers.examine = (node) =>
+    node === "n1" ? { before: null, after: null, isUnfinished: true } : { before: null, after: problem };
+  await assert.rejects(client.procedure("vm create", { ...INPUT, force: true }), /no bridge/);
+  problem = null;
+  assert.match((await client.procedure("vm create", INPUT)).warnings.join(), /The check on n1 did not finish/);
 });
 
 test("a machine is locked for as long as its disks are changed", async (context) => {

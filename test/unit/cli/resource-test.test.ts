@@ -71,6 +71,16 @@ describe("resource test: a resource is tried without a cluster", LONG, () => {
     );
   });
 
+  test("a check that is slow or never finishes does not count as passed", () => {
+    const outputWith = (check: string, timeout: string): string => {
+      const module = `export default { name: "Slow", online() {}, whyNotHere: () => new Promise((done) => ${check}) };`;
+      writeFileSync(join(directory, "slow.mjs"), module);
+      return run("resource", "test", "--module", "slow.mjs", "--timeout", timeout).output;
+    };
+    assert.match(outputWith('setTimeout(done, 2000, "no tape")', "60s"), /FAIL {2}can run on this machine.*no tape/);
+    assert.match(outputWith("done", "1s"), /FAIL {2}can run on this machine.*has not finished after 1 s/);
+  });
+
   test("a task runs its program, although its time has not come", () => {
     const task = ["resource", "test", "--type", "Scheduled Task", "Schedule=0 0 1 1 *"];
     const { code, output } = run(...task, "CommandLine=sh -c 'echo the tape is full; exit 3'");

@@ -54,6 +54,7 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
   const images: ImageView[] = [];
   const support = { hasKvm: true, machineTypes: ["pc-q35-7.2"], cpuModels: ["Nehalem"] };
   const results: Readonly<Record<string, unknown>> = { support, snapshots, leaveLibvirt: [], sizes: 0 };
+  answers.examine = () => ({ before: null, after: null });
   answers.machineQuery = (node, { name, order }) => {
     if (name === "sizes" && (order as VmOrder<"sizes">).disks[0]?.kind === "rbd") return { result: GIB } as never;
     if (name === "listImages") return { result: images } as never;

@@ -4,7 +4,10 @@ import { test } from "node:test";
 import { installAdvice, METAPACKAGES } from "../../../src/model/metapackages.ts";
 
 test("advice names the metapackage that has all the missing packages", () => {
-  assert.equal(installAdvice("samba", "ctdb"), "On Debian: apt install muster-file-server (or only samba ctdb)");
+  assert.equal(
+    installAdvice("samba", "ctdb"),
+    "Install samba, ctdb. With Muster's apt repository: apt install muster-file-server",
+  );
   assert.equal(installAdvice("samba", "winbind"), "On Debian: apt install samba winbind");
 });
 

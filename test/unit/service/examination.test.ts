@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ExaminationResult } from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { Command } from "../../../src/model/inputs.ts";
-import { proposedBy, refuseNowhere } from "../../../src/service/admission/examination.ts";
+import { examineHere, proposedBy, refuseNowhere } from "../../../src/service/admission/examination.ts";
 import { Driver } from "../core/driver.ts";
 
 const create = (CommandLine: string, more: Partial<Command> = {}): Command =>
@@ -80,4 +80,11 @@ test("resources of one role need a node that may run all of them", async () => {
   });
   assert.match(await outcome(driver, set(["node2"])), /node2: it is not a possible owner of 'program'/);
   assert.equal(await outcome(driver, set(["node1", "node2"])), "made, node1");
+});
+
+test("a check that runs out of time differs from one that found no problem", async () => {
+  const answerTo = (found: null | undefined): Promise<ExaminationResult> =>
+    examineHere({ examine: async () => found }, { type: "Generic Application", before: null, after: {} });
+  assert.deepEqual(await answerTo(null), { before: null, after: null });
+  assert.deepEqual(await answerTo(undefined), { before: null, after: null, isUnfinished: true });
 });

@@ -7,6 +7,7 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { monotonicMs, pollUntil } from "../../../platform/clock.ts";
 import { configurationOf } from "../../../service/replica-figures.ts";
+import { examineOn } from "../examine.ts";
 import type { Work } from "../work.ts";
 
 /** `postgresql set`, `allow` and `disallow`. */
@@ -87,7 +88,7 @@ async function change(
   const { resource, members } = findReplicaSet(work.state, name);
   const values = { ...resource.privateProperties, [property]: after };
   const examination = { type: POSTGRESQL_SERVER, before: resource.privateProperties, after: values };
-  const answers = await Promise.all(members.map(({ node }) => work.facade.rpc.ask(node, "examine", examination)));
+  const answers = await Promise.all(members.map(({ node }) => examineOn(work, node, examination)));
   for (const [at, answer] of answers.entries())
     if (answer === null) work.warn(`${members[at]!.node} does not answer, so the change is not checked there.`);
     else if (answer.after !== null && answer.after !== answer.before)

@@ -2,13 +2,14 @@ import { replicaSets } from "../../../core/index.ts";
 import type { ClusterState } from "../../../core/index.ts";
 import { POSTGRESQL_PORT, POSTGRESQL_SERVER } from "../../../model/postgresql.ts";
 import type { PropertyBag } from "../../../model/property-definition.ts";
+import { examineOn } from "../examine.ts";
 import type { Work } from "../work.ts";
 
 /** Which nodes can keep a copy of a PostgreSQL role. */
 
 /** Why the node cannot, as a clause; null = it can. @param values private properties of the server */
 export async function whyNoCopyOn(work: Work, node: string, values: PropertyBag): Promise<string | null> {
-  const answer = await work.facade.rpc.ask(node, "examine", { type: POSTGRESQL_SERVER, before: null, after: values });
+  const answer = await examineOn(work, node, { type: POSTGRESQL_SERVER, before: null, after: values });
   if (answer === null) return "it is down, or does not answer";
   return answer.after ?? clashOn(work.state, [node], values);
 }

@@ -8,8 +8,10 @@ import { roundedSize, writeSize } from "../../../model/sizes.ts";
 import { hardwareValues } from "../../../model/vm-plans.ts";
 import type { VmPlan } from "../../../model/vm-plans.ts";
 import type { NewImage, VmSupport } from "../../../model/vm-requests.ts";
+import { VIRTUAL_MACHINE } from "../../../model/vms.ts";
 import type { VmDisk, VmSpec } from "../../../model/vms.ts";
 import { volumesNamedIn } from "../../../model/volumes.ts";
+import { examineOn } from "../examine.ts";
 import type { Work } from "../work.ts";
 import { orderOn, refused, tryOrderOn } from "./nodes.ts";
 import { poolOfPath } from "./pool.ts";
@@ -46,18 +48,17 @@ export async function checkNodes(
   const unknown = volumesNamedIn(values).find((name) => !volumes.includes(name));
   if (unknown !== undefined) throw invalid("volume", `there is no shared volume '${unknown}'. See: muster volume list`);
   const { nodes } = work;
-  const answers = await Promise.all(nodes.map((node) => tryOrderOn(work, node, "examine", { values, following })));
+  const examination = { type: VIRTUAL_MACHINE, before: null, after: values, following };
+  const answers = await Promise.all(nodes.map((node) => examineOn(work, node, examination)));
   const problems = nodes.flatMap((node, at) => {
-    const answer = answers[at] ?? null;
-    if (answer === null) work.warn(`${node} does not answer and was not checked. Later: muster node check`);
-    else if ("isUnfinished" in answer) work.warn(`The check on ${node} did not finish. Later: muster node check`);
-    const problem = answer && ("problem" in answer ? answer.problem : answer.result);
+    if (answers[at] === null) work.warn(`${node} does not answer and was not checked. Later: muster node check`);
+    const problem = answers[at]?.after ?? null;
     return problem === null ? [] : [{ node, problem: problem.replace(/\.$/, "") }];
   });
   const sentences = [...Map.groupBy(problems, ({ problem }) => problem)].map(
     ([problem, some]) => `The machine could not run on ${some.map(({ node }) => node).join(", ")}: ${problem}.`,
   );
-  const isAnywhere = problems.length < answers.filter((answer) => answer !== null).length;
+  const isAnywhere = answers.some((answer) => answer?.after === null && answer.isUnfinished !== true);
   if (problems.length > 0 && !(force && isAnywhere))
     throw refused(sentences.join(" ") + (isAnywhere ? " To continue without those nodes, add --force" : ""));
   for (const sentence of sentences) work.warn(sentence);
