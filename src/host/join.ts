@@ -1,6 +1,7 @@
 import { ApiClient } from "../client/api-client.ts";
 import { MusterError } from "../model/errors.ts";
 import { LOWEST_LEVEL, PROTOCOL_VERSION } from "../model/version.ts";
+import { probeTcp } from "../platform/tcp-probe.ts";
 import { fingerprint } from "../security/certificates.ts";
 import { parseJoinToken } from "../security/join-token.ts";
 import type { JoinToken } from "../security/join-token.ts";
@@ -117,7 +118,7 @@ async function ready({
 
 /** @throws MusterError MUSTER_OTHER_CLUSTER, or MUSTER_NOT_REACHABLE naming all addresses */
 async function findCluster(token: JoinToken, notice: (text: string) => void): Promise<ApiClient> {
-  const problems: string[] = [];
+  let last: { readonly address: string; readonly error: MusterError } | null = null;
   for (const address of token.addresses) {
     const client = new ApiClient({ url: `https://${address}`, token: null, trust: { fingerprint: token.authority } });
     try {
@@ -127,13 +128,29 @@ async function findCluster(token: JoinToken, notice: (text: string) => void): Pr
       const known = MusterError.from(error);
       if (known.code === "MUSTER_OTHER_CLUSTER")
         throw new MusterError("MUSTER_OTHER_CLUSTER", { address, cluster: token.clusterName }, { cause: error });
-      // It answers, and is the right one: that it is not ready may pass.
       notice(`${address}: ${known.message}`);
-      problems.push(`${address}: ${known.message}`);
+      last = { address, error: known };
     }
   }
   throw new MusterError("MUSTER_NOT_REACHABLE", {
     address: token.addresses.join(", "),
-    problem: problems.at(-1) ?? "no answer",
+    ...(last === null ? { problem: "no answer" } : await diagnose(last.address, last.error)),
   });
+}
+
+/** Why a node did not answer, and what to check. A connection opens with small packets, and TLS needs large ones. */
+async function diagnose(address: string, error: MusterError): Promise<{ problem: string; next: string }> {
+  const { hostname, port } = new URL(`https://${address}`);
+  const host = hostname.replace(/^\[|\]$/g, "");
+  const problem = String(error.details["problem"] ?? error.message).replace(/\.$/, "");
+  const isLate = error.code === "MUSTER_TIMEOUT" || problem.includes("did not answer within");
+  if (isLate && (await probeTcp({ host, port: Number(port), limitMs: PROBE_LIMIT_MS })) === null)
+    return {
+      problem: `${address} accepts the connection, but no answer arrives. Its service hangs, or an MTU is wrong`,
+      next: `Test the path with a large packet: ping -c 3 -s 9000 ${host}`,
+    };
+  return {
+    problem,
+    next: `Check that TCP port ${port} of the nodes is open to this machine. On a node, see: muster status`,
+  };
 }

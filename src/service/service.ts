@@ -26,6 +26,7 @@ import type { CommandOutcome } from "../node/environment.ts";
 import { refuseAboveLevel } from "../node/leveled-state-machine.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
 import type { KeySource } from "../platform/key-ring.ts";
+import { probeTcp } from "../platform/tcp-probe.ts";
 import { Secrets } from "../security/secrets.ts";
 import { Reports } from "../validation/reports.ts";
 import { AgentTypes } from "./admission/agent-types.ts";
@@ -145,6 +146,7 @@ export class ClusterService implements ServiceFacade {
       read: () => this.read(JOIN_TIMEOUT_MS),
       command: (command) => this.command(command, JOIN_TIMEOUT_MS),
       tokenMs: () => configuration.host?.tokenMs ?? 0,
+      probe: probeTcp,
     });
     this.#sampler = this.#createSampler();
     this.rpc = new RpcHandlers({

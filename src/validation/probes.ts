@@ -1,9 +1,10 @@
-import { connect, createServer } from "node:net";
+import { createServer } from "node:net";
 import koffi from "koffi";
 import { addressBytes, isVersion6 } from "../model/addresses.ts";
 import { putU16, putU32 } from "../network/native-numbers.ts";
 import { Family, KernelSocket, SocketType, SystemCallError } from "../network/sockets.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { probeTcp } from "../platform/tcp-probe.ts";
 import { PROBES_PER_PORT } from "./rules/facts.ts";
 import type { Fact } from "./rules/facts.ts";
 
@@ -165,18 +166,10 @@ export async function timeConnections(from: string, to: string, port: number): P
   return { value: Math.min(...times) };
 }
 
-function timeConnection(localAddress: string, host: string, port: number): Promise<Fact<number>> {
-  return new Promise((resolve) => {
-    const begunMs = monotonicMs();
-    const socket = connect({ host, port, localAddress, timeout: CONNECT_LIMIT_MS });
-    const end = (result: Fact<number>): void => {
-      socket.destroy();
-      resolve(result);
-    };
-    socket.once("connect", () => end({ value: monotonicMs() - begunMs }));
-    socket.once("timeout", () => end({ problem: "ETIMEDOUT" }));
-    socket.on("error", (error: NodeJS.ErrnoException) => end({ problem: error.code ?? error.message }));
-  });
+async function timeConnection(localAddress: string, host: string, port: number): Promise<Fact<number>> {
+  const begunMs = monotonicMs();
+  const problem = await probeTcp({ host, port, localAddress, limitMs: CONNECT_LIMIT_MS });
+  return problem === null ? { value: monotonicMs() - begunMs } : { problem };
 }
 
 /**

@@ -67,6 +67,18 @@ class Refusals {
     return JSON.stringify((await this.cluster.nodes("n1")).map(({ name, addresses }) => [name, addresses]));
   }
 
+  /** With a rule for incoming packets in the host's firewall. */
+  async withRule<Value>(name: string, rule: string, body: () => Promise<Value>): Promise<Value> {
+    const host = this.cluster.host(name);
+    const table = `table inet firewall { chain input { type filter hook input priority 0; ${rule}; }; }`;
+    assert.equal((await host.run(["nft", table])).code, 0);
+    try {
+      return await body();
+    } finally {
+      await host.run(["nft", "delete table inet firewall"]);
+    }
+  }
+
   /** With other words than its own for the time of the body; mounts are the host's. */
   async withOtherVersion<Value>(name: string, body: () => Promise<Value>): Promise<Value> {
     const file = join(this.shared, "version.ts");
@@ -164,6 +176,20 @@ const JOINING: Readonly<Record<string, Case>> = {
     } finally {
       await lab.heal();
     }
+  },
+  "a firewall that lets only outgoing connections through": async (context, refusals) => {
+    const token = await refusals.token();
+    const message = await refusals.withRule("n2", "tcp dport 3344 drop", () =>
+      refusals.join(context, "MUSTER_JOIN_PORT_CLOSED", [token]),
+    );
+    assert.match(message, /TCP port 3344 of n2 .*10\.77\.0\.2/);
+  },
+  "a path that loses large packets": async (context, refusals) => {
+    const token = formatJoinToken({ ...parseJoinToken(await refusals.token()), addresses: ["10.77.0.1:3343"] });
+    const message = await refusals.withRule("n2", "iif != lo meta length gt 1000 drop", () =>
+      refusals.join(context, "MUSTER_NOT_REACHABLE", [token]),
+    );
+    assert.match(message, /accepts the connection, but .* MTU/);
   },
   "a clock that is an hour ahead": async (context, refusals) =>
     assert.match(

@@ -127,6 +127,12 @@ export const hostErrors = {
     message: "The join token has already been used, by node {node}.",
     next: "Make a new one on a node of the cluster: muster node token",
   },
+  MUSTER_JOIN_PORT_CLOSED: {
+    httpStatus: 409,
+    exitCode: 113,
+    message: "The machine cannot join: {problem}.",
+    next: "Open TCP 3343 and 3344, and UDP 3343 to 3345 and 5405 to 5412, between all nodes. The token stays valid.",
+  },
   MUSTER_OTHER_CLUSTER: {
     httpStatus: 403,
     exitCode: 77,

@@ -5,6 +5,7 @@ import type { Command, DatabaseOperation } from "../../model/inputs.ts";
 import { JOIN_TOKENS_PREFIX } from "../../model/keys.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 import { FIRST_LEVEL } from "../../model/version.ts";
+import type { probeTcp } from "../../platform/tcp-probe.ts";
 import { certify, fingerprint, fingerprintOfRequest } from "../../security/certificates.ts";
 import { formatJoinToken, hashSecret, isSecretOf, newSecret } from "../../security/join-token.ts";
 import type { StoredToken } from "../../security/join-token.ts";
@@ -48,6 +49,7 @@ export interface JoiningOptions {
   readonly read: () => Promise<void>;
   readonly command: (command: Command) => Promise<unknown>;
   readonly tokenMs: () => number;
+  readonly probe: typeof probeTcp;
 }
 
 /** Certificates, time windows and logs of two machines must agree on the time. */
@@ -55,6 +57,7 @@ export interface JoiningOptions {
 const MAY_BE_DONE: readonly string[] = ["MUSTER_TIMEOUT", "MUSTER_NO_QUORUM"];
 const CLOCKS_APART_MAX_MS = 30_000;
 const TOKENS_MAX = 64;
+const PROBE_LIMIT_MS = 5_000;
 
 /** How machines become nodes: single-use tokens, and the data that a machine gets for one. */
 export class Joining {
@@ -142,6 +145,7 @@ export class Joining {
       throw new MusterError("MUSTER_JOIN_TOKEN_USED", { node: stored.usedBy.node });
     const used: StoredToken = { ...stored, usedBy };
     if (stored.usedBy === undefined) {
+      await this.#requireReachable(request);
       // Another node of the cluster may be asked with the same token at the same moment.
       await command({
         verb: "database.batch",
@@ -174,6 +178,18 @@ export class Joining {
       }
     }
     return this.#answer(request, configuration);
+  }
+
+  /** A request proves only one direction. The machine does not listen yet, so a refused connection has reached it. */
+  async #requireReachable({ node, addresses }: JoinRequest): Promise<void> {
+    const { node: self, transferPort: port } = this.#host();
+    const problems = await Promise.all(
+      addresses.map((host) => this.#options.probe({ host, port, limitMs: PROBE_LIMIT_MS })),
+    );
+    if (problems.some((problem) => problem === null || problem === "ECONNREFUSED")) return;
+    throw new MusterError("MUSTER_JOIN_PORT_CLOSED", {
+      problem: `${self} cannot reach TCP port ${port} of ${node} at ${addresses.join(" or ")}`,
+    });
   }
 
   async #answer(request: JoinRequest, configuration: ClusterConfiguration): Promise<JoinAnswer> {

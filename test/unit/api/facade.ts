@@ -184,6 +184,7 @@ export class FacadeOfCore implements ServiceFacade {
       read: () => this.read(),
       command: (command) => this.command(command),
       tokenMs: () => 0,
+      probe: async () => null,
     });
     this.changeView(this.configuration.nodes.map(() => 1));
   }

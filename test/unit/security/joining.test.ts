@@ -31,6 +31,8 @@ class Founder {
   readonly configuration: ClusterConfiguration;
   readonly state: ClusterState;
   readonly joining: Joining;
+  /** The addresses behind a firewall. */
+  readonly filtered = new Set<string>();
   #index = 0;
 
   private constructor(directory: string, configuration: ClusterConfiguration) {
@@ -49,6 +51,7 @@ class Founder {
       read: async () => undefined,
       command: async (command) => this.command(command),
       tokenMs: () => 500,
+      probe: async ({ host }) => (this.filtered.has(host) ? "ETIMEDOUT" : "ECONNREFUSED"),
     });
   }
 
@@ -125,6 +128,15 @@ describe("a machine joins", () => {
     assert.match(certificate.subjectAltName ?? "", /DNS:n2.*IP Address:10\.0\.0\.2/);
     const again = await founder.joining.admit(request);
     assert.deepEqual(again.members, answer.members);
+  });
+
+  test("a machine that the cluster cannot reach is refused, and can use the token later", async () => {
+    const founder = await Founder.create();
+    const request = await requestFor(await founder.token(), "n2", "10.0.0.2");
+    founder.filtered.add("10.0.0.2");
+    await assert.rejects(founder.joining.admit(request), /n1 cannot reach TCP port 3344 of n2 at 10\.0\.0\.2/);
+    founder.filtered.clear();
+    assert.equal((await founder.joining.admit(request)).host.id, 2);
   });
 
   test("a token counts once, for one machine, for a while, in one cluster", async () => {
