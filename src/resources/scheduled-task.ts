@@ -68,7 +68,8 @@ export const scheduledTask = defineResourceType<Task>({
     const schedule = scheduleOf(context.values);
     task.schedule = schedule;
     schedule.schedule(() => due(context, task));
-    context.log(`the next run is at ${schedule.nextRun()?.toLocaleString() ?? "no time"}`);
+    const next = schedule.nextRun();
+    context.log(`the next run is at ${next === null ? "no time" : formatTime(context.values, next)}`);
     recordDone(context, task, task.doneUntilMs);
     catchUp(context, task);
   },
@@ -120,6 +121,12 @@ function isTimeZone(zone: string): boolean {
   }
 }
 
+/** In the time zone of the schedule. Swedish has the format of ISO 8601. */
+function formatTime(values: PrivateValues, time: Date): string {
+  const timeZone = text(values, "TimeZone");
+  return timeZone === "" ? time.toLocaleString("sv-SE") : `${time.toLocaleString("sv-SE", { timeZone })} (${timeZone})`;
+}
+
 /** The newest run that was due after `doneUntilMs` (wall time) and not after `now`; null = there was none. */
 export function missedRun(schedule: Cron, doneUntilMs: number, now: Date): Date | null {
   // previousRuns leaves out the current second.
@@ -140,9 +147,7 @@ function catchUp(context: ResourceContext, task: Task): void {
   const now = new Date();
   const missed = missedRun(task.schedule, task.doneUntilMs, now);
   if (missed === null) return;
-  const zone = text(context.values, "TimeZone");
-  // Swedish has the format of ISO 8601.
-  const time = missed.toLocaleString("sv-SE", zone === "" ? {} : { timeZone: zone });
+  const time = formatTime(context.values, missed);
   if (now.getTime() - missed.getTime() < Number(context.values["CatchUp"])) {
     context.log(`the run of ${time} was missed or interrupted: it begins now (CatchUp)`);
     return void begin(context, task);

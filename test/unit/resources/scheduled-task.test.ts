@@ -30,6 +30,14 @@ test("which run a new node catches up on", () => {
   assert.equal(missedRun(daily, at("02:00:05").getTime(), at("02:00:30")), null);
 });
 
+test("a daily run is neither skipped nor repeated when the clocks change", () => {
+  const daily = new Cron("30 2 * * *", { timezone: "Europe/Berlin" });
+  const next = (after: string): string => daily.nextRun(new Date(after))!.toISOString();
+  assert.equal(next("2027-03-27T12:00:00Z"), "2027-03-28T01:00:00.000Z");
+  assert.equal(next("2027-10-30T12:00:00Z"), "2027-10-31T00:30:00.000Z");
+  for (const time of ["00:30:00", "01:10:00"]) assert.equal(next(`2027-10-31T${time}Z`), "2027-11-01T01:30:00.000Z");
+});
+
 describe("Scheduled Task", () => {
   let bench: Workbench;
   let node: TestHost;
@@ -74,6 +82,12 @@ describe("Scheduled Task", () => {
     const count = notes("ticks").length;
     await new Promise((resolve) => setTimeout(resolve, 1_500));
     assert.equal(notes("ticks").length, count);
+  });
+
+  test("the log has the next run in the time zone of the schedule", async () => {
+    await node.bringOnline(bench.online(task("zoned", "true", { Schedule: "30 2 1 1 *", TimeZone: "Asia/Tokyo" }), 1));
+    await until("the line", () => /the next run/.test(bench.output("zoned")));
+    assert.match(bench.output("zoned"), /the next run is at \d{4}-01-01 02:30:00 \(Asia\/Tokyo\)/);
   });
 
   test("a run that fails is reported with its last line, and the task stays online", async () => {
