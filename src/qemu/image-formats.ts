@@ -17,7 +17,7 @@ export interface ImageFile {
 
 export interface ImageFormat {
   /** As QEMU names it. */
-  readonly driver: "raw" | "qcow2" | "vmdk" | "vhdx" | "vpc";
+  readonly driver: "raw" | "qcow2" | "vmdk" | "vhdx" | "vpc" | "vdi";
   /** The size that the guest sees. */
   readonly sizeBytes: number;
   /** QEMU reads zeros for a last cluster that is cut off, and `qemu-img check` does not report that. */
@@ -34,6 +34,9 @@ export interface ImagePart extends ImageFile {
 const SECTOR = 512;
 const VMDK_COMPRESSED = 0x1_00_00;
 const VHD_DIFFERENCING = 4;
+const VDI_SIGNATURE = 0xbe_da_10_7f;
+/** The types after it have a parent. */
+const VDI_FIXED = 2;
 const VHDX_REGIONS = 192 * 1024;
 const VHDX_TABLE_BYTES = 64 * 1024;
 /** Two GUIDs of [MS-VHDX], as they are stored. */
@@ -66,6 +69,12 @@ export async function formatOf(file: ImageFile): Promise<ImageFormat> {
     return { driver: "vmdk", sizeBytes: Number(head.readBigUInt64LE(12)) * SECTOR, mayEndEarly };
   }
   if (text.startsWith("vhdxfile")) return { driver: "vhdx", sizeBytes: await sizeOfVhdx(file) };
+  if (head.readUInt32LE(64) === VDI_SIGNATURE && text.startsWith("<<< ")) {
+    if (head.readUInt32LE(76) > VDI_FIXED) throw new Error(`${path} is a differencing disk. Clone it in VirtualBox`);
+    const [dataOffset, blockBytes, blocks] = [head.readUInt32LE(344), head.readUInt32LE(376), head.readUInt32LE(388)];
+    if (dataOffset + blocks * blockBytes > sizeBytes) throw truncated(path, "some of its blocks are missing");
+    return { driver: "vdi", sizeBytes: Number(head.readBigUInt64LE(368)) };
+  }
   // A fixed VHD is a raw disk with a footer.
   const footer = text.startsWith("conectix") ? head : await readPadded(file, sizeBytes - SECTOR, SECTOR);
   if (footer.toString("latin1").startsWith("conectix") && !text.startsWith("QFI")) {

@@ -41,6 +41,7 @@ const FORMATS = {
   "sparse.vmdk": ["-O vmdk", 512, 200_000],
   "stream.vmdk": ["-O vmdk -o subformat=streamOptimized", 70_000],
   "a.vhdx": ["-O vhdx -o block_size=1M", 1_500_000],
+  "a.vdi": ["-O vdi", 512, 1_500_000],
   "dynamic.vhd": ["-O vpc -o force_size", 4_096],
   "fixed.vhd": ["-O vpc -o subformat=fixed,force_size", 4_096],
 } as const;
