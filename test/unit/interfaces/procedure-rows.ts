@@ -136,7 +136,10 @@ const vmRows: Rows = {
     snapshotRow("1st", /beginning with a letter/),
     snapshotRow("muster-backup2", /backups delete such/),
   ],
-  "vm snapshot revert": [{ ...snapshotRow("first"), warning: /is lost/ }, snapshotRow("second", /does not exist/)],
+  "vm snapshot revert": [
+    { ...snapshotRow("first"), warning: /is lost.*former size/ },
+    snapshotRow("second", /does not exist/),
+  ],
   "vm snapshot delete": [snapshotRow("first"), snapshotRow("second", /does not exist/)],
   "vm delete": [
     {

@@ -106,7 +106,9 @@ export async function changeSnapshot(
 
 function lossOfRevert(disks: readonly VmDisk[], { atMs }: VmSnapshot, isSaved: boolean): string {
   const time = `${new Date(atMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
-  return `What was written to ${namesOf(disks)} after ${time} is lost${isSaved ? ", and so is the saved memory" : ""}.`;
+  const memory = isSaved ? ", and so is the saved memory" : "";
+  const size = "A disk that has grown since then returns to its former size.";
+  return `What was written to ${namesOf(disks)} after ${time} is lost${memory}. ${size}`;
 }
 
 /** One of the disks that are neither shared nor CD drives. @param name absent = the only one */
