@@ -18,7 +18,7 @@ import { inNamespace } from "./namespace.ts";
 import { probeSmb, SMB_PORT } from "./probes.ts";
 import { MEMBER_DEFAULTS, prepareSecurityIds } from "./security-ids.ts";
 import { entriesOf, processOf, readStatus, runSambaTool, TooMuchOutput } from "./sessions.ts";
-import { readSambaOptions, smbConf, WINDOWS_MODULES } from "./smb-conf.ts";
+import { readSambaOptions, smbConf, splitOptionName, WINDOWS_MODULES } from "./smb-conf.ts";
 import type { SambaOptions, SambaSite } from "./smb-conf.ts";
 
 const STOP_LIMIT_MS = 10_000;
@@ -41,7 +41,9 @@ export async function whyNoSamba({ probe }: Examining, ...more: readonly string[
 
 /** smbd would ignore an unknown option, and not start with a wrong value. @returns a clause; null = none is wrong */
 export async function whyWrongOption(pairs: readonly string[]): Promise<string | null> {
-  const options = Object.entries(readSambaOptions(pairs)).map(([name, value]) => `--option=${name}=${value}`);
+  const options = Object.entries(readSambaOptions(pairs)).map(
+    ([name, value]) => `--option=${splitOptionName(name)[1]}=${value}`,
+  );
   if (options.length === 0 || !isInstalled("testparm")) return null;
   const { errors } = await runTool("testparm", ["--suppress-prompt", ...options, "/dev/null"], TESTPARM_LIMIT_MS);
   const wrong = /Error setting option '(.*)/.exec(errors)?.[1]?.replace(/'$/, "");

@@ -14,6 +14,7 @@ import type { Ganesha } from "./ganesha.ts";
 import type { IdRecord } from "./id-record.ts";
 import type { Samba } from "./samba.ts";
 import { checkSharePaths, openingCommand } from "./share-paths.ts";
+import { readSambaOptions, splitOptionName } from "./smb-conf.ts";
 import type { Warnings } from "./warnings.ts";
 
 export interface ShareServers {
@@ -116,7 +117,7 @@ export class ShareKeeper {
     for (const { id } of (await ganesha?.missing(served("nfs"))) ?? []) problems.set(id, "export");
     const confirmation = writeConfirmation({ digest: digestOf(values), lastId: this.#lastId, problems });
     if (confirmation !== this.#confirmed) this.#context.setMemo((this.#confirmed = confirmation));
-    warnings.set("shares", describeProblems(shares, problems));
+    warnings.set("shares", describeProblems(shares, problems) ?? describeStrayOption(shares, values));
     warnings.set(
       "access",
       describeClosed(
@@ -148,6 +149,16 @@ function describeClosed(closed: readonly Share[], values: PrivateValues): string
   if (share === undefined) return null;
   const why = `no client can write to share '${share.name}', because its directory belongs to root`;
   return `${why}. Run on its node: ${openingCommand(share)}`;
+}
+
+/** A misspelt name would leave the share that was meant open. */
+function describeStrayOption(shares: readonly Share[], values: PrivateValues): string | null {
+  const names = shares.filter(({ protocol }) => protocol === "smb").map(({ name }) => name.toLowerCase());
+  const stray = Object.keys(readSambaOptions(values["SambaOptions"] as readonly string[])).find((option) => {
+    const [share] = splitOptionName(option);
+    return share !== null && !names.includes(share);
+  });
+  return stray === undefined ? null : `'${stray}' in SambaOptions has no effect, because there is no such SMB share`;
 }
 
 function describeProblems(shares: readonly Share[], problems: ReadonlyMap<number, ShareProblem>): string | null {

@@ -83,27 +83,48 @@ const keyOf = (name: string): string => name.replaceAll(" ", "").toLowerCase();
 const NO_SITE = { layout: {}, addresses: [] } as unknown as SambaSite;
 const RESERVED = [...Object.keys(fixedOptions(NO_SITE)), "clustering", "include", "config file", "config backend"];
 
+/** What SambaOptions can set for one share, as SHARE/NAME=VALUE. */
+const FOR_ONE_SHARE = ["hosts allow", "hosts deny", "hide unreadable", "veto files"];
+
+/** @returns the share in lower case, or null for a global option, and the name that Samba knows */
+export function splitOptionName(name: string): readonly [share: string | null, option: string] {
+  const at = name.indexOf("/");
+  return at < 0 ? [null, name] : [name.slice(0, at).toLowerCase(), name.slice(at + 1)];
+}
+
 /** @param pairs the property SambaOptions @param reserved more names to refuse @throws MusterError naming it */
 export function readSambaOptions(pairs: readonly string[], reserved: readonly string[] = []): SambaOptions {
   const entries = pairs.map((pair) => {
-    const [, name, value = ""] = /^ *([a-z][\w :*]*?) *= *([^\p{C}]*?)(?<!\\) *$/iu.exec(pair) ?? [];
+    const [, name, value = ""] = /^ *((?:[^\p{C}/=]+\/)?[a-z][\w :*]*?) *= *([^\p{C}]*?)(?<!\\) *$/iu.exec(pair) ?? [];
     if (name === undefined) throw invalid("SambaOptions", `'${pair}' is not NAME=VALUE`);
     if ([...RESERVED, ...reserved].map(keyOf).includes(keyOf(name)))
       throw invalid("SambaOptions", `Muster sets '${name}'`);
+    const [share, option] = splitOptionName(name);
+    if (share !== null && !FOR_ONE_SHARE.map(keyOf).includes(keyOf(option)))
+      throw invalid("SambaOptions", `one share can have only ${FOR_ONE_SHARE.join(", ")}`);
     return [name, value];
   });
   return Object.fromEntries(entries) as SambaOptions;
 }
 
-/** @param more global options; later ones replace earlier ones */
+/** @param more options; later ones replace earlier ones */
 export function smbConf(site: SambaSite, more: readonly SambaOptions[], shares: readonly ServedShare[]): string {
-  const global = [DEFAULTS, ...more, fixedOptions(site)].flatMap((options) => Object.entries(options));
+  const all = [DEFAULTS, ...more, fixedOptions(site)].flatMap((options) => Object.entries(options));
+  const optionsFor = (wanted: string | null) =>
+    all.flatMap(([name, value]) => {
+      const [share, option] = splitOptionName(name);
+      return share === wanted ? [[option, value] as const] : [];
+    });
+  const global = optionsFor(null);
   const valueOf = (pattern: RegExp): string | undefined => global.findLast(([name]) => pattern.test(keyOf(name)))?.[1];
   const hasMasks = valueOf(/^(create|directory)(mask|mode)$/) !== undefined;
   const modules = modulesIn(Object.fromEntries(global));
   if (valueOf(/^clustering$/) === "yes" && !modules.includes("fileid")) modules.push("fileid");
   const sections = shares.map((share) =>
-    section(share.name, Object.entries({ ...(!hasMasks && masksOf(share)), ...shareOptions(share, modules) })),
+    section(share.name, [
+      ...Object.entries({ ...(!hasMasks && masksOf(share)), ...shareOptions(share, modules) }),
+      ...optionsFor(share.name.toLowerCase()),
+    ]),
   );
   return [section("global", global), ...sections].join("\n");
 }

@@ -36,7 +36,9 @@ export const shareProperties = propertyTable([
     name: "SambaOptions",
     type: "stringList",
     default: [],
-    description: "More global options of Samba, as NAME=VALUE: 'server smb encrypt=required'.",
+    description:
+      "More global options of Samba, as NAME=VALUE: 'server smb encrypt=required'. For one share, as " +
+      "SHARE/NAME=VALUE: hosts allow, hosts deny, hide unreadable and veto files.",
   },
   ...domainMemberProperties,
 ]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CLUSTERED_SAMBA } from "../../../src/file-server/ctdb.ts";
 import { layoutOf } from "../../../src/file-server/layout.ts";
-import { smbConf } from "../../../src/file-server/smb-conf.ts";
+import { readSambaOptions, smbConf } from "../../../src/file-server/smb-conf.ts";
 import type { SambaOptions, ServedShare } from "../../../src/file-server/smb-conf.ts";
 import { checkAdministrators } from "../../../src/model/file-servers.ts";
 
@@ -41,6 +41,13 @@ test("a share has the modules of SambaOptions first, then those that are missing
 test("new files get no more than the mode of their share, unless SambaOptions has a mask", () => {
   assert.deepEqual([optionOf("create mask", {}), optionOf("directory mask", {})], ["0640", "0750"]);
   assert.equal(optionOf("directory mask", { "directory mode": "0700" }), undefined);
+});
+
+test("an option for one share is written only to that share", () => {
+  const options = readSambaOptions(["Docs/hosts allow=10.0.0.0/24"]);
+  assert.equal(optionOf("hosts allow", options), "10.0.0.0/24");
+  assert.doesNotMatch(smbConf(SITE, [options], [{ ...SHARE, name: "other" }]), /hosts allow/);
+  assert.throws(() => readSambaOptions(["docs/path=/etc"]), /one share can have only hosts allow/);
 });
 
 test("Administrators takes only names of accounts", () => {
