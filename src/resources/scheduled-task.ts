@@ -18,6 +18,8 @@ interface Task {
   schedule: Cron | null;
   /** The run that is under way. */
   run: RoleProcess | null;
+  /** Settles when the result of the last run has been recorded. */
+  recorded: Promise<void>;
   isStopping: boolean;
   /** The last request for a run at once that was seen. */
   request: number;
@@ -55,6 +57,7 @@ export const scheduledTask = defineResourceType<Task>({
       user: await userOf(values),
       schedule: null,
       run: null,
+      recorded: Promise.resolve(),
       isStopping: false,
       request: Number(values[RUN_REQUEST]),
       scheduleId,
@@ -79,7 +82,7 @@ export const scheduledTask = defineResourceType<Task>({
     if (request !== task.request) {
       task.request = request;
       context.log("an administrator asked for a run: it begins now");
-      void begin(context, task);
+      begin(context, task);
     }
     catchUp(context, task);
     return true;
@@ -87,10 +90,14 @@ export const scheduledTask = defineResourceType<Task>({
 
   async offline(context, task) {
     task.schedule?.stop();
-    task.isStopping = true;
-    if (task.run === null) return;
     const progress = setInterval(() => context.progress(), 1_000);
-    await stopRun(context, task.run);
+    const waitMs = Number(context.values["WaitForRun"]);
+    if (task.run !== null && waitMs > 0) {
+      context.log(`waits up to ${waitMs} ms for the run to finish (WaitForRun)`);
+      await withinMs(task.recorded, waitMs, null);
+    }
+    task.isStopping = true;
+    if (task.run !== null) await stopRun(context, task.run);
     clearInterval(progress);
   },
 
@@ -135,7 +142,7 @@ export function missedRun(schedule: Cron, doneUntilMs: number, now: Date): Date 
 }
 
 function due(context: ResourceContext, task: Task): void {
-  if (!context.isOnHold) return void begin(context, task);
+  if (!context.isOnHold) return begin(context, task);
   task.mayHaveMissed = true;
   context.log("a run is due, and is not started, because the task is on hold");
 }
@@ -150,7 +157,7 @@ function catchUp(context: ResourceContext, task: Task): void {
   const time = formatTime(context.values, missed);
   if (now.getTime() - missed.getTime() < Number(context.values["CatchUp"])) {
     context.log(`the run of ${time} was missed or interrupted: it begins now (CatchUp)`);
-    return void begin(context, task);
+    return begin(context, task);
   }
   context.warn(`the run of ${time} was missed or interrupted, and is not caught up (CatchUp)`);
   recordDone(context, task, now.getTime());
@@ -171,14 +178,21 @@ async function stopRun(context: ResourceContext, child: RoleProcess): Promise<vo
 }
 
 /** A run that fails, or is still under way at the next time, is reported; the task continues. */
-async function begin(context: ResourceContext, task: Task): Promise<void> {
+function begin(context: ResourceContext, task: Task): void {
   if (task.isStopping || context.signal.aborted) return;
   if (task.run !== null)
     return context.signalEmbeddedFailure("its last run is still under way, so this one is skipped");
+  task.recorded = runAndRecord(context, task);
+}
+
+async function runAndRecord(context: ResourceContext, task: Task): Promise<void> {
   try {
     context.setStatus({ busy: true });
     const problem = await run(context, task);
-    if (!task.isStopping && !context.signal.aborted) context.signalEmbeddedFailure(problem);
+    if (task.isStopping || context.signal.aborted) return;
+    // While a stop waits for the run, only a warning is reported.
+    if (problem !== null && task.schedule?.isStopped() === true) context.warn(problem);
+    else context.signalEmbeddedFailure(problem);
   } catch (error) {
     context.signalEmbeddedFailure(`it cannot be started: ${error instanceof Error ? error.message : String(error)}`);
   } finally {

@@ -56,6 +56,15 @@ export const scheduledTaskProperties = propertyTable([
     description: "When 'muster resource run' asked for a run at once (ms since 1970). Each change starts one.",
   },
   {
+    name: "WaitForRun",
+    type: "number",
+    default: 0,
+    minimum: 0,
+    maximum: 3_600_000,
+    unit: "ms",
+    description: "How long a stop, move or drain waits for a run to finish (10m, 1h), before it interrupts the run.",
+  },
+  {
     name: "StopTimeout",
     type: "number",
     default: 5_000,

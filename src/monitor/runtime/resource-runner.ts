@@ -75,6 +75,8 @@ export class ResourceRunner {
   /** The status that the type has reported in the current lifecycle, and why. */
   #status: ReportedStatus = {};
   #statusReason: string | null = null;
+  /** It was busy when its stop began. If the work finishes, the core must not take it for interrupted. */
+  #wasBusy = false;
   readonly #startNews = new StartNews(() => this.reportLevel());
   #lifecycle: ResourceLifecycle | null = null;
   #outcome: Outcome | null = null;
@@ -311,7 +313,8 @@ export class ResourceRunner {
     // one.
     outcome.effect ??= this.#outcome?.effect ?? this.#effect;
     this.#outcome = outcome;
-    const { conditions } = this.#status;
+    const { conditions, busy } = this.#status;
+    if (first) this.#wasBusy = busy === true;
     this.#status = first || conditions === undefined ? {} : { conditions };
     this.#statusReason = null;
     const gone = lifecycle.end(graceful, outcome.reason);
@@ -366,7 +369,9 @@ export class ResourceRunner {
 
   /** Level-triggered like the state: sent when it changes, and with every later report of this lifecycle. */
   #report(lifecycle: ResourceLifecycle, change: ReportedStatus, reason: string | null): void {
-    if (this.#lifecycle !== lifecycle || this.#outcome !== null) return;
+    if (this.#lifecycle !== lifecycle) return;
+    const recordsWork = change.busy === false || change.memo !== undefined;
+    if (this.#outcome !== null && !(this.#wasBusy && recordsWork && this.#state === "offlinePending")) return;
     const status = { ...this.#status, ...change };
     const statusReason = change.embeddedFailure === undefined ? this.#statusReason : reason;
     if (JSON.stringify(status) === JSON.stringify(this.#status) && statusReason === this.#statusReason) return;

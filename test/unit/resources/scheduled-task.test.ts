@@ -133,6 +133,23 @@ describe("Scheduled Task", () => {
     await node.bringOnline(bench.online(resource, 1, { memo: `${schedule} ${Number(untilMs) - backMs}` }));
   }
 
+  test("a stop lets a run finish within WaitForRun, and interrupts a longer one", async () => {
+    for (const [id, seconds, WaitForRun, expected] of [
+      ["awaited", 2, 60_000, "begun\nfinished\n"],
+      ["overdue", 1_000, 300, "begun\n"],
+    ] as const) {
+      const script = `echo begun >> $NOTES; sleep ${seconds}; echo finished >> $NOTES`;
+      await node.bringOnline(bench.online(task(id, script, { WaitForRun }), 1));
+      await until("the run", () => notes(id) !== "");
+      const effect = bench.effect();
+      node.host.send({ kind: "offline", effect, generation: 1, resource: id, reason: "asked" });
+      await node.reaches(id, "offline", effect);
+      assert.equal(notes(id), expected);
+      const isRecorded = node.reports.some(({ resource, status }) => resource === id && status?.busy === false);
+      assert.equal(isRecorded, id === "awaited");
+    }
+  });
+
   function dueLately(id: string, CatchUp: number): ResourceRecord {
     const lately = new Date(Date.now() - 90_000);
     return task(id, "echo run >> $NOTES", { Schedule: `${lately.getMinutes()} ${lately.getHours()} * * *`, CatchUp });
