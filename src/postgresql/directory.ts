@@ -2,6 +2,8 @@ import { randomBytes } from "node:crypto";
 import { lchown, lstat, mkdir, readFile, readlink, realpath, statfs } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { programsOf } from "../model/postgresql.ts";
+import { quoteWord } from "../model/quote.ts";
+import { reasonOf } from "../monitor/resource-type.ts";
 import type { ResourceContext, SpawnOptions } from "../monitor/resource-type.ts";
 import { TOOL_PATH } from "../platform/run.ts";
 import type { SystemUser } from "../platform/users.ts";
@@ -177,7 +179,7 @@ export class Directory {
     await this.#run("pg_basebackup", ["-D", fresh, "-d", connection, ...options], signal).catch(
       async (error: unknown) => {
         await erase(fresh);
-        throw error;
+        throw new Error(explainCopyFailure(reasonOf(error), fresh), { cause: error });
       },
     );
     await this.#mark("rebuilding");
@@ -246,6 +248,17 @@ export class Directory {
     const lines = output.trim().split("\n");
     throw new Error(lines.findLast((line) => /error:|FATAL|PANIC/.test(line)) ?? (lines.at(-1) || `${program} failed`));
   }
+}
+
+/** Files in the place of a tablespace are never erased: they may belong to abandoned data, or to another server. */
+export function explainCopyFailure(complaint: string, target: string): string {
+  const path = /directory "(.+)" exists but is not empty/.exec(complaint)?.[1];
+  if (path === undefined || path === target) return complaint;
+  const aside = quoteWord(`${path}.old`);
+  return (
+    `the directory of a tablespace is not empty. If no other server uses it, run on that node: ` +
+    `mkdir ${aside} && mv ${quoteWord(path)}/* ${aside} (the copy is repeated within a minute)`
+  );
 }
 
 /** Relative to the data directory. */
