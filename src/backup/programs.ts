@@ -44,7 +44,8 @@ export class ProgramFailure extends Error {
   readonly errors: string;
 
   constructor(program: string, code: number | null, errors: string) {
-    const text = errors
+    // Before restic gives up, it prints the same error for each attempt.
+    const text = (/^Fatal: /m.test(errors) ? errors.replaceAll(/^.* returned error, retrying .*$/gm, "") : errors)
       .replaceAll(/^\S+: warning: .*$/gm, "")
       .trim()
       .replace(/\s*\n\s*/g, " ")
