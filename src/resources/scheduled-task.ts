@@ -77,13 +77,11 @@ export const scheduledTask = defineResourceType<Task>({
     catchUp(context, task);
   },
 
+  changed: beginIfRequested,
+
   looksAlive(context, task) {
-    const request = Number(context.values[RUN_REQUEST]);
-    if (request !== task.request) {
-      task.request = request;
-      context.log("an administrator asked for a run: it begins now");
-      begin(context, task);
-    }
+    // A request may have come during the start.
+    beginIfRequested(context, task);
     catchUp(context, task);
     return true;
   },
@@ -139,6 +137,14 @@ export function missedRun(schedule: Cron, doneUntilMs: number, now: Date): Date 
   // previousRuns leaves out the current second.
   const last = schedule.previousRuns(2, new Date(now.getTime() + 1_000)).find((run) => run <= now);
   return last !== undefined && last.getTime() > doneUntilMs ? last : null;
+}
+
+function beginIfRequested(context: ResourceContext, task: Task): void {
+  const request = Number(context.values[RUN_REQUEST]);
+  if (request === task.request) return;
+  task.request = request;
+  context.log("an administrator asked for a run: it begins now");
+  begin(context, task);
 }
 
 function due(context: ResourceContext, task: Task): void {

@@ -133,6 +133,19 @@ describe("Scheduled Task", () => {
     await node.bringOnline(bench.online(resource, 1, { memo: `${schedule} ${Number(untilMs) - backMs}` }));
   }
 
+  test("a requested run begins at once, so that a stop right after it does not drop it", async () => {
+    const resource = task("urgent", "echo run >> $NOTES; exit 3", { Schedule: LAST_MINUTE, WaitForRun: 60_000 });
+    const slow = { ...resource, properties: { LooksAlivePollInterval: 60_000, IsAlivePollInterval: 60_000 } };
+    await node.bringOnline(bench.online(slow, 1));
+    const privateProperties = { ...slow.privateProperties, RunRequest: 1 };
+    const effect = bench.effect();
+    node.host.send({ kind: "update", resource: { ...slow, privateProperties } });
+    node.host.send({ kind: "offline", effect, generation: 1, resource: "urgent", reason: "asked" });
+    await node.reaches("urgent", "offline", effect);
+    assert.equal(notes("urgent"), "run\n");
+    assert.match(bench.output("urgent"), /warning: its run .*code 3/);
+  });
+
   test("a stop lets a run finish within WaitForRun, and interrupts a longer one", async () => {
     for (const [id, seconds, WaitForRun, expected] of [
       ["awaited", 2, 60_000, "begun\nfinished\n"],
