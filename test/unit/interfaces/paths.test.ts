@@ -149,9 +149,9 @@ async function tryMistakes(
 }
 
 test("a missing, unreadable or empty file is refused", async () => {
-  const lines = Object.entries(PATHS).map(
-    ([key, [line, mistakes]]) => [`${key.replace(/ \S+$/, "")} ${line}`, mistakes] as const,
-  );
+  // Without root, `cluster create` is refused before it opens anything.
+  const rows = Object.entries(PATHS).filter(([key]) => process.getuid?.() === 0 || !key.startsWith("cluster create"));
+  const lines = rows.map(([key, [line, mistakes]]) => [`${key.replace(/ \S+$/, "")} ${line}`, mistakes] as const);
   assert.deepEqual(await tryMistakes(lines), []);
 });
 
