@@ -13,7 +13,7 @@ import { whyNoGanesha } from "./ganesha.ts";
 import type { Ganesha } from "./ganesha.ts";
 import type { IdRecord } from "./id-record.ts";
 import type { Samba } from "./samba.ts";
-import { checkSharePaths, openingCommand } from "./share-paths.ts";
+import { checkSharePaths, checksInTurn, openingCommand } from "./share-paths.ts";
 import { readSambaOptions, splitOptionName } from "./smb-conf.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -36,6 +36,8 @@ export interface ShareServers {
 export class ShareKeeper {
   readonly #context: ResourceContext;
   readonly #servers: ShareServers;
+  readonly #closing = new AbortController();
+  readonly #runCheck = checksInTurn(this.#closing.signal);
   /** The values that the servers have, and as text the shares that were left out and the modes of the others. */
   #applied: { readonly values: PrivateValues; readonly found: string } | null = null;
   #identities: ReadonlyMap<number, string> = new Map();
@@ -43,7 +45,6 @@ export class ShareKeeper {
   #lastId: number;
   #isBusy = false;
   #isLookingUp = false;
-  #isClosed = false;
 
   constructor(context: ResourceContext, servers: ShareServers) {
     this.#context = context;
@@ -59,7 +60,7 @@ export class ShareKeeper {
 
   /** Begins to check the directories again. */
   check(): void {
-    if (this.#isClosed || this.#isBusy) return;
+    if (this.#closing.signal.aborted || this.#isBusy) return;
     this.#isBusy = true;
     const { warnings } = this.#servers;
     void this.apply()
@@ -79,7 +80,7 @@ export class ShareKeeper {
 
   /** Nothing more is changed or started. */
   close(): void {
-    this.#isClosed = true;
+    this.#closing.abort();
   }
 
   /** @throws Error if the file system or a server does not answer */
@@ -93,6 +94,7 @@ export class ShareKeeper {
       shares,
       roots(),
       ({ id }) => id > this.#lastId,
+      this.#runCheck,
     );
     const lastId = Math.max(this.#lastId, ...[...shares, ...users, ...groups].map(({ id }) => id));
     this.#lastId = await ids.raise(lastId);
@@ -100,7 +102,7 @@ export class ShareKeeper {
     const exported = shares.filter(({ protocol }) => protocol === "nfs");
     const noNfs = exported.length === 0 ? null : await whyNoGanesha();
     if (noNfs !== null) for (const { id } of exported) problems.set(id, noNfs);
-    if (this.#isClosed) return;
+    if (this.#closing.signal.aborted) return;
     const served = (wanted: ShareProtocol): Share[] =>
       shares.filter(({ id, protocol }) => protocol === wanted && !problems.has(id));
     await this.#dropReplaced(shares, identities);

@@ -1,10 +1,13 @@
 import { isBelow, SHARE_GROUP_ID } from "../model/file-servers.ts";
 import type { Share, ShareProblem } from "../model/file-servers.ts";
 import { quoteWord } from "../model/quote.ts";
-import { runScript } from "../platform/run.ts";
+import { withinMs } from "../platform/clock.ts";
+import { runTool } from "../platform/run.ts";
 
 /** A paused volume would block a thread of the monitor, so a program checks the directories. */
 const LIMIT_MS = 20_000;
+/** When a program that still waits is given up, and the next one may start. */
+const PROGRAM_LIMIT_MS = 3_600_000;
 
 /**
  * Prints one line for each group of four arguments: the root, the path below it, a mode and a group. With a mode, a
@@ -41,6 +44,34 @@ export function openingCommand({ protocol, path }: Share): string {
   return `install -d -m ${mode} -g ${group} ${quoteWord(path)}`;
 }
 
+/** Runs the script, with these arguments. @returns its output */
+type RunCheck = (args: readonly string[]) => Promise<string>;
+
+/**
+ * Runs one check at a time. A process that waits for a paused volume cannot be killed, so each further check would
+ * leave another one.
+ *
+ * @param signal kills the check that is running
+ */
+export function checksInTurn(signal: AbortSignal, run = runTool, limitMs = LIMIT_MS): RunCheck {
+  let last: Promise<unknown> = Promise.resolve();
+  const failure = (why: string): Error => new Error(`its shares cannot be read (${why})`);
+  const inTime = async <Value>(work: Promise<Value>): Promise<Value> => {
+    const result = await withinMs(work, limitMs, undefined);
+    if (result === undefined) throw failure(`the file system did not answer within ${limitMs / 1_000} s`);
+    return result;
+  };
+  return async (args) => {
+    await inTime(last.then(() => null));
+    signal.throwIfAborted();
+    const check = run("sh", ["-ec", SCRIPT, "sh", ...args], PROGRAM_LIMIT_MS, { signal });
+    last = check.catch(() => null);
+    const { code, output, errors } = await inTime(check);
+    if (code !== 0) throw failure(errors);
+    return output;
+  };
+}
+
 /**
  * Checks that the directory of each share is inside one of the roots.
  *
@@ -51,6 +82,7 @@ export async function checkSharePaths(
   shares: readonly Share[],
   roots: readonly string[],
   isNew: (share: Share) => boolean,
+  runCheck: RunCheck,
 ): Promise<SharePaths> {
   const rootOf = ({ path }: Share): string | undefined => roots.find((root) => isBelow(path, root));
   const inside = shares.filter((share) => rootOf(share) !== undefined);
@@ -58,7 +90,7 @@ export async function checkSharePaths(
     const root = rootOf(share)!;
     return [root, share.path.slice(root.length), ...(isNew(share) ? NEW_DIRECTORY[share.protocol] : ["", ""])];
   });
-  const output = args.length === 0 ? "" : await runScript("its shares cannot be read", SCRIPT, args, LIMIT_MS);
+  const output = args.length === 0 ? "" : await runCheck(args);
   const answers = output.split("\n");
   const found: SharePaths = { problems: new Map(), modes: new Map(), identities: new Map(), closed: new Set() };
   for (const share of shares) {
