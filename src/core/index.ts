@@ -216,7 +216,7 @@ export { backupRisks, describeBackupStatus, describeBackupTask } from "./answers
 export { obstacleOfWork, whyTargetIsAtRisk } from "./answers/backup-status.ts";
 export { backupDuties, isStopped, nextBackupTask, operationOn, viewOfAttempt } from "./backups/duties.ts";
 export { entriesToRemove } from "./backups/retention.ts";
-export { holdersOfData, rolesOfJob, rolesWithData, sourcesOf } from "./backups/sources.ts";
+export { holdersOfData, rolesOfJob, rolesWithData, sourcesOf, whySnapshotMustWait } from "./backups/sources.ts";
 export { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget } from "./state/backups.ts";
 export { targetOfWork, taskOf, titleOfWork } from "./state/backups.ts";
 export { destinationAsBefore, destinationAsCopy, storageOf, withDisks } from "./backups/new-role.ts";

@@ -21,7 +21,7 @@ import { findResource } from "../state/resolve.ts";
 import { asRunning } from "../state/started-values.ts";
 import type { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
-import { volumeNamed } from "../state/volumes.ts";
+import { sharedVolumes, volumeNamed, volumeStateOn } from "../state/volumes.ts";
 
 /** Which roles have data, and how those are read. */
 
@@ -96,6 +96,20 @@ export function sourcesOf(state: ClusterState, role: GroupId, node: string): Bac
     const isRunning = state.tables.resourceRuntime.get(resource.id)?.state === "Online";
     return spec === null ? [] : [{ kind: "guest", resource: resource.name, spec, isRunning }];
   });
+}
+
+/**
+ * A snapshot of CephFS waits for every client, and meanwhile blocks the probes of all mounts. The node whose mount
+ * hangs would take that for an outage of Ceph, and never replace its mount (storage/mount-steps.ts).
+ *
+ * @returns why no snapshot of the role may be taken or removed now, as a clause; null = it may
+ */
+export function whySnapshotMustWait(state: ClusterState, role: GroupId): string | null {
+  const volume = sharedVolumes(state).find((one) => one.group.id === role && !passesCoordinator(one));
+  if (volume === undefined) return null;
+  const paused = state.nodeIds().filter((node) => volumeStateOn(state, volume, node)[0] === "Paused");
+  const names = paused.map((node) => state.tables.nodes.get(String(node))!.name);
+  return names.length === 0 ? null : `volume '${volume.name}' is paused on ${names.join(", ")}`;
 }
 
 /** The disks of a role, or its volume. */

@@ -113,7 +113,10 @@ export interface BackupClaim {
   readonly requestedAtWallMs?: number;
 }
 
-/** _interrupted_: its role or node has left. _postponed_: the repository is locked. Neither is a failure at first. */
+/**
+ * _interrupted_: its role or node has left. _postponed_: the repository is locked, or a volume on CephFS is paused.
+ * Neither is a failure at first.
+ */
 export const BACKUP_OUTCOMES = ["succeeded", "failed", "interrupted", "postponed"] as const;
 export type BackupOutcome = (typeof BACKUP_OUTCOMES)[number];
 

@@ -6,7 +6,14 @@ import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../bac
 import { removeSnapshotsOfGuest } from "../../backup/guests.ts";
 import { RepositoryLocked } from "../../backup/repository.ts";
 import { entriesToRemove, findBackupJob, findBackupTarget, fork, ONLY } from "../../core/index.ts";
-import { allPools, backupTargets, rolesWithData, sourcesOf, targetOfWork } from "../../core/index.ts";
+import {
+  allPools,
+  backupTargets,
+  rolesWithData,
+  sourcesOf,
+  targetOfWork,
+  whySnapshotMustWait,
+} from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { withOpenSecrets } from "../../model/backup.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
@@ -79,6 +86,8 @@ export async function runTask(
   try {
     signal.throwIfAborted();
     const state = fork(options.state());
+    const obstacle = "role" in work && work.role !== null ? whySnapshotMustWait(state, work.role) : null;
+    if (obstacle !== null) return { outcome: "postponed", problem: obstacle };
     if (work.kind === "sweep") return await sweep(sourcesOf(state, work.role, options.nodeName));
     target = findBackupTarget(state, targetOfWork(state, work));
     const repository = openRepository(options, target, signal);

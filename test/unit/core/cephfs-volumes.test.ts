@@ -62,6 +62,17 @@ test("while the coordinator moves, the volume stays active, and a role starts af
   assert.equal(programOf(driver).state, "Online");
 });
 
+test("a snapshot waits while the mount of any node is paused", () => {
+  const driver = cluster();
+  const obstacle = (role: string) => core.whySnapshotMustWait(driver.state, driver.state.groupIdNamed(role)!);
+  assert.equal(obstacle("data volume"), null);
+  report(driver, 3, silent(3));
+  assert.equal(obstacle("data volume"), "volume 'data' is paused on node3");
+  assert.equal(obstacle("web"), null);
+  report(driver, 3);
+  assert.equal(obstacle("data volume"), null);
+});
+
 test("a coordinator without an answer from Ceph gives way only if it has work, and another node has an answer", () => {
   const driver = cluster();
   report(driver, 1, silent(1));
