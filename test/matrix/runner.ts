@@ -93,6 +93,10 @@ export async function keepLogs(
     if (host instanceof KernelHost) writeFileSync(join(directory, `${host.name}-console.log`), host.console);
     if (site.lab.hasSystemd && site.runningNodes.includes(host.name))
       writeFileSync(join(directory, `${host.name}-journal.log`), (await host.run(["journalctl", "-n", "500"])).stdout);
+    if (site.deployment.diagnosis !== undefined && host.isOn) {
+      const answer = await host.run(["sh", "-c", `exec 2>&1; ${site.deployment.diagnosis}`]).catch(() => null);
+      writeFileSync(join(directory, `${host.name}-diagnosis.txt`), answer?.stdout ?? "The host did not answer.");
+    }
     for (const file of globSync(join(host.stateDirectory, "{nodes/*,output}/*.log")))
       cpSync(file, join(directory, `${host.name}-${basename(file)}`));
   }

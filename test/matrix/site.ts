@@ -58,6 +58,8 @@ export interface Deployment {
   beforeFault?(site: Site): Promise<void>;
   /** Has it do its work again after the repair. @returns what is wrong; null = nothing */
   afterRepair?(site: Site): Promise<string | null>;
+  /** A script for every host that shows what its storage waits for. It runs after a failed cell. */
+  readonly diagnosis?: string;
 }
 
 export type Hosts = Readonly<Record<Position, string>>;

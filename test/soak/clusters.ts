@@ -113,7 +113,9 @@ async function round(soak: Soak): Promise<void> {
   const { site, random, samples } = soak;
   await site.arrange(MEASURED);
   const sample = await sh(site.lab.host(MEASURED), `python3 ${FOOTPRINT} ${THIS_BUILD.root}`);
-  samples.push(JSON.parse(sample) as Footprint);
+  // The names of files and mounts are only saved. They explain a count that has grown.
+  const { names: _names, ...footprint } = JSON.parse(sample) as Footprint & { names: unknown };
+  samples.push(footprint);
   assert.ok(samples.at(-1)!.processes >= 3, `the service, a monitor and corosync must be measured: ${sample}`);
   appendFileSync(join(directory, `${site.deployment.name}.jsonl`), sample);
   await site.arrange(random.pick(site.nodes));

@@ -1,4 +1,4 @@
-"""Prints what Muster uses on this node, as JSON: footprint.py ROOT_OF_THE_BUILD. See footprint.ts."""
+"""Prints what Muster uses on this node, as JSON: footprint.py ROOT_OF_THE_BUILD. See growth.ts."""
 
 import glob
 import json
@@ -13,7 +13,7 @@ RECORDS = re.compile(r"\.log(\.1)?$|/(database|history|events)\.sqlite")
 ROOT = re.escape(sys.argv[1].rstrip("/"))
 OWN = re.compile(rf"^\S*node .*{ROOT}/(dist|bin)/|^\S*corosync ")
 
-used = dict.fromkeys("processes memoryKb descriptors threads stateKb stateFiles recordsKb".split(), 0)
+used = dict.fromkeys("processes memoryKb descriptors threads stateKb recordsKb".split(), 0)
 for process in glob.glob("/proc/[0-9]*"):
     try:
         line = open(f"{process}/cmdline").read().replace("\0", " ")
@@ -27,14 +27,16 @@ for process in glob.glob("/proc/[0-9]*"):
     used["memoryKb"] += int(status["RssAnon"].split()[0])
     used["threads"] += int(status["Threads"])
 
+names = []
 for directory, directories, files in os.walk(STATE):
     directories[:] = [name for name in directories if name not in NOT_STATE]
     for path in (os.path.join(directory, name) for name in files if name not in NOT_STATE):
         try:
             is_cached = "/restic-cache/" in path
             used["recordsKb" if is_cached or RECORDS.search(path) else "stateKb"] += os.lstat(path).st_size // 1024
-            used["stateFiles"] += not is_cached
+            names += [] if is_cached else [os.path.relpath(path, STATE)]
         except OSError:
             pass
 
-print(json.dumps({**used, "mounts": len(open("/proc/1/mountinfo").readlines())}))
+mounts = [line.split()[4] for line in open("/proc/1/mountinfo")]
+print(json.dumps({**used, "stateFiles": len(names), "mounts": len(mounts), "names": sorted(names + mounts)}))

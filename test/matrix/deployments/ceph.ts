@@ -52,6 +52,13 @@ const UPLINK: Victim = {
   cause: new RegExp(BRIDGE),
 };
 
+const DIAGNOSIS = `for socket in /run/muster-cephfs/*.asok; do
+    for what in mds_sessions mds_requests objecter_requests; do timeout 3 ceph --admin-daemon $socket $what; done
+  done
+  [ $(hostname) != storage ] || for what in 'health detail' 'tell mds.storage ops' 'tell mds.storage session ls'; do
+    timeout 5 ceph $what
+  done`;
+
 export const ceph: Deployment = {
   name: "ceph",
   title: "Three nodes with systemd and Ceph",
@@ -69,6 +76,7 @@ export const ceph: Deployment = {
   ],
   workloads: [GUEST, APP, UNIT, FILES],
   volumeRole: `${VOLUME} volume`,
+  diagnosis: DIAGNOSIS,
   victims: [
     ...(["owner", "coordinator", "standby", "orderer"] as const).map(node),
     cable("owner", 0),
