@@ -128,6 +128,10 @@ test("the tasks of docs/how-to/file-servers.md work as they are written", () =>
     await howTo.run("Require encryption");
     const plain = `smbclient //${ADDRESS}/docs -U alice%second -m SMB2 -c ls 2>&1 || :`;
     assert.match(await sh(cluster.lab.client, plain), /ACCESS_DENIED/);
+    assert.equal(await as(site, "alice%second", "accounts"), "ok");
+    await howTo.run("Restrict a share to some addresses");
+    assert.equal(await as(site, "alice%second", "accounts"), "ACCESS_DENIED");
+    assert.equal(await as(site, "alice%second", "docs"), "ok");
     await howTo.run("Remove a share");
     assert.equal(await as(site, "alice%second", "docs"), "BAD_NETWORK_NAME");
     assert.deepEqual(howTo.left, []);
