@@ -57,7 +57,9 @@ describe("the next morning", () => {
           `${code}\n${stories[0]!.join("\n")}`,
         );
 
-      const log = await cluster.json<{ readonly lines: readonly OutputLine[] }>(lost!, "role", "log", "talker");
+      // By default, the lines of the first owner would be left out a minute after the failover.
+      const wholeLog = ["role", "log", "talker", "--lines", "1000"];
+      const log = await cluster.json<{ readonly lines: readonly OutputLine[] }>(lost!, ...wholeLog);
       const nodes = new Set(log.lines.map(({ node }) => node));
       assert.ok(nodes.has(lost!) && nodes.size > 1, JSON.stringify(log.lines));
       assert.ok(log.lines.every(({ atMs: at }, place) => place === 0 || at >= log.lines[place - 1]!.atMs));
