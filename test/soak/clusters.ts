@@ -38,27 +38,29 @@ const NOT_JUDGED: ReadonlySet<Problem["rule"]> = new Set(["outage", "status", "a
 const HARMLESS_TO_SERVICE = /\/(\w+-(cable\d|postmaster|monitor)|uplink|program|unit|qemu|smbd|postgres)\//;
 /** Their faults expect a single pool, or the observer of guests. */
 const LEFT_OUT: readonly Part["kind"][] = ["pool", "guest"];
-/** The pause after the faults of all clusters. */
-const PAUSE_MS = 10_000;
 
 const names = SOAKED.map(({ name }) => name);
 const program = new Command("npm run soak -- clusters")
   .description("Runs every kind of role under load, with backups and drawn faults, and watches for loss and leaks.")
   .addArgument(new Argument("[clusters...]", "default: all, side by side").choices(names))
   .option("--minutes <number>", "how long", Number, 120)
+  .option("--pause <seconds>", "after each cluster has had a fault", Number, 10)
   .option("--seed <number>", "default: a fresh one", Number)
   .option("--directory <path>", "for samples and logs", join(THIS_BUILD.root, ".lab-cache", "soak"))
   .parse();
 const {
   minutes,
+  pause,
   seed = randomInt(1, 1e9),
   directory,
 } = program.opts<{
   minutes: number;
+  pause: number;
   seed?: number;
   directory: string;
 }>();
-if (!(minutes > 0) || !Number.isInteger(seed)) program.error("--minutes and --seed must be numbers.");
+if (!(minutes > 0 && pause >= 0 && Number.isInteger(seed)))
+  program.error("--minutes, --pause and --seed must be numbers.");
 
 interface Soak {
   readonly site: Site;
@@ -147,7 +149,7 @@ async function conclude({ site, backups, samples }: Soak): Promise<void> {
 async function soakAll(soaks: readonly Soak[]): Promise<void> {
   const services = (): string => soaks.map(({ site }) => site.lab.host(MEASURED).processId(SERVICE_PATTERN)).join();
   const first = services();
-  for (const untilMs = Date.now() + minutes * 60_000; Date.now() < untilMs; await sleepMs(PAUSE_MS))
+  for (const untilMs = Date.now() + minutes * 60_000; Date.now() < untilMs; await sleepMs(pause * 1_000))
     for (const soak of soaks) await round(soak);
   if (services() !== first) throw new Error(`A service of ${MEASURED} was restarted, so the samples prove nothing.`);
   for (const soak of soaks) await conclude(soak);
