@@ -26,6 +26,12 @@ export const WIRING = "muster-lab";
 
 const SYSTEM_DISK_BYTES = 16 * 1024 ** 3;
 
+/**
+ * Linux shares a processor equally between sessions (sched(7), "The autogroup feature"). A whole host is one session,
+ * so it would get no more than each daemon of another lab. This gives it the share of nine.
+ */
+const RAISE_SHARE = "{ echo -10 > /proc/self/autogroup; } 2> /dev/null";
+
 const START_SYSTEMD = `
 [ -e /etc/systemd/system/.muster-lab ] || : > /etc/machine-id
 # Unlike Debian's other kernels, this one has RT_GROUP_SCHED, which denies real-time priority to the groups of units.
@@ -120,7 +126,7 @@ processor=$(taskset -cp $$ | sed 's/.*: //' | tr , '\\n' |
   awk -F- '{ for (p = $1; p <= $NF; p++) print p }' | sed -n ${processor + 1}p)
 (
   # A kernel reboots by executing its own name. That fails with this name, so a reset switches the host off.
-  TMPDIR=/dev/shm setsid taskset -c "$processor" bash -c 'exec -a muster-lab-kernel "$@"' - \\
+  TMPDIR=/dev/shm setsid taskset -c "$processor" bash -c '${RAISE_SHARE}; exec -a muster-lab-kernel "$@"' - \\
     ${args.map(quoteWord).join(" ")} &
   echo $! > ${CHASSIS.processId}
   wait || :
