@@ -64,6 +64,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "lifecycle",
       "role-lock",
       "runner",
+      "shared-suite",
     ],
   },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },

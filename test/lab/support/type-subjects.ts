@@ -76,11 +76,14 @@ function updateName(change: string): Action {
 
 const NO_PROBE = "it has no way to ask whether a copy runs (docs/safety.md, 'Copies that the cluster did not start')";
 
-/** Types that need storage or kernel modules that the shared suite does not set up, and the tests that run them. */
-export const IN_OWN_KERNEL: Readonly<Record<string, string>> = {
+/** Types that need storage, replicas or kernel modules that the shared suite lacks, and the tests that run them. */
+export const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   "File Server": "test/lab/file-servers.test.ts",
   "Scale-Out File Server": "test/lab/scale-out.test.ts",
   "iSCSI Target Server": "test/storage/iscsi-target.test.ts",
+  "PostgreSQL Primary": "test/postgresql/hold.test.ts",
+  "PostgreSQL Server": "test/postgresql/hold.test.ts",
+  "PostgreSQL Switchover": "test/postgresql/failover.test.ts",
   "Volume Access": "test/storage/volumes.test.ts",
   "Volume Server": "test/storage/volumes.test.ts",
   "Virtual Machine": "test/vms/vms.test.ts",
