@@ -57,11 +57,16 @@ const withCeph: Deployment = {
   },
 };
 
+/** The agent starts its program with `su -`, which would run the login scripts of whoever runs the soak. */
+const HIDE_LOGIN_SCRIPTS = `for file in /root/.profile /root/.bash_profile; do
+  [ ! -e $file ] || mount --bind /dev/null $file; done`;
+
 const withReplicas: Deployment = {
   ...threeReplicas,
   needs: [...threeReplicas.needs, ...container.needs, "ocf-tester"],
   workloads: [...threeReplicas.workloads, ...container.workloads, SCRIPT, AGENT],
-  prepare: (host, site) => Promise.all([threeReplicas, container].map(async (one) => one.prepare!(host, site))),
+  prepare: (host, site) =>
+    Promise.all([threeReplicas.prepare!(host, site), container.prepare!(host, site), sh(host, HIDE_LOGIN_SCRIPTS)]),
   async setUp(site) {
     await threeReplicas.setUp(site);
     await container.setUp(site);

@@ -34,7 +34,8 @@ for directory, directories, files in os.walk(STATE):
         try:
             is_cached = "/restic-cache/" in path
             used["recordsKb" if is_cached or RECORDS.search(path) else "stateKb"] += os.lstat(path).st_size // 1024
-            names += [] if is_cached else [os.path.relpath(path, STATE)]
+            # SQLite's write-ahead log exists only while its database is open. Idle ones are closed.
+            names += [] if is_cached or path.endswith(".sqlite-wal") else [os.path.relpath(path, STATE)]
         except OSError:
             pass
 
