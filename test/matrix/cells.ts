@@ -28,17 +28,19 @@ export interface Cell {
   readonly fault: Fault;
 }
 
-/** Every fault that applies, on every victim of every deployment. */
-export const CELLS: readonly Cell[] = DEPLOYMENTS.flatMap((deployment) =>
-  deployment.victims.flatMap((victim) =>
+export const CELLS: readonly Cell[] = DEPLOYMENTS.flatMap(cellsOf);
+
+/** Every fault that applies, on every victim. */
+export function cellsOf(deployment: Deployment): Cell[] {
+  return deployment.victims.flatMap((victim) =>
     FAULTS.filter(({ name, on }) => victim.part.kind in on && victim.except?.includes(name) !== true).map((fault) => ({
       name: `${deployment.name}/${victim.name}/${fault.name}`,
       deployment,
       victim,
       fault,
     })),
-  ),
-);
+  );
+}
 
 /** Whether a name begins with the parts of a pattern, in which `*` stands for any text without a slash. */
 export function matches(name: string, pattern: string): boolean {

@@ -12,7 +12,7 @@ import { sleepMs } from "../../src/platform/clock.ts";
 import { Backups } from "../backups/support/backups.ts";
 import { startTarget } from "../backups/support/targets.ts";
 import { SERVICE_PATTERN } from "../lab/support/exits.ts";
-import { CELLS } from "../matrix/cells.ts";
+import { cellsOf } from "../matrix/cells.ts";
 import type { Cell } from "../matrix/cells.ts";
 import { SAFETY_RULES } from "../matrix/judge.ts";
 import type { Problem } from "../matrix/judge.ts";
@@ -35,7 +35,7 @@ const MEASURED = "n1";
 /** Times and the texts of `status` are the subject of the fault matrix, which runs on an idle machine. */
 const NOT_JUDGED: ReadonlySet<Problem["rule"]> = new Set(["outage", "status", "advice"]);
 /** The parts whose faults do not restart the service of their node. */
-const HARMLESS_TO_SERVICE = /\/(\w+-(cable\d|postmaster|monitor)|uplink|program|unit|qemu|smbd|postgres)\//;
+const HARMLESS_TO_SERVICE = /\/(\w+-(cable\d|postmaster|monitor)|uplink|program|unit|qemu|smbd|postgres|mariadbd)\//;
 /** Their faults expect a single pool, or the observer of guests. */
 const LEFT_OUT: readonly Part["kind"][] = ["pool", "guest"];
 
@@ -105,7 +105,7 @@ async function draw({ site, random }: Soak): Promise<Cell> {
     fault.erases !== true &&
     !LEFT_OUT.includes(victim.part.kind) &&
     (hosts[victim.at] !== MEASURED || HARMLESS_TO_SERVICE.test(name));
-  const cells = CELLS.filter((cell) => cell.deployment.name === site.deployment.name && isAllowed(cell));
+  const cells = cellsOf(site.deployment).filter(isAllowed);
   const ofHosts = cells.filter(({ victim: { part } }) => part.kind === "host");
   return random.pick(random.chance(0.3) ? ofHosts : cells);
 }

@@ -1,15 +1,20 @@
-import { writeFileSync } from "node:fs";
+import { renameSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { FILE_SERVER_PROGRAMS } from "../../scripts/testing/suites.ts";
+import { FILE_SERVER_PROGRAMS, REPLICATED_PROGRAMS } from "../../scripts/testing/suites.ts";
 import { volumePath } from "../../src/model/volumes.ts";
 import { withPassword } from "../files/smb.ts";
+import { SharedDisk } from "../lab/support/shared-disk.ts";
+import { installUnit } from "../lab/support/units.ts";
 import { ceph } from "../matrix/deployments/ceph.ts";
 import { container } from "../matrix/deployments/container.ts";
 import { drbd } from "../matrix/deployments/drbd.ts";
 import { threeReplicas } from "../matrix/deployments/postgresql.ts";
-import { ledger, ledgerCommand, ledgerOptions } from "../matrix/ledger.ts";
+import { useWitness, WITNESS_VICTIMS } from "../matrix/deployments/witness.ts";
+import { ledger, ledgerCommand, ledgerOptions, ledgerPattern } from "../matrix/ledger.ts";
 import type { Deployment, Site, Workload } from "../matrix/site.ts";
+import { cable, clusterDaemons, monitor, node, program } from "../matrix/victims.ts";
 import { sh } from "../storage/rounds/commands.ts";
+import { ADDRESS, createTable } from "../storage/rounds/database.ts";
 
 /** Deployments of the fault matrix with further roles. Together they have every kind that `role create` offers. */
 
@@ -40,7 +45,7 @@ async function createScriptAndAgent(site: Site): Promise<void> {
 }
 
 async function createMariadb(site: Site): Promise<void> {
-  await site.muster(`role create maria --template mariadb --size 500M --pool more --address ${MARIADB.address}`);
+  await site.muster(`role create maria --template mariadb --disk maria-data:/srv/maria --address ${MARIADB.address}`);
   const { ownerNode } = (await site.ask<{ ownerNode: string }>("/groups/maria"))!;
   const sql = `create database shop; create table shop.ledger (id int primary key);
     create user ledger; grant all on shop.* to ledger`;
@@ -74,33 +79,106 @@ const withReplicas: Deployment = {
   },
 };
 
-/** MariaDB reserves 8 TiB of addresses by default, and a process in user-mode Linux has fewer. */
-const WRAP_MARIADB = `cd /usr/sbin; [ ! -e mariadbd.real ] || exit 0; mv mariadbd mariadbd.real
-  printf '#!/bin/sh\\nexec $0.real "$@" --loose-innodb-buffer-pool-size-max=128M\\n' > mariadbd
-  chmod +x mariadbd; sync`;
-const KERNEL = drbd.lab.kernel!;
-const withPool: Deployment = {
-  ...drbd,
-  lab: { ...drbd.lab, kernel: { ...KERNEL, disks: [...KERNEL.disks!, 3 * 1024 ** 3], memoryMb: 3_072 } },
-  needs: [...drbd.needs, ...FILE_SERVER_PROGRAMS, "mariadb", "mariadb-install-db", "mariadb-backup"],
-  workloads: [...drbd.workloads, ON_VOLUME, FILES, ISCSI, MARIADB],
-  volumeRole: "shared volume",
-  prepare: (host, site) => Promise.all([drbd.prepare!(host, site), sh(host, WRAP_MARIADB)]),
-  async setUp(site) {
-    await drbd.setUp(site);
-    await site.muster(`pool create more ${site.nodes.map((node) => `--device ${node}:/dev/ubdc`).join(" ")}`);
-    await site.muster("volume add shared --size 200M --pool more");
+const SERVERS = [...drbd.workloads, MARIADB, FILES];
+const SHARED_DISKS = ["data", "maria-data", "files-data"];
+const sharedDisks = new Map<string, SharedDisk>();
+
+function sharedDisk(site: Site, name: string): SharedDisk {
+  if (!sharedDisks.has(name)) {
+    const disk = new SharedDisk(join(site.shared, `${name}.disk`));
+    truncateSync(disk.file, 1024 ** 3);
+    site.cleanups.push(() => disk.close());
+    sharedDisks.set(name, disk);
+  }
+  return sharedDisks.get(name)!;
+}
+
+/** The agents report the real power of the hosts. They cannot switch it, so no fault lasts until they would try. */
+async function useFenceAgents(site: Site): Promise<void> {
+  for (const host of site.lab.hosts) {
+    const file = join(site.shared, `${host.name}.power`);
+    const report = (): void => {
+      writeFileSync(`${file}.new`, host.isOn ? "on" : "off");
+      renameSync(`${file}.new`, file);
+    };
+    report();
+    const timer = setInterval(report, 1_000);
+    site.cleanups.push(() => clearInterval(timer));
     await site.muster(
-      `role create ${ledgerOptions(ON_VOLUME)} -- ${ledgerCommand(site, ON_VOLUME, volumePath("shared"))}`,
+      `node set ${host.name} FenceAgent=fence_dummy FenceParameters=status_file=${file} FenceDelay=10m`,
     );
-    await site.muster(`role create files --template file-server --size 200M --pool more --address ${FILES.address}`);
+  }
+}
+
+const withSharedDisks: Deployment = {
+  name: "disks",
+  title: "Three nodes with shared disks",
+  description: "PostgreSQL, MariaDB and a file server. They wait until a lost owner is off, or is back.",
+  lab: { hosts: 3, hasSystemd: true },
+  needs: [...REPLICATED_PROGRAMS, ...FILE_SERVER_PROGRAMS, "fence_dummy", "mariadbd", "mariadb-backup"],
+  workloads: SERVERS,
+  victims: [
+    ...[node("owner"), ...clusterDaemons("owner")].map((victim) => ({
+      ...victim,
+      waiting: SERVERS.map(({ role }) => role),
+    })),
+    node("standby"),
+    cable("owner", 0),
+    cable("owner", 1),
+    monitor("owner"),
+    program("postgres", /bin\/postgres /, "db database"),
+    program("mariadbd", /^\S*mariadbd /, "maria database"),
+    program("smbd", /^\S*smbd /, "files server"),
+  ],
+  async prepare(host, site) {
+    installUnit(host, site.build.root);
+    // The hosts share the machine's /srv, in which the mount points would stay.
+    await sh(host, "mount -t tmpfs -o mode=0755 srv /srv");
+    for (const name of SHARED_DISKS) await sharedDisk(site, name).attach(host);
+  },
+  async setUp(site) {
+    await useFenceAgents(site);
+    for (const name of SHARED_DISKS) await site.muster(`disk add ${name} ${sharedDisk(site, name).id}`);
+    await site.muster(`role create db --template postgresql --disk data --address ${ADDRESS}`);
+    await createTable(site.lab, (await site.placement()).hosts.owner);
+    await createMariadb(site);
+    await site.muster(`role create files --template file-server --disk files-data --address ${FILES.address}`);
     await withPassword(site.cluster, ["share", "user", "add", "alice"]);
     await site.muster("share add docs");
-    await site.muster(`role create san --template iscsi-target --size 200M --pool more --address ${PORTAL}`);
-    await site.muster(`iscsi target add soak --iqn ${IQN} --initiators iqn.2026-01.lab.muster:client`);
-    await site.muster("iscsi disk add lun --target soak --size 64M");
-    await createMariadb(site);
   },
 };
 
-export const SOAKED: readonly Deployment[] = [withCeph, withReplicas, withPool];
+const ON_DISK = ledger("db", ADDRESS, 15_000);
+const KERNEL = drbd.lab.kernel!;
+
+/** New processes are slow in user-mode Linux, so the servers that start many are in `disks`. */
+const withPool: Deployment = {
+  ...drbd,
+  lab: { ...drbd.lab, kernel: { ...KERNEL, disks: [...KERNEL.disks!, 3 * 1024 ** 3], memoryMb: 2_048 } },
+  needs: [...drbd.needs, "qemu-img"],
+  workloads: [ON_DISK, ON_VOLUME, ISCSI],
+  volumeRole: "shared volume",
+  victims: [
+    ...(["owner", "standby"] as const).flatMap((at) => [node(at), cable(at, 0), cable(at, 1), ...clusterDaemons(at)]),
+    ...WITNESS_VICTIMS,
+    monitor("owner"),
+    program("program", ledgerPattern(ON_DISK), "db program"),
+  ],
+  async setUp(site) {
+    await useWitness(site);
+    await site.muster(`pool create main ${site.nodes.map((name) => `--device ${name}:/dev/ubdc`).join(" ")}`);
+    await site.muster("disk create data --size 200M");
+    await site.muster(
+      `role create ${ledgerOptions(ON_DISK)} --disk data -- ${ledgerCommand(site, ON_DISK, "/srv/data")}`,
+    );
+    await site.muster("volume add shared --size 200M");
+    await site.muster(
+      `role create ${ledgerOptions(ON_VOLUME)} -- ${ledgerCommand(site, ON_VOLUME, volumePath("shared"))}`,
+    );
+    await site.muster(`role create san --template iscsi-target --size 200M --address ${PORTAL}`);
+    await site.muster(`iscsi target add soak --iqn ${IQN} --initiators iqn.2026-01.lab.muster:client`);
+    await site.muster("iscsi disk add lun --target soak --size 64M");
+  },
+};
+
+export const SOAKED: readonly Deployment[] = [withCeph, withReplicas, withSharedDisks, withPool];
