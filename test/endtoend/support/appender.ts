@@ -16,7 +16,6 @@ export class Appender {
   readonly file: string;
   readonly #script: string;
   readonly #doubles: string[] = [];
-  #checks = 0;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(sandbox: Sandbox, name: string) {
@@ -50,15 +49,15 @@ export class Appender {
 
   /** Looks for a double run all the time from now on. */
   watch(): void {
-    this.#timer = setInterval(() => {
-      this.#checks++;
+    const check = (): void => {
       const copies = this.copies();
       if (copies.length <= 1) return;
       const double = `processes ${copies.join(" and ")} at the same time`;
       // At once: the test may fail for another reason before it calls assertSingle().
       if (this.#doubles.push(double) === 1) reportViolation("two owners", double);
-    }, POLL_MS);
-    this.#timer.unref();
+    };
+    check();
+    this.#timer = setInterval(check, POLL_MS).unref();
   }
 
   unwatch(): void {
@@ -101,6 +100,5 @@ export class Appender {
       finished.add(current);
       current = processId;
     }
-    if (this.#timer !== null) assert.ok(this.#checks > 0, "nobody looked");
   }
 }

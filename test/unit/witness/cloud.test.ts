@@ -259,7 +259,6 @@ describe(
   "Ceph's gateway",
   {
     skip: missing === "" ? false : `not installed: ${missing} (Debian: ceph-mon, ceph-osd, radosgw)`,
-    timeout: 180_000,
   },
   () => {
     let store: ObjectStore | null = null;
