@@ -17,6 +17,9 @@ const STOPS_IO: ReadonlySet<string> = new Set([
   "MDS_ALL_DOWN",
   "MDS_DAMAGE",
   "MDS_READ_ONLY",
+  "MDS_SLOW_REQUEST",
+  "MDS_SLOW_METADATA_IO",
+  "MDS_CLIENT_LATE_RELEASE",
   "FS_WITH_FAILED_MDS",
 ]);
 const LIMIT_MS = 15_000;

@@ -55,7 +55,8 @@ const UPLINK: Victim = {
 const DIAGNOSIS = `for socket in /run/muster-cephfs/*.asok; do
     for what in mds_sessions mds_requests objecter_requests; do timeout 3 ceph --admin-daemon $socket $what; done
   done
-  [ $(hostname) != storage ] || for what in 'health detail' 'tell mds.storage ops' 'tell mds.storage session ls'; do
+  [ $(hostname) = storage ] || exit 0
+  for what in 'health detail' 'tell mds.storage ops' 'tell mds.storage session ls' 'tell osd.* ops'; do
     timeout 5 ceph $what
   done`;
 

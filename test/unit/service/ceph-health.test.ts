@@ -11,3 +11,15 @@ test("only those health checks of Ceph are passed on that can stop I/O and are n
   };
   assert.deepEqual(harmfulChecks(JSON.stringify({ status: "HEALTH_ERR", checks })), ["3 full osd(s) (OSD_FULL)"]);
 });
+
+test("requests that wait at a metadata server are passed on, because the probes of mounts can pass meanwhile", () => {
+  const checks = {
+    MDS_CLIENT_LATE_RELEASE: { summary: { message: "1 clients failing to respond to capability release" } },
+    MDS_SLOW_REQUEST: { summary: { message: "1 MDSs report slow requests" } },
+    MGR_DOWN: { summary: { message: "no active mgr" } },
+  };
+  assert.deepEqual(harmfulChecks(JSON.stringify({ checks })), [
+    "1 clients failing to respond to capability release (MDS_CLIENT_LATE_RELEASE)",
+    "1 MDSs report slow requests (MDS_SLOW_REQUEST)",
+  ]);
+});
