@@ -326,6 +326,8 @@ export interface InventoryItem {
   readonly processId: number | null;
   /** Absent = its type has reported no status. */
   readonly status?: ReportedStatus;
+  /** Why it, or the application inside it, has failed. After a change of the view, its report comes too late. */
+  readonly reason?: string;
   readonly permitEnded?: true;
   /** Values of its start that have been changed since, for a state that is rebuilt while it runs. */
   readonly startedWith?: PropertyBag;

@@ -10,7 +10,7 @@ import { failResource } from "../roles/failure.ts";
 import { copiesOn, endCopyAgain } from "../roles/leftovers.ts";
 import { orderPendingAgain } from "../roles/orders.ts";
 import { endedWithPermit } from "../roles/permit-end.ts";
-import { noteStatus } from "../roles/reported-status.ts";
+import { noteStatus, trimEnd } from "../roles/reported-status.ts";
 import { isRunning } from "../state/group-state.ts";
 import { titleOf } from "../state/instances.ts";
 import { mayRunOn } from "../state/on-hold.ts";
@@ -131,7 +131,7 @@ function noteItemStatus(context: StepContext, item: InventoryItem, node: NodeId)
   noteStatus(context, resource, item.status, {
     node,
     generation: item.generation,
-    reason: "its node still reports it",
+    reason: item.reason ?? "its node still reports it",
   });
 }
 
@@ -185,7 +185,7 @@ function adopt(context: StepContext, item: InventoryItem, node: NodeId): void {
       return;
     }
     case "failed":
-      if (isRunning(row)) failResource(context, row.id, "its node reports it as failed");
+      if (isRunning(row)) failResource(context, row.id, trimEnd(item.reason ?? "its node reports it as failed"));
       return;
     case "incoming":
       // No order to resume it is known, so the state was rebuilt: the other copy may have run since.

@@ -13,8 +13,7 @@ import { activeMigration, hasIncoming, unansweredOrders } from "../state/migrati
 export function noteIncoming(
   context: StepContext,
   node: NodeId,
-  item: Pick<InventoryItem, "resource" | "generation" | "state" | "status">,
-  reason = "",
+  item: Pick<InventoryItem, "resource" | "generation" | "state" | "status" | "reason">,
 ): boolean {
   const { migrations, resources } = context.state.tables;
   const group = migrations.size === 0 ? "" : (resources.get(item.resource)?.group ?? "");
@@ -30,7 +29,7 @@ export function noteIncoming(
       context,
       group,
       "failed",
-      `its copy on ${context.nodeName(node)} stopped: ${trimEnd(reason) || "no reason was given"}`,
+      `its copy on ${context.nodeName(node)} stopped: ${trimEnd(item.reason ?? "") || "no reason was given"}`,
     );
   return true;
 }

@@ -26,7 +26,7 @@ import { noteProcessCopy } from "./unmanaged-copies.ts";
 export function reactToReport(context: StepContext, input: ReportInput): void {
   if (!isCurrent(context, input.from)) return;
   const node = input.from.node;
-  if (noteIncoming(context, node, input, input.reason)) return;
+  if (noteIncoming(context, node, input)) return;
   const gone = input.state === "offline" || input.state === "failed";
   const resource = context.state.tables.resources.get(input.resource);
   const group = resource === undefined ? undefined : context.group(resource.group);

@@ -406,6 +406,7 @@ export class ProcessMonitorHost implements MonitorHost {
       // It was started elsewhere since: what its former monitor reports is out of date.
       if ((this.#placed.get(report.resource)?.name ?? COMMON) !== name) return;
       const { resource, generation, state, effect, processId, status, permitEnded } = report;
+      const hasFailure = state === "failed" || status?.embeddedFailure === true;
       const startedWith =
         state === "failed" || state === "offline" ? undefined : this.#levels.get(resource)?.startedWith;
       if (state === "offline" && permitEnded !== true) this.#levels.delete(resource);
@@ -417,6 +418,7 @@ export class ProcessMonitorHost implements MonitorHost {
           effect,
           processId,
           ...(status === undefined ? {} : { status }),
+          ...(hasFailure && report.reason !== "" ? { reason: report.reason } : {}),
           ...(permitEnded === undefined ? {} : { permitEnded }),
           ...(startedWith === undefined ? {} : { startedWith }),
         });

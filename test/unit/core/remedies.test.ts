@@ -63,6 +63,20 @@ test("a failure inside a resource waits for the release of a hold, and its provi
   assert.equal(driver.groupState("db"), "Online node2");
 });
 
+test("a failure that an inventory reports first keeps its reason", () => {
+  for (const found of [{ state: "failed" }, { state: "online", status: { embeddedFailure: true } }] as const) {
+    const driver = cluster();
+    const { generation } = core.describeGroup(driver.state, "db");
+    const itemOf = (name: string) =>
+      ({ resource: core.describeResource(driver.state, name).id, generation, effect: null, processId: null }) as const;
+    const { events } = driver.inventory(1, [
+      { ...itemOf("db-program"), state: "online" },
+      { ...itemOf("server"), ...found, reason: "its port is closed." },
+    ]);
+    assert.match(events[0]!.text, /'server' failed.*: its port is closed\.$/);
+  }
+});
+
 test("the memo of a resource is stored durably, and goes with the resource", () => {
   const driver = cluster();
   report(driver, { memo: "until noon" });

@@ -104,6 +104,7 @@ describe("the status that a type reports beside the state", () => {
       [failed.state, failed.status, failed.reason],
       ["online", { embeddedFailure: true }, "the guest does not answer"],
     );
+    assert.equal(node.host.inventory().find((item) => item.resource === failed.resource)?.reason, failed.reason);
     const healthy = await reports("s2", "well");
     assert.deepEqual([healthy.status, healthy.reason], [{ embeddedFailure: false }, "test"]);
   });
