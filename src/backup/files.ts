@@ -109,14 +109,15 @@ done`;
 /** Unmounts the snapshots of all backups on this node. None may be running. */
 export async function releaseSnapshots(): Promise<void> {
   const paths = mountsOf("self").flatMap(({ path }) => (path.startsWith(`${MOUNTS}/`) ? path : []));
-  await run({ command: script(RELEASE, ...paths) }, hangSignal(CLEANUP_LIMIT_MS));
+  await run({ command: script(RELEASE, ...paths) }, hangSignal(CLEANUP_LIMIT_MS, "the disk of a snapshot"));
 }
 
 /** A pool of LVM erases its own, as soon as they are unmounted (core/backups/duties.ts). */
 export async function removeSnapshotsOfFiles({ snapshot: method, directory }: FilesSource): Promise<void> {
   if (method.kind === "cephfs") {
-    const command = script('[ ! -e "$1" ] || rmdir "$1"', `${directory}/.snap/${SNAPSHOT_PREFIX}`);
-    await run({ command }, hangSignal(CLEANUP_LIMIT_MS));
+    // A snapshot that another node has removed seems to exist until rmdir fails (findings/ceph-fuse-stale-snapshot.sh).
+    const command = script('rmdir "$1" || [ ! -e "$1" ]', `${directory}/.snap/${SNAPSHOT_PREFIX}`);
+    await run({ command }, hangSignal(CLEANUP_LIMIT_MS, directory));
   }
   if (method.kind !== "disk") return;
   await releaseSnapshots();

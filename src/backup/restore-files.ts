@@ -113,7 +113,7 @@ export function extractPath({ part, directory, path }: BackupOrder<"extract">, r
   const { parts, token, signal } = restoring;
   const [top, own] = [parts[part]!.name, `extract-${randomBytes(4).toString("hex")}`];
   mountAt(directory);
-  return Pins.with(hangSignal(24 * CLEANUP_LIMIT_MS), async (pins) => {
+  return Pins.with(hangSignal(24 * CLEANUP_LIMIT_MS, directory), async (pins) => {
     const stage = await pins.directory(`${directory}/${RESTORE_MARK}`);
     await run({ command: script(PREPARE, stage, own) }, signal);
     try {
@@ -122,7 +122,7 @@ export function extractPath({ part, directory, path }: BackupOrder<"extract">, r
       return (await run({ command }, signal)).slice(0, -1) || null;
     } finally {
       const remove = `rm -rf --one-file-system "$1"; rmdir --ignore-fail-on-non-empty "$2/${RESTORE_MARK}"`;
-      await run({ command: script(remove, `${stage}/${own}`, directory) }, hangSignal(CLEANUP_LIMIT_MS));
+      await run({ command: script(remove, `${stage}/${own}`, directory) }, hangSignal(CLEANUP_LIMIT_MS, directory));
     }
   });
 }

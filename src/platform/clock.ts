@@ -108,11 +108,11 @@ export class HangTimer {
   }
 }
 
-/** `AbortSignal.timeout`, by a {@link HangTimer}. */
-export function hangSignal(limitMs: number): AbortSignal {
+/** `AbortSignal.timeout`, by a {@link HangTimer}. Its reason is a clause. @param subject what is waited for */
+export function hangSignal(limitMs: number, subject = "it"): AbortSignal {
   const controller = new AbortController();
   const abort = (): void =>
-    controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
+    controller.abort(new DOMException(`${subject} did not answer within ${limitMs / 1_000} s`, "TimeoutError"));
   new HangTimer(abort, limitMs).unref();
   return controller.signal;
 }

@@ -72,7 +72,7 @@ export async function diskExists(disk: VmDisk): Promise<boolean> {
 
 /** Runs `work` with pinned files, which stay pinned for `limitMs`. */
 export function withPins<Result>(work: (pins: Pins) => Promise<Result>, limitMs = SHORT_MS): Promise<Result> {
-  return Pins.with(hangSignal(limitMs), work);
+  return Pins.with(hangSignal(limitMs, "its storage"), work);
 }
 
 async function headerOf(path: string): Promise<ImageHeader & { readonly sizeBytes: number }> {

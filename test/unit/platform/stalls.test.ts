@@ -35,10 +35,11 @@ test("a limit that is changed counts from the start", async () => {
 });
 
 test("a signal is not aborted by a stall, but by a hang", async () => {
-  const signal = hangSignal(LIMIT_MS);
+  const signal = hangSignal(LIMIT_MS, "the disk");
   stall(2 * LIMIT_MS);
   await sleepMs(20);
   assert.equal(signal.aborted, false);
   await sleepMs(60_000, signal);
   assert.equal((signal.reason as Error).name, "TimeoutError");
+  assert.match((signal.reason as Error).message, /^the disk did not answer within [\d.]+ s$/);
 });
