@@ -171,9 +171,10 @@ function testBars(): void {
   test("a lost client is barred: its lock is free, its writes never arrive, and it mounts again", async () => {
     const [, lost, other] = await untilActive("data");
     const [old, next] = [await open(lost, "barred"), await open(other, "barred")];
-    await old(`${LOCKS.fcntl}, os.write(f, b'loser')`);
+    assert.equal(await old(`${LOCKS.fcntl}, os.write(f, b'loser')`), "(None, 5)");
     await lost.unplug();
-    const late = old("os.fsync(f)");
+    // The kernel may have sent the first write already, and an fsync with nothing to send succeeds.
+    const late = old("os.pwrite(f, b'loser', 0) and os.fsync(f)");
     lost.lose();
     await until("its lock is free", async () => (await next(LOCKS.fcntl)) === "None");
     await next("os.write(f, b'winner'), os.close(f)");
@@ -183,7 +184,8 @@ function testBars(): void {
     await sleepMs(8_000);
     checkSafety("two owners", () => assert.equal(onDisk("barred"), "winner"));
     await lost.startService();
-    assert.notEqual(await late, "None");
+    const synced = await late;
+    checkSafety("lost write", () => assert.notEqual(synced, "None"));
     assert.equal(await created, false);
     await untilActive("data");
     assert.equal(await lost.sh(`cat ${DATA}/barred`), "winner");
