@@ -33,7 +33,8 @@ test("a healthy cluster is OK, a risk or a hold is a warning, and a stopped clus
   await launcher.muster("cluster", "hold");
   await shows(/WARNING - ON HOLD/);
   await launcher.muster("cluster", "release");
-  for (const node of ["n2", "n3"]) await launcher.muster("node", "pause", node);
+  // A role that stayed on a paused node would not be at risk, because n1 could take it.
+  for (const node of ["n2", "n3"]) await launcher.muster("node", "drain", node);
   await shows(/WARNING - .*n1.* risks=[1-9]/);
   await launcher.muster("cluster", "stop");
   await shows(/CRITICAL - STOPPED/);
