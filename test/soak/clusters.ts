@@ -16,7 +16,7 @@ import { cellsOf } from "../matrix/cells.ts";
 import type { Cell } from "../matrix/cells.ts";
 import { SAFETY_RULES } from "../matrix/judge.ts";
 import type { Problem } from "../matrix/judge.ts";
-import { runRound } from "../matrix/runner.ts";
+import { keepLogs, runRound } from "../matrix/runner.ts";
 import { Site } from "../matrix/site.ts";
 import type { Deployment } from "../matrix/site.ts";
 import type { Part } from "../matrix/victims.ts";
@@ -110,17 +110,25 @@ async function draw({ site, random }: Soak): Promise<Cell> {
   return random.pick(random.chance(0.3) ? ofHosts : cells);
 }
 
+async function moveRoles(site: Site, node: string): Promise<void> {
+  const startMs = Date.now();
+  await site.arrange(node).catch(async (error: unknown) => {
+    await keepLogs(site, join(directory, `${site.deployment.name}_move`), startMs, null);
+    throw error;
+  });
+}
+
 /** Takes a sample with all roles on the measured node, moves them to a drawn one, and breaks something. */
 async function round(soak: Soak): Promise<void> {
   const { site, random, samples } = soak;
-  await site.arrange(MEASURED);
+  await moveRoles(site, MEASURED);
   const sample = await sh(site.lab.host(MEASURED), `python3 ${FOOTPRINT} ${THIS_BUILD.root}`);
   // The names of files and mounts are only saved. They explain a count that has grown.
   const { names: _names, ...footprint } = JSON.parse(sample) as Footprint & { names: unknown };
   samples.push(footprint);
   assert.ok(samples.at(-1)!.processes >= 3, `the service, a monitor and corosync must be measured: ${sample}`);
   appendFileSync(join(directory, `${site.deployment.name}.jsonl`), sample);
-  await site.arrange(random.pick(site.nodes));
+  await moveRoles(site, random.pick(site.nodes));
   const problems = await runRound(site, [await draw(soak)], {
     build: THIS_BUILD,
     logsTo: directory,
