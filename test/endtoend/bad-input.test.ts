@@ -199,9 +199,11 @@ test("commands and requests that are wrong: a named error, and nothing is change
 test("directories: not writable, owned by another user, in use, another name; nothing is changed there", async () => {
   const home = sandbox.path("home");
   writeFileSync(join(home, "a file"), "kept");
-  for (const directory of [join(home, "a file"), join(home, "a file", "below"), "/proc/muster"]) {
+  // A path that cannot be a directory is a wrong argument. One that cannot be created is an I/O error.
+  const exitCodes = { [join(home, "a file")]: 2, [join(home, "a file", "below")]: 2, "/proc/muster": 74 };
+  for (const [directory, exitCode] of Object.entries(exitCodes)) {
     const result = await sandbox.muster(["try", "--directory", directory, "--", "sleep", "1000"]);
-    assert.equal(result.exitCode, 74, `${directory}: ${result.stderr}`);
+    assert.equal(result.exitCode, exitCode, `${directory}: ${result.stderr}`);
     assert.ok(result.stderr.includes(directory), result.stderr);
   }
   assert.equal(readFileSync(join(home, "a file"), "utf8"), "kept");

@@ -62,7 +62,7 @@ const withCeph: Deployment = {
   },
 };
 
-/** The agent starts its program with `su -`, which would run the login scripts of whoever runs the soak. */
+/** The agent starts its program with `su -`, which would run the login scripts of the machine's root. */
 const HIDE_LOGIN_SCRIPTS = `for file in /root/.profile /root/.bash_profile; do
   [ ! -e $file ] || mount --bind /dev/null $file; done`;
 
