@@ -99,6 +99,8 @@ function withBackups(deployment: Deployment, random: Random): Deployment {
 }
 
 async function draw({ site, random }: Soak): Promise<Cell> {
+  // A trial forgets the last fault too. Otherwise it could take another node for the standby, even the measured one.
+  site.faulty.clear();
   const { hosts } = await site.placement();
   const isAllowed = ({ name, victim, fault }: Cell): boolean =>
     // An erased copy can need an administrator.
