@@ -259,6 +259,7 @@ describe(
   "Ceph's gateway",
   {
     skip: missing === "" ? false : `not installed: ${missing} (Debian: ceph-mon, ceph-osd, radosgw)`,
+    timeout: 180_000,
   },
   () => {
     let store: ObjectStore | null = null;
