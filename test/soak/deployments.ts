@@ -9,8 +9,7 @@ import { ceph } from "../matrix/deployments/ceph.ts";
 import { container } from "../matrix/deployments/container.ts";
 import { drbd } from "../matrix/deployments/drbd.ts";
 import { threeReplicas } from "../matrix/deployments/postgresql.ts";
-import { useWitness, WITNESS_VICTIMS } from "../matrix/deployments/witness.ts";
-import { ledger, ledgerCommand, ledgerOptions, ledgerPattern } from "../matrix/ledger.ts";
+import { ledger, ledgerCommand, ledgerOptions } from "../matrix/ledger.ts";
 import type { Deployment, Site, Workload } from "../matrix/site.ts";
 import { cable, clusterDaemons, monitor, node, program } from "../matrix/victims.ts";
 import { sh } from "../storage/rounds/commands.ts";
@@ -148,34 +147,23 @@ const withSharedDisks: Deployment = {
   },
 };
 
-const ON_DISK = ledger("db", ADDRESS, 15_000);
 const KERNEL = drbd.lab.kernel!;
 
-/** New processes are slow in user-mode Linux, so the servers that start many are in `disks`. */
+/** New processes are slow in user-mode Linux, so MariaDB and Samba, which start many, are in `disks`. */
 const withPool: Deployment = {
   ...drbd,
   lab: { ...drbd.lab, kernel: { ...KERNEL, disks: [...KERNEL.disks!, 3 * 1024 ** 3], memoryMb: 2_048 } },
   needs: [...drbd.needs, "qemu-img"],
-  workloads: [ON_DISK, ON_VOLUME, ISCSI],
+  workloads: [...drbd.workloads, ON_VOLUME, ISCSI],
   volumeRole: "shared volume",
-  victims: [
-    ...(["owner", "standby"] as const).flatMap((at) => [node(at), cable(at, 0), cable(at, 1), ...clusterDaemons(at)]),
-    ...WITNESS_VICTIMS,
-    monitor("owner"),
-    program("program", ledgerPattern(ON_DISK), "db program"),
-  ],
   async setUp(site) {
-    await useWitness(site);
-    await site.muster(`pool create main ${site.nodes.map((name) => `--device ${name}:/dev/ubdc`).join(" ")}`);
-    await site.muster("disk create data --size 200M");
-    await site.muster(
-      `role create ${ledgerOptions(ON_DISK)} --disk data -- ${ledgerCommand(site, ON_DISK, "/srv/data")}`,
-    );
-    await site.muster("volume add shared --size 200M");
+    await drbd.setUp(site);
+    await site.muster(`pool create more ${site.nodes.map((name) => `--device ${name}:/dev/ubdc`).join(" ")}`);
+    await site.muster("volume add shared --size 200M --pool more");
     await site.muster(
       `role create ${ledgerOptions(ON_VOLUME)} -- ${ledgerCommand(site, ON_VOLUME, volumePath("shared"))}`,
     );
-    await site.muster(`role create san --template iscsi-target --size 200M --address ${PORTAL}`);
+    await site.muster(`role create san --template iscsi-target --size 200M --pool more --address ${PORTAL}`);
     await site.muster(`iscsi target add soak --iqn ${IQN} --initiators iqn.2026-01.lab.muster:client`);
     await site.muster("iscsi disk add lun --target soak --size 64M");
   },
