@@ -66,6 +66,9 @@ async function startedElsewhere(cluster: LabCluster): Promise<void> {
 async function postgresql(cluster: LabCluster, instance: string): Promise<void> {
   await cluster.muster("n1", "role", "create", "pg", "--unit", "postgresql", "--fix");
   const { owner, other } = await ownerOf(cluster, "pg");
+  // A subtest that fails prints no logs.
+  const describe = (): Promise<string> =>
+    sh(other, `muster events; muster role log pg; systemctl status ${instance} || :`);
   await onOneHost(cluster, `system-postgresql.slice/${instance}`, async (copies) => {
     await cluster.muster("n1", "role", "move", "pg", "--to", other.name);
     assert.deepEqual(copies.now(), [other.name], `it has left ${owner.name}`);
@@ -74,20 +77,22 @@ async function postgresql(cluster: LabCluster, instance: string): Promise<void> 
     await sh(other, `kill -9 ${killed}`);
     const isBack = async (): Promise<boolean> => !["0", killed].includes(await mainProcess(other, instance));
     await cluster.until("the postmaster is started again", isBack).catch(async (error: Error) => {
-      // A subtest that fails prints no logs.
-      error.message += await sh(other, `muster why pg; muster events; systemctl status ${instance} || :`);
+      error.message += await describe();
       throw error;
     });
     await cluster.untilOnline("n1", "pg", { on: other.name });
     assert.equal(await sh(other, "cd /; runuser -u postgres -- psql -Atc 'select 42'"), "42");
 
-    await cluster.muster("n1", "role", "hold", "pg");
-    await sh(other, `systemctl stop ${instance}`);
-    await cluster.until("the stop is noticed", async () => (await cluster.group("n1", "pg")).state === "Failed");
-    await sh(other, `cd /; runuser -u postgres -- pg_ctlcluster ${instance.split("@")[1]} start >/dev/null 2>&1`);
-    await cluster.muster("n1", "role", "release", "pg");
-    await cluster.untilOnline("n1", "pg");
-    assert.deepEqual(copies.now(), [other.name], "a server that was started without systemd is restarted in place");
+    for (const hasClockStepped of [false, true]) {
+      await cluster.muster("n1", "role", "hold", "pg");
+      await sh(other, `systemctl stop ${instance}`);
+      await cluster.until("the stop is noticed", async () => (await cluster.group("n1", "pg")).state === "Failed");
+      await sh(other, `cd /; runuser -u postgres -- pg_ctlcluster ${instance.split("@")[1]} start >/dev/null 2>&1`);
+      if (hasClockStepped) await sh(other, "touch -d '1 hour ago' /run/postgresql/*.pid");
+      await cluster.muster("n1", "role", "release", "pg");
+      await cluster.untilOnline("n1", "pg");
+      assert.deepEqual(copies.now(), [other.name], `it is not restarted in place: ${await describe()}`);
+    }
   });
 }
 
