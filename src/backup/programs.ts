@@ -4,6 +4,7 @@ import { createInterface } from "node:readline";
 import type { Writable } from "node:stream";
 import { installAdvice } from "../model/metapackages.ts";
 import { sleepMs } from "../platform/clock.ts";
+import { inBackground } from "../platform/priority.ts";
 import { isInstalled, killGroup, TOOL_PATH } from "../platform/run.ts";
 import { findUser } from "../platform/users.ts";
 
@@ -77,7 +78,7 @@ async function wrapped({ command, user }: Program): Promise<string[]> {
   if (user !== undefined && found === null) throw new Error(`there is no user '${user}'`);
   const ids = found === null ? [] : [`--reuid=${found.userId}`, `--regid=${found.groupId}`, "--init-groups"];
   // The kernel kills it before a role if memory runs out.
-  return ["choom", "-n", "900", "--", "nice", "setpriv", ...ids, "--pdeathsig=INT", "--", ...command];
+  return inBackground(["choom", "-n", "900", "--", "setpriv", ...ids, "--pdeathsig=INT", "--", ...command]);
 }
 
 function start(program: Program, [first, ...args]: readonly string[], stdio: StdioOptions, signal: AbortSignal) {

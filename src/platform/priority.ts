@@ -9,6 +9,7 @@ import { getPriority, setPriority } from "node:os";
 /** As many as -20 gets is for the kernel's own work; this is some thirty times the share of an ordinary program. */
 export const PREFERRED = -15;
 const ORDINARY = 0;
+const BACKGROUND = 10;
 const TERMINAL_FIELD = 4;
 
 /**
@@ -34,6 +35,11 @@ export function becomeOrdinary(processId: number): void {
   } catch {
     // The process has exited.
   }
+}
+
+/** The command, at a lower priority than that of roles. `nice` counts from the priority of this process. */
+export function inBackground(command: readonly string[]): [program: string, ...args: string[]] {
+  return ["nice", "-n", String(Math.max(0, BACKGROUND - getPriority())), ...command];
 }
 
 /** The session of a terminal has other programs, which this process does not speak for. */
