@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import type { BackupJob } from "../model/backups/records.ts";
 import { outlasting } from "../platform/outlasting.ts";
+import { inBackground } from "../platform/priority.ts";
 import { TOOL_PATH } from "../platform/run.ts";
 
 const LIMIT_S = 600;
@@ -43,7 +44,7 @@ export class Hooks {
     const { before, after } = this.#commands;
     if (before === "" && after === "") return;
     signal.throwIfAborted();
-    const [program, ...args] = outlasting(["sh", "-c", SCRIPT, "sh", before, after]);
+    const [program, ...args] = outlasting(inBackground(["sh", "-c", SCRIPT, "sh", before, after]));
     const env = { PATH: TOOL_PATH, ...this.#environment };
     const child = spawn(program!, args, { cwd: "/", env, detached: true });
     await once(child, "spawn");

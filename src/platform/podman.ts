@@ -28,10 +28,8 @@ export async function hasImage(image: string): Promise<boolean> {
 
 /** @returns Podman's error; null = the image is here */
 export async function fetchImage(image: string): Promise<string | null> {
-  const { code, errors } = await runTool(PODMAN, ["pull", "--quiet", image], FETCH_LIMIT_MS).catch((error: Error) => ({
-    code: null,
-    errors: error.message,
-  }));
+  const pull = runTool(PODMAN, ["pull", "--quiet", image], FETCH_LIMIT_MS, { isBulk: true });
+  const { code, errors } = await pull.catch((error: Error) => ({ code: null, errors: error.message }));
   return code === 0 ? null : errors.replace(/^.*Error: /, "");
 }
 

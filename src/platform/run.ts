@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { withinMs } from "./clock.ts";
 import { findExecutable, SYSTEM_PATH } from "./executables.ts";
+import { becomeOrdinary } from "./priority.ts";
 
 /** Runs programs with a limit on their time and output. */
 
@@ -22,6 +23,8 @@ export interface RunOptions {
   readonly discardsOutput?: boolean;
   /** Open files that the program gets as descriptors 3, 4 and so on. */
   readonly descriptors?: readonly number[];
+  /** It moves much data, so it does not inherit the raised priority of the service. */
+  readonly isBulk?: boolean;
   readonly onStart?: (processId: number) => void;
 }
 
@@ -92,6 +95,7 @@ function start(program: string, args: readonly string[], stdin: "ignore" | "pipe
     detached: hasOwnGroup,
     stdio: [stdin, outputs, outputs, ...descriptors],
   });
+  if (options.isBulk === true && child.pid !== undefined) becomeOrdinary(child.pid);
   let output = "";
   let errors = "";
   const kill = (killedFor: RunResult["killedFor"]): RunResult => {

@@ -35,7 +35,11 @@ export class CopyProgress {
     };
     signal.throwIfAborted();
     try {
-      await run({ signal, onStart: (processId) => (timer = setInterval(() => void sample(processId), SAMPLE_MS)) });
+      await run({
+        signal,
+        isBulk: true,
+        onStart: (processId) => (timer = setInterval(() => void sample(processId), SAMPLE_MS)),
+      });
     } finally {
       clearInterval(timer);
     }

@@ -56,7 +56,9 @@ export async function convertImage(
   const { checksum } = disk;
   if (
     checksum &&
-    !(await run([`${checksum.algorithm}sum`, copy], LONG_MS, { signal })).startsWith(`${checksum.digest} `)
+    !(await run([`${checksum.algorithm}sum`, copy], LONG_MS, { signal, isBulk: true })).startsWith(
+      `${checksum.digest} `,
+    )
   )
     throw truncated(disk.path, "it does not match the manifest");
   // The original may have changed since it was examined.
@@ -66,7 +68,7 @@ export async function convertImage(
   const tool = (...args: string[]): string[] => unprivileged(["qemu-img", ...args], copy, target);
   const source = optionsOf(found.driver, 3);
   const [program, ...args] = tool("check", source);
-  const check = await runTool(program!, args, LONG_MS, { signal, excessOutput: "drop" });
+  const check = await runTool(program!, args, LONG_MS, { signal, isBulk: true, excessOutput: "drop" });
   if (!INTACT.includes(check.code!)) throw truncated(disk.path, check.errors.replaceAll(source, "it").slice(-200));
   if (JSON.parse(await run(tool("info", "--output=json", source)))["backing-filename"] !== undefined)
     throw otherFileError(disk.path, false);
@@ -80,7 +82,7 @@ export async function convertImage(
   if (found.mayEndEarly !== true) return;
   // The content of a complete image does not depend on what follows its end.
   await appendFile(copy, Buffer.alloc(CLUSTER_BYTES_MAX, 0xff));
-  await run(tool("compare", source, optionsOf(format, 4)), LONG_MS, { signal }).catch(() => {
+  await run(tool("compare", source, optionsOf(format, 4)), LONG_MS, { signal, isBulk: true }).catch(() => {
     throw truncated(disk.path, "a part of its last cluster is missing");
   });
 }

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { hasSystemd } from "../monitor/processes/role-units.ts";
 import { SYSTEM_PATH } from "../platform/executables.ts";
+import { becomeOrdinary } from "../platform/priority.ts";
 import { programPath } from "../platform/programs.ts";
 import { failureOf, runProgram } from "../platform/run.ts";
 import { SERVICE_UNIT, WORKER_UNIT_PREFIX, unitOf } from "./outdated.ts";
@@ -34,6 +35,7 @@ export async function startWorker(files: TaskFiles): Promise<void> {
     const child = spawn(process.execPath, args, { cwd: "/", env, detached: true, stdio: ["ignore", "ignore", log] });
     child.unref();
     await once(child, "spawn");
+    becomeOrdinary(child.pid!);
   } finally {
     closeSync(log);
   }

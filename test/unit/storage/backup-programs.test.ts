@@ -1,10 +1,30 @@
 import assert from "node:assert/strict";
+import { getPriority, setPriority } from "node:os";
 import { test } from "node:test";
-import { ProgramFailure } from "../../../src/backup/programs.ts";
+import { Hooks } from "../../../src/backup/hooks.ts";
+import { ProgramFailure, run } from "../../../src/backup/programs.ts";
+import { PREFERRED } from "../../../src/platform/priority.ts";
+import { runProgram } from "../../../src/platform/run.ts";
+import { PATIENCE_MS } from "../../support/patience.ts";
 
 test("restic's retries are left out of a failure, unless they are all that is known", () => {
   const retry = "Load(<config/0000000000>, 0, 0) returned error, retrying after 7.6s: connection refused\n";
   const messageOf = (errors: string): string => new ProgramFailure("restic", 1, errors).message;
   assert.equal(messageOf(`${retry}${retry}Fatal: no config\n`), "restic failed: Fatal: no config");
   assert.match(messageOf(retry), /connection refused/);
+});
+
+test("backups, their hooks and bulk copies do not inherit the raised priority of the service", async (t) => {
+  const before = getPriority();
+  try {
+    setPriority(PREFERRED);
+  } catch {
+    return t.skip("this process may not raise its priority");
+  }
+  t.after(() => setPriority(before));
+  assert.equal(await run({ command: ["nice"] }, t.signal), "10\n");
+  const hooks = new Hooks({ before: "nice; exit 1", after: "" }, {});
+  await assert.rejects(hooks.before(t.signal), /exited with 1: 10$/).finally(() => hooks.after());
+  const copy = await runProgram("sh", ["-c", "read _; nice"], PATIENCE_MS, { input: "\n", isBulk: true });
+  assert.equal(copy.output, "0\n");
 });
