@@ -97,7 +97,7 @@ describe("the heartbeat properties", () => {
       await context.test("a dry run prints the consequences, and a value out of range is refused by name", async () => {
         const plan = await scene.cluster.json<Plan>(name, "cluster", "set", "SameSubnetThreshold=20", "--dry-run");
         assert.equal(plan.heartbeat?.tokenMs, 9_090);
-        assert.match(plan.notes.join(" "), /\b20\d+ ms .*\b9090 ms.*\b500 ms/);
+        assert.match(plan.notes.join(" "), /\b20\d+ ms .*\b9090 ms.* was 1\.1 s/);
         const { message } = await scene.cluster.refused(name, "cluster", "set", "SameSubnetThreshold=2");
         assert.match(message, /SameSubnetThreshold/);
         const bounded = await scene.cluster.json<Plan>(
