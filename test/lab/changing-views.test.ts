@@ -17,15 +17,17 @@ const PROMISED_MS = 15_000;
 async function cutPairs(context: TestContext, scene: Scene): Promise<void> {
   const random = new Random(SEED);
   const times: number[] = [];
-  for (let round = 1; round <= ROUNDS; round++) {
-    await scene.untilWhole();
-    const [a = "", b = "", c = "", d = ""] = random.shuffle([...scene.names]);
-    await scene.lab.cut(a, { from: b });
-    await scene.lab.cut(c, { from: d });
-    times.push((await watchStability(scene.cluster, scene.names, nowMs())).changedMs);
-    await scene.lab.heal();
-    scene.forget();
-  }
+  // The runner kills a suite in which no test has finished for ten minutes, and all rounds take longer.
+  for (let round = 1; round <= ROUNDS; round++)
+    await context.test(`round ${round}`, async () => {
+      await scene.untilWhole();
+      const [a = "", b = "", c = "", d = ""] = random.shuffle([...scene.names]);
+      await scene.lab.cut(a, { from: b });
+      await scene.lab.cut(c, { from: d });
+      times.push((await watchStability(scene.cluster, scene.names, nowMs())).changedMs);
+      await scene.lab.heal();
+      scene.forget();
+    });
   const seconds = times.map((ms) => (ms / 1_000).toFixed(1)).join(" ");
   context.diagnostic(`seconds until the stable view: ${seconds}`);
   assert.ok(Math.max(...times) <= PROMISED_MS, `seed ${SEED}: ${seconds}`);
