@@ -17,7 +17,7 @@ const PROMISED_MS = 15_000;
 async function cutPairs(context: TestContext, scene: Scene): Promise<void> {
   const random = new Random(SEED);
   const times: number[] = [];
-  // The runner kills a suite in which no test has finished for ten minutes, and all rounds take longer.
+  // The runner kills a suite in which no test has finished for ten minutes, and all rounds can take longer.
   for (let round = 1; round <= ROUNDS; round++)
     await context.test(`round ${round}`, async () => {
       await scene.untilWhole();

@@ -85,14 +85,17 @@ async function lose(cluster: LabCluster, fault: "power-off" | "cut" | "freeze", 
   await untilServing(cluster, 3, next);
 }
 
-test("a Scale-Out File Server never grants one file twice, and keeps durable handles through a drain", () =>
+test("a Scale-Out File Server never grants one file twice, and keeps durable handles through a drain", (context) =>
   withLab(SCALE_OUT_LAB, async (lab) => {
     const cluster = new LabCluster(lab);
     await createScaleOut(cluster);
     await exclusiveOpens(cluster);
     await drain(cluster);
     for (const fault of ["power-off", "cut", "freeze"] as const)
-      for (const isLeader of [true, false]) await lose(cluster, fault, isLeader);
+      for (const isLeader of [true, false])
+        await context.test(`${fault} of ${isLeader ? "the leader" : "another node"}`, () =>
+          lose(cluster, fault, isLeader),
+        );
     await torture(lab);
   }));
 
