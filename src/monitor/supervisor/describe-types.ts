@@ -40,6 +40,7 @@ export function describeResourceTypes(directory: string, limitMs = LIMIT_MS): Pr
       resolve(answer);
     };
     loader.on("error", finish);
-    loader.on("exit", finish);
+    // The exit can be seen before the answer has been read.
+    loader.on("close", finish);
   });
 }

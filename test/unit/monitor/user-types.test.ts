@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -7,8 +8,11 @@ import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { builtInResourceTypes } from "../../../src/model/resource-types.ts";
 import { defineResourceType, privateValuesOf, toResourceTypeRecord } from "../../../src/monitor/resource-type.ts";
 import { describeResourceTypes } from "../../../src/monitor/supervisor/describe-types.ts";
+import type { TypeDescriptions } from "../../../src/monitor/supervisor/describe-types.ts";
 import { loadResourceTypes } from "../../../src/monitor/type-loader.ts";
+import { hasEnded, readProcess } from "../../../src/platform/process-table.ts";
 import { builtInTypes } from "../../../src/resources/index.ts";
+import { PATIENCE_MS } from "../../support/patience.ts";
 import { until } from "../../support/until.ts";
 import type { TestHost } from "./helpers.ts";
 import { Workbench, runs } from "./helpers.ts";
@@ -149,6 +153,30 @@ describe("resource types of users", () => {
     writeFileSync(`${hanging}/blocks.mjs`, `for (;;);`);
     const blocked = await describeResourceTypes(hanging, 1500);
     assert.match(blocked.problems[0]?.problem ?? "", /1500 ms/);
+  });
+
+  test("a busy service gets the types even if it sees the exit of their loader before the answer", async () => {
+    const [quick, pidFile] = [bench.path("quick"), bench.path("loader.pid")];
+    mkdirSync(quick);
+    copyFileSync(example, `${quick}/heartbeat-file.ts`);
+    writeFileSync(pidFile, "");
+    writeFileSync(`${quick}/pid.mjs`, `(await import("node:fs")).writeFileSync("${pidFile}", String(process.pid));`);
+    const blockUntilExit = (processId: () => number): void => {
+      for (const untilMs = Date.now() + PATIENCE_MS; Date.now() < untilMs;) {
+        const entry = readProcess(processId());
+        if (entry !== null && hasEnded(entry)) return;
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+      }
+    };
+    // The loop handles the output of the other child, and then reaps every child that has exited meanwhile.
+    const other = spawn("echo");
+    blockUntilExit(() => other.pid!);
+    const { promise, resolve } = Promise.withResolvers<TypeDescriptions>();
+    other.stdout.once("data", () => {
+      resolve(describeResourceTypes(quick));
+      blockUntilExit(() => Number(readFileSync(pidFile, "utf8")));
+    });
+    assert.equal((await promise).records.length, 1);
   });
 
   test("a type that could not be loaded is the reason of its resources", async () => {
