@@ -5,6 +5,8 @@ import type { CatalogueEntry, ResticSnapshot } from "../model/backups/catalogue.
 import { MANIFEST_FILE, MANIFEST_FORMAT } from "../model/backups/contents.ts";
 import type { BackupManifest } from "../model/backups/contents.ts";
 import type { BackupTarget } from "../model/backups/records.ts";
+import { hangSignal } from "../platform/clock.ts";
+import { firstNotDeleted, UNEXPLAINED_MAX } from "./deleted-files.ts";
 import { pipe, ProgramFailure, run } from "./programs.ts";
 import type { Program } from "./programs.ts";
 import { watchForStall } from "./stalls.ts";
@@ -124,6 +126,8 @@ export class Repository {
 
   async #backup(args: readonly string[], options: SnapshotOptions, call: Call, mayChange = false): Promise<Stored> {
     const seen = { stored: null as Stored | null, unread: null as string | null };
+    const unexplained: string[] = [];
+    const startWallMs = Date.now();
     const onLine = (line: string): boolean => {
       if (!line.startsWith('{"message_type"')) return false;
       const message = JSON.parse(line);
@@ -131,8 +135,11 @@ export class Repository {
       if (type === "status") options.onProgress?.(message.bytes_done ?? 0);
       if (type === "summary") seen.stored = { sizeBytes, addedBytes };
       const isGone = message.error?.Err === ENOENT || /no such file/.test(message.error?.message ?? "");
-      if (type === "error" && !(mayChange && isGone)) seen.unread ??= String(message.item);
-      return type !== "exit_error";
+      if (type !== "error" || (mayChange && isGone)) return type !== "exit_error";
+      const hasNoReason = Object.keys(message.error ?? {}).length === 0 && Boolean(message.item);
+      if (mayChange && hasNoReason && unexplained.length < UNEXPLAINED_MAX) unexplained.push(message.item);
+      else seen.unread ??= String(message.item);
+      return true;
     };
     const tags = options.tags.map((tag) => `--tag=${tag}`);
     await this.#restic(["backup", "--json", `--host=${options.host}`, ...tags, ...args], { ...call, onLine }).catch(
@@ -141,6 +148,8 @@ export class Repository {
         if (seen.unread === null && !mayChange) throw error;
       },
     );
+    const signal = AbortSignal.any([this.#options.signal, hangSignal(ANSWER_LIMIT_MS, "the file system")]);
+    seen.unread ??= await firstNotDeleted(unexplained, call.directory ?? "/", startWallMs, signal);
     if (seen.unread !== null) throw new Error(`restic could not read ${seen.unread}`);
     if (seen.stored === null) throw new Error("restic has not reported a snapshot");
     return seen.stored;

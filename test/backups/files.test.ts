@@ -42,9 +42,10 @@ test("files return with their owners, ACLs and attributes: in place, as a copy, 
     const churn = `mkdir ${PLACE}/busy; while [ ! -e /run/stop ]; do
       seq 50 | split -l 1 - ${PLACE}/busy/; rm ${PLACE}/busy/*; sleep 0.1; done`;
     const writing = sh(owner, churn, { limitMs: 300_000 });
-    assert.match(await backups.muster("backup run"), /read without a snapshot: it is not in a pool/);
-    await sh(owner, "touch /run/stop");
-    await writing;
+    const printed = await backups
+      .muster("backup run")
+      .finally(() => Promise.all([sh(owner, "touch /run/stop"), writing]));
+    assert.match(printed, /read without a snapshot: it is not in a pool/);
     assert.equal(await sh(owner, "cat /run/hooks"), "before files\nafter");
     assert.match(
       await backups.muster("backup list"),

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
-import { getPriority, setPriority } from "node:os";
+import { mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { getPriority, setPriority, tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
+import { firstNotDeleted } from "../../../src/backup/deleted-files.ts";
 import { Hooks } from "../../../src/backup/hooks.ts";
 import { ProgramFailure, run } from "../../../src/backup/programs.ts";
 import { PREFERRED } from "../../../src/platform/priority.ts";
@@ -27,4 +30,17 @@ test("backups, their hooks and bulk copies do not inherit the raised priority of
   await assert.rejects(hooks.before(t.signal), /exited with 1: 10$/).finally(() => hooks.after());
   const copy = await runProgram("sh", ["-c", "read _; nice"], PATIENCE_MS, { input: "\n", isBulk: true });
   assert.equal(copy.output, "0\n");
+});
+
+test("a file that restic could not read is excused only if it was deleted or created during the backup", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "muster-deleted-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, "file"), "");
+  symlinkSync("loop", join(directory, "loop"));
+  const bornMs = Math.floor(statSync(join(directory, "file")).birthtimeMs);
+  const first = (sinceMs: number, ...files: string[]) => firstNotDeleted(files, directory, sinceMs, t.signal);
+  assert.equal(await first(bornMs + 1_000, "gone", "file"), "file");
+  assert.equal(await first(bornMs - 1_000, "gone", "gone/file", "file"), null);
+  assert.equal(await first(0, "loop/file"), "loop/file", "another error");
+  assert.equal(await first(0, "gone\uFFFD"), "gone\uFFFD");
 });
