@@ -4,7 +4,7 @@
 # Guess:  with --json, a file that is deleted during a backup is always reported with ENOENT.
 # Real:   that depends on the moment. Most have "Err":2 and an absolute path. Others have an empty object as their error,
 #         and a relative path.
-# Consequence: a wrapper cannot tell from the output whether such a file was deleted or is unreadable.
+# Consequence: the output does not show whether such a file was deleted or is unreadable.
 #
 # Seen:
 #   {"message_type":"error","error":{},"during":"archival","item":"files/N"}
