@@ -1,17 +1,16 @@
-import { readFileSync, realpathSync, statSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { mappedCode } from "../monitor/processes/outdated-code.ts";
 import { claimedUnits, hasSystemd } from "../monitor/processes/role-units.ts";
 import { ROLE_TOKEN_VARIABLE, parseRoleToken, resourceMark } from "../monitor/processes/token.ts";
 import type { ProcessEntry } from "../platform/process-table.ts";
 import { readFileLocksLimit, readProcesses, readVariable } from "../platform/process-table.ts";
+import { unitOfProcess } from "../platform/process-unit.ts";
 
 /** Finds the processes that run old code, and what each belongs to. */
 
 export const SERVICE_UNIT = "muster.service";
 export const WORKER_UNIT_PREFIX = "muster-update-";
-/** The control group of systemd itself. */
-export const INIT_UNIT = "init.scope";
 
 export type Owner =
   | { readonly kind: "service" }
@@ -58,18 +57,7 @@ export function outdatedProcesses({ clusterId, serviceProcessId, files, untilTic
 
 /** The system unit that a process runs in; null = none. */
 export function unitOf(processId: number): string | null {
-  if (!hasSystemd()) return null;
-  try {
-    // With both versions of control groups mounted, systemd may use either.
-    const groups = readFileSync(`/proc/${processId}/cgroup`, "utf8").match(/^(0:|\d+:name=systemd):.*$/gm) ?? [];
-    const unit = groups
-      .toReversed()
-      .flatMap((group) => group.split("/"))
-      .find((part) => /\.(service|scope)$/.test(part));
-    return unit === INIT_UNIT ? (processId === 1 ? unit : null) : unit?.endsWith(".service") ? unit : null;
-  } catch {
-    return null;
-  }
+  return hasSystemd() ? unitOfProcess(processId) : null;
 }
 
 /** @returns a function whose result is null for the roles of other clusters */

@@ -1,11 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { PackageUpdate, Restarts } from "../model/update-tasks.ts";
+import { INIT_UNIT } from "../platform/process-unit.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import { systemReboot } from "./kernel.ts";
 import { bootMark, markedProcess } from "./marks.ts";
 import type { Outdated, Search } from "./outdated.ts";
-import { INIT_UNIT, outdatedProcesses } from "./outdated.ts";
+import { outdatedProcesses } from "./outdated.ts";
 import type { Context } from "./plugin.ts";
 import type { Order } from "./task-files.ts";
 import { readJson } from "./task-files.ts";

@@ -5,7 +5,7 @@ import { hasRoleToken } from "../../monitor/processes/role-processes.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { readKernelFile } from "../../platform/kernel-file.ts";
 import { TICK_MS, hasEnded, readFileLocksLimit, readProcess } from "../../platform/process-table.ts";
-import type { ProcessEntry } from "../../platform/process-table.ts";
+import { unitOfProcess } from "../../platform/process-unit.ts";
 import type { UnitView } from "./unit-view.ts";
 import { isDown } from "./unit-view.ts";
 
@@ -25,7 +25,8 @@ export function pidFileCopy(view: UnitView): ProcessCopy | null {
   // A process that is younger than the file has only reused the number. But after the clock has stepped forward, the
   // file's own daemon seems younger too.
   const seemsYounger = Date.now() - uptime() * 1_000 + startTicks * TICK_MS > file.writtenMs + CLOCK_SLACK_MS;
-  if (seemsYounger && !(file.user === userOf(processId) && isDaemonWithoutService(entry))) return null;
+  const isDaemonWithoutService = entry.parent === 1 && unitOfProcess(processId) === null;
+  if (seemsYounger && !(file.user === userOf(processId) && isDaemonWithoutService)) return null;
   // The service's user can write the file, and must not make root signal the processes of other users.
   if (file.user !== 0 && file.user !== userOf(processId)) return null;
   const isMarked = hasRoleToken(processId) || (readFileLocksLimit(processId) ?? 0n) >> 32n !== 0n;
@@ -57,14 +58,6 @@ function readPidFile(path: string): { processId: number; user: number; writtenMs
     return null;
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);
-  }
-}
-
-function isDaemonWithoutService({ processId, parent }: ProcessEntry): boolean {
-  try {
-    return parent === 1 && !/\.service(\/|$)/m.test(readKernelFile(`/proc/${processId}/cgroup`));
-  } catch {
-    return false;
   }
 }
 
