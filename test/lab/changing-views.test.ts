@@ -19,13 +19,13 @@ async function cutPairs(context: TestContext, scene: Scene): Promise<void> {
   const times: number[] = [];
   // The runner kills a suite in which no test has finished for ten minutes, and all rounds can take longer.
   for (let round = 1; round <= ROUNDS; round++)
-    await context.test(`round ${round}`, async () => {
+    await context.test(`round ${round}`, async (subtest) => {
+      subtest.after(() => scene.lab.heal());
       await scene.untilWhole();
       const [a = "", b = "", c = "", d = ""] = random.shuffle([...scene.names]);
       await scene.lab.cut(a, { from: b });
       await scene.lab.cut(c, { from: d });
       times.push((await watchStability(scene.cluster, scene.names, nowMs())).changedMs);
-      await scene.lab.heal();
       scene.forget();
     });
   const seconds = times.map((ms) => (ms / 1_000).toFixed(1)).join(" ");

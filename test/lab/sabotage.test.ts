@@ -163,7 +163,8 @@ test("whenever status is healthy after a sabotage, every role survives the loss 
     const cluster = await LabCluster.create(lab);
     await createRoles(cluster);
     let [owner, standby] = ["n1", "n2"];
-    for (const [round, name] of (only ?? drawn.slice(0, ROUNDS)).entries()) {
+    let finished = 0;
+    const runRound = async (round: number, name: string): Promise<void> => {
       await untilHealthy(cluster);
       assert.deepEqual(await servers(cluster), [owner, owner]);
       const [damage, repair] = SABOTAGES[name]!;
@@ -173,9 +174,14 @@ test("whenever status is healthy after a sabotage, every role survives the loss 
       if (output === null) await survivesLoss(cluster, owner);
       await sh(cluster.host(standby), repair);
       // A cluster that complains for ever would pass. After the repair it must report healthy, and be right.
-      if (output !== null && (only !== undefined || round % 2 === 0)) continue;
+      if (output !== null && (only !== undefined || round % 2 === 0)) return;
       if (output !== null) await untilHealthy(cluster).then(() => survivesLoss(cluster, owner));
       [owner, standby] = [standby, owner];
+    };
+    // The runner kills a suite in which no test has finished for ten minutes, and all rounds take longer.
+    for (const [round, name] of (only ?? drawn.slice(0, ROUNDS)).entries()) {
+      await t.test(`round ${round + 1}: ${name}`, () => runRound(round, name).then(() => void finished++));
+      assert.equal(finished, round + 1, "a failed round leaves its damage, so no further one can run");
     }
     await untilHealthy(cluster);
   });
