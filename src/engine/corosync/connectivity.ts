@@ -8,10 +8,15 @@ import type { WeightsInForce } from "../../model/votes.ts";
  * reach each other again.
  */
 
+/** What the withdrawal of a node would cost. One that has withdrawn stays the cheapest, wherever roles go meanwhile. */
+export const WithdrawalCost = { withdrawn: 0, idle: 1, runsRoles: 2 } as const;
+
 /** The peers that a node hears, by its own report. */
 export interface Row {
   readonly node: NodeId;
   readonly heard: readonly NodeId[];
+  /** A {@link WithdrawalCost}. Release 0.4.0 neither sends nor considers it. */
+  readonly cost?: number;
 }
 
 /** The votes as one node last knew them. */
@@ -34,8 +39,8 @@ export function newestVotes([newest, ...older]: WeightsInForce): KnownVotes {
 
 /**
  * Which nodes withdraw so that the others all reach each other. Of those that lack a connection the one with the fewest
- * votes goes first, or the others could not continue without it; of equals the one that lacks the most connections, and
- * of equals again the one with the highest number: the same answer on every node that knows the same rows.
+ * votes goes first, or the others could not continue without it; of equals the one that lacks the most connections,
+ * then the one that runs no roles, then the highest number: the same answer on every node that knows the same rows.
  *
  * @param rows of the nodes that were heard lately, directly or through others; `self` among them
  * @param votes the newest that any of them knows
@@ -43,6 +48,8 @@ export function newestVotes([newest, ...older]: WeightsInForce): KnownVotes {
 export function whoStandsAside(self: NodeId, rows: readonly Row[], votes: KnownVotes["votes"] = []): readonly NodeId[] {
   const heard = new Map(rows.map((row) => [row.node, new Set(row.heard)]));
   const votesOf = new Map(votes);
+  const doAllCompareCosts = rows.every(({ cost }) => cost !== undefined);
+  const costOf = new Map(rows.map(({ node, cost }) => [node, doAllCompareCosts ? cost! : 0]));
   const reach = (a: NodeId, b: NodeId): boolean => heard.get(a)?.has(b) === true && heard.get(b)?.has(a) === true;
   let members = componentOf(
     self,
@@ -55,10 +62,13 @@ export function whoStandsAside(self: NodeId, rows: readonly Row[], votes: KnownV
       .map((node) => ({
         node,
         votes: votesOf.get(node) ?? 0,
+        cost: costOf.get(node)!,
         count: members.filter((other) => other !== node && !reach(node, other)).length,
       }))
       .filter(({ count }) => count > 0);
-    const [first] = lacking.sort((a, b) => a.votes - b.votes || b.count - a.count || b.node - a.node);
+    const [first] = lacking.sort(
+      (a, b) => a.votes - b.votes || b.count - a.count || a.cost - b.cost || b.node - a.node,
+    );
     if (first === undefined) return aside.sort((a, b) => a - b);
     aside.push(first.node);
     members = members.filter((node) => node !== first.node);

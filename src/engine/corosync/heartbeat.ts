@@ -7,7 +7,7 @@ import { derivedKeys } from "../../platform/key-ring.ts";
 import type { KeySource } from "../../platform/key-ring.ts";
 import { FAMILIES, familyOf, UdpPort } from "../../platform/udp.ts";
 import type { Family } from "../../platform/udp.ts";
-import { StandingAside, whoStandsAside } from "./connectivity.ts";
+import { StandingAside, whoStandsAside, WithdrawalCost } from "./connectivity.ts";
 import type { KnownVotes, Row } from "./connectivity.ts";
 import { HeartbeatPace } from "./heartbeat-pace.ts";
 
@@ -39,6 +39,8 @@ export interface HeartbeatOptions {
    * it is not a member.
    */
   readonly hasView: () => boolean;
+  /** Whether a withdrawal of this node would make a role fail over. */
+  readonly runsRoles: () => boolean;
   readonly nowMs: () => number;
   /** The token in force. With a long one, this node waits longer before it withdraws. */
   readonly tokenMs?: () => number;
@@ -63,7 +65,7 @@ type Beat = [
   from: NodeId,
   version: number,
   votes: readonly (readonly [NodeId, number])[],
-  rows: (readonly [NodeId, incarnation: number, sequence: number, heard: readonly NodeId[]])[],
+  rows: (readonly [NodeId, incarnation: number, sequence: number, heard: readonly NodeId[], cost?: number | null])[],
   listHash?: string,
   hasView?: boolean,
   fingerprint?: string,
@@ -239,13 +241,14 @@ export class Heartbeat {
   }
 
   #beat(heard: readonly NodeId[], isCalm: boolean, now: number): void {
-    const { self, nodes } = this.#options;
+    const { self, nodes, runsRoles } = this.#options;
     const all = nodes();
     const periodMs = this.#periodMs;
     this.#sequence++;
     this.#learn(this.#options.votes());
+    const cost = WithdrawalCost[this.#standing.isAside ? "withdrawn" : runsRoles() ? "runsRoles" : "idle"];
     this.#rows.set(self, {
-      row: { node: self, heard },
+      row: { node: self, heard, cost },
       incarnation: this.#incarnation,
       sequence: this.#sequence,
       atMs: now,
@@ -302,7 +305,7 @@ export class Heartbeat {
       self,
       this.#votes.version,
       this.#votes.votes,
-      rows.map(({ row, incarnation, sequence }) => [row.node, incarnation, sequence, row.heard]),
+      rows.map(({ row, incarnation, sequence }) => [row.node, incarnation, sequence, row.heard, row.cost ?? null]),
       this.#list.hash,
       hasView(),
       fingerprint,
@@ -370,7 +373,7 @@ export class Heartbeat {
     if (!this.#isFresh(packet, address, now)) return;
     this.#sendNodeList(packet, address);
     this.#learn({ version, votes: votes.slice(0, NODES_MAX) });
-    for (const [node, incarnation, sequence, heard] of rows.slice(0, NODES_MAX)) {
+    for (const [node, incarnation, sequence, heard, cost] of rows.slice(0, NODES_MAX)) {
       if (node === this.#options.self) continue;
       const known = this.#rows.get(node);
       // The same message again, or an older way round, proves nothing new.
@@ -379,7 +382,7 @@ export class Heartbeat {
         (incarnation < known.incarnation || (incarnation === known.incarnation && sequence <= known.sequence))
       )
         continue;
-      this.#rows.set(node, { row: { node, heard }, incarnation, sequence, atMs: now });
+      this.#rows.set(node, { row: { node, heard, cost: cost ?? undefined }, incarnation, sequence, atMs: now });
     }
     if (hasView === false) this.#withoutView.add(from);
     else this.#withoutView.delete(from);

@@ -1,7 +1,7 @@
 import { availableParallelism, hostname } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { knownWeights } from "../../core/index.ts";
+import { knownWeights, runsRoles } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Engine } from "../../engine/contract.ts";
 import type { LinkState } from "../../engine/corosync/cmap.ts";
@@ -96,6 +96,8 @@ export class HostEngines implements EngineSource {
     atMs: Number.NEGATIVE_INFINITY,
   };
   #hasView = false;
+  /** null = this incarnation has not been in a view. */
+  #state: ClusterState | null = null;
   #votes: KnownVotes = { version: 0, votes: [] };
   #changing: Promise<void> = Promise.resolve();
   #isStopped = false;
@@ -152,6 +154,7 @@ export class HostEngines implements EngineSource {
       onNodeList: (text) => this.#takeNodeList(text),
       votes: () => this.#votes,
       hasView: () => this.#hasView,
+      runsRoles: () => this.#state !== null && runsRoles(this.#state, host.id),
       nowMs: monotonicMs,
       tokenMs: () => this.#members.tokenMs,
       onAside: (reason) => this.#standAside(reason),
@@ -269,6 +272,7 @@ export class HostEngines implements EngineSource {
 
   create(self: Member, level: number): Engine {
     this.#hasView = false;
+    this.#state = null;
     this.#memberSince.clear();
     this.#engine = createCorosyncEngine({
       clusterId: this.#configuration.clusterId,
@@ -385,6 +389,7 @@ export class HostEngines implements EngineSource {
 
   /** Follows the configuration. A removed node stays known as long as it is a member: its roles have to leave first. */
   onState(state: ClusterState, members: readonly Member[]): void {
+    this.#state = state;
     this.#noteMembers(members);
     const { tokenMs = this.#host.tokenMs } = knownWeights(state);
     const configured = membersOf(state);

@@ -40,6 +40,7 @@ function network(context: TestContext) {
       onNodeList: ignore,
       votes: () => ({ version: 0, votes: [] }),
       hasView: () => true,
+      runsRoles: () => false,
       nowMs: () => performance.now() + skippedMs,
       onAside: ignore,
       onNotice: ignore,
