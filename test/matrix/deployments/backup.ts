@@ -47,9 +47,12 @@ async function checkBackups(site: Site, checked: Set<string>): Promise<string | 
     ))
   )
     return `no backup has succeeded: ${(await backupOf(site))?.reason}`;
-  const isCleanedUp = async () =>
-    (await site.ask<BackupStatus>("/backup-status"))?.targets[0]!.cleanup.state !== "Running";
-  await until("no cleanup runs", isCleanedUp, { everyMs: ASK_MS });
+  // A cleanup follows each backup. It moves data, which the check below reads without a lock.
+  const isCleanedUp = async (): Promise<boolean> => {
+    const state = (await site.ask<BackupStatus>("/backup-status"))?.targets[0]!.cleanup.state;
+    return state === "Succeeded" || state === "Failed";
+  };
+  await until("the cleanup has finished", isCleanedUp, { everyMs: ASK_MS });
   const { backups } = (await site.ask<BackupList>("/backups"))!;
   for (const { id } of backups.filter((one) => !checked.has(one.id))) {
     checked.add(id);
