@@ -64,7 +64,12 @@ export async function slowDisk(lab: Lab, name: string): Promise<() => Promise<vo
 /** Every write is refused for lack of space. @returns the undo function */
 export async function fillDisk(lab: Lab, name: string): Promise<() => Promise<void>> {
   const filler = `"${placeOf(lab, name)}/var/filler"`;
-  await inSwitch(lab, `dd if=/dev/zero of=${filler} bs=64k 2>/dev/null || :`);
+  // Most of it in one step, so that no event reports the free space of a disk that is still being filled.
+  await inSwitch(
+    lab,
+    `fallocate -l $(df -B1 --output=avail "${placeOf(lab, name)}" | tail -n 1) ${filler} || :
+     dd if=/dev/zero bs=64k >> ${filler} 2>/dev/null || :`,
+  );
   return async () => {
     await inSwitch(lab, `rm -f ${filler}`);
   };
