@@ -30,7 +30,11 @@ export function runUpdate(meanwhile: (root: Visitor) => Promise<void>): Promise<
         assert.equal(await site.installedVersion(name, "lab-app"), 2);
       }
       await root.navigate("Activity", "Operations");
-      await root.page.getByRole("table", { name: "Operations" }).getByText("Succeeded").waitFor();
+      const operations = root.page.getByRole("table", { name: "Operations" });
+      await operations
+        .getByRole("row", { name: /update/i })
+        .getByText("Succeeded")
+        .waitFor();
       assert.deepEqual(root.complaints, []);
     }),
   );
