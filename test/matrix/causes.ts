@@ -11,8 +11,9 @@ export const CAUSES: Readonly<Record<string, string>> = {
     "`muster status` names the disk and the network.",
   "iscsi/mount/remove":
     "After `umount --lazy`, Muster cannot abort the requests of the old mount. The program exits only after three " +
-    "minutes, and the role moves then.",
+    "minutes, and the role moves then. In a later run it exited at once, and the outage was 8 s.",
   "postgresql3/standby-links/one-way":
     "The third node reaches both. corosync can form a membership without the primary's node before the standby has " +
-    "withdrawn, and the role then fails over. This happened in one of two runs.",
+    "withdrawn, and the role then fails over. This result is also older than the rule that the node without roles " +
+    "withdraws. One run with that rule passed.",
 };
