@@ -85,7 +85,7 @@ async function witness({ cluster, root }: Seat): Promise<void> {
   await root.accessible();
   await root.choose("Set witness");
   await fingerprint.fill(/Fingerprint=(\S+)/.exec(printed)![1]!);
-  await root.page.getByLabel("AdmissionCode", { exact: true }).fill(/AdmissionCode=(\S+)/.exec(printed)![1]!);
+  await root.field("AdmissionCode").fill(/AdmissionCode=(\S+)/.exec(printed)![1]!);
   await root.confirm("Set witness", "muster witness set daemon");
   await root.page.getByRole("alert").waitFor({ state: "hidden" });
   await root.reads("3 of 3 votes present, 2 needed.");
@@ -136,6 +136,8 @@ async function balancing({ cluster, root }: Seat): Promise<void> {
     await root.choose(label, "table[aria-label=Hosts] .actions");
     await root.confirm(label, `muster nlb host ${label.toLowerCase()} n1`);
   };
+  // The sidebar lists this page only if the node balanced load when the console was opened.
+  await root.page.reload();
   await root.navigate("Load balancing");
   await root.choose("Create port rule");
   await root.enter({ Ports: "8443", Protocol: "tcp" });
