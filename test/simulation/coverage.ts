@@ -159,7 +159,7 @@ const RAREST: readonly string[] = [
 
 /**
  * Events that need what the simulator has not: a service that writes them down for itself, machines that are added and
- * evicted, an engine with a token, real health checks and stops, and a stop of the whole cluster.
+ * evicted, an engine with a token, real health checks and stops, pools, and a stop of the whole cluster.
  */
 const EVENTS_ELSEWHERE: readonly string[] = [
   ...OWN_EVENTS,
@@ -189,6 +189,10 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "NodeAdded",
   "NodeEvicted",
   "NoCompleteCopy",
+  "PoolMemberFailed",
+  "PoolMemberWorks",
+  "PoolRebuildStarted",
+  "PoolSnapshotLost",
   "ReplicaComplete",
   "ReplicaDropped",
   "ResourceWarning",

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { storageRisks } from "../../../src/core/answers/storage-risks.ts";
 import * as core from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
+import { EventCatalogue } from "../../../src/model/events.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { nodeOfCopy } from "../../../src/model/ledger.ts";
 import { labelOf } from "../../../src/model/pool-orders.ts";
@@ -51,6 +52,11 @@ class Rig {
   get problems(): string {
     const { broken, maintenance = [] } = core.describeHealth(this.driver.state, null);
     return [...broken, ...maintenance].map(({ text }) => text).join(" ");
+  }
+
+  countOf(event: keyof typeof EventCatalogue): number {
+    const { events } = this.driver.state.tables;
+    return events.keys().filter((key) => events.get(key)!.code === EventCatalogue[event].code).length;
   }
 
   refusal(command: Command): string {
@@ -139,6 +145,7 @@ test("a lost copy is rebuilt after the delay, and its old volume is erased only 
   rig.nodes.synchronizes = false;
   rig.pass(MINUTE_MS);
   assert.equal(rig.copies(), "node1:Complete node3:PartlyCopied");
+  assert.equal(rig.countOf("PoolRebuildStarted"), 1);
   rig.up(2);
   rig.pass(0);
   assert.match(rig.pool.unusedVolumes[0]!.text, /former copy of disk 'db-data'. It is erased when/);
@@ -377,6 +384,16 @@ test("the oldest snapshot is deleted before it can fill the pool", () => {
   lvm.usedBytes = 3_900 * MIB;
   rig.pass(0);
   assert.equal(lvm.volumes.has(snapshot), false);
+  assert.equal(rig.countOf("PoolSnapshotLost"), 1);
+});
+
+test("a device that disappears and returns causes one event each", () => {
+  const rig = new Rig();
+  for (const isMissing of [true, true, false, false]) {
+    rig.nodes.lvmOn("node2").isMissing = isMissing;
+    rig.pass(0);
+    assert.deepEqual([rig.countOf("PoolMemberFailed"), rig.countOf("PoolMemberWorks")], [1, isMissing ? 0 : 1]);
+  }
 });
 
 function randomCommand(rig: Rig, random: Random, number: number): Command {
