@@ -299,7 +299,7 @@ test("muster vm on a cluster disk", { timeout: 900_000 }, () =>
       assert.match((await site.cluster.try(FIRST, "vm", "set", "web", "--add-disk", "1T")).stderr, /space for only/);
       assert.equal((await site.cluster.group(FIRST, "web")).state, "Offline");
       await vm("delete", "web", "--delete-files");
-      assert.match(await site.muster("disk", "list"), /Available Storage/);
+      assert.match(await site.muster("disk", "list"), /^store +Offline +- /m);
     } finally {
       disk.close();
     }
