@@ -28,8 +28,6 @@ const STRAY = "stray";
 const ROLES = [...PROMISED, STRAY] as const;
 /** A frozen copy is silent for 0.6 s before its successor may start, and for 5.6 s if that waits for the kill. */
 const BETWEEN_THE_WAITS_MS = 4_000;
-/** Half of the difference between those waits. */
-const LEAD_MIN_MS = 2_500;
 /** Longer than a main loop may hang. `PAUSE_MS=35000` is longer than every limit. */
 const PAUSE_MS = Number(process.env["PAUSE_MS"] ?? 4_000);
 
@@ -168,8 +166,7 @@ const SCENARIOS: readonly Scenario[] = [
       await lab.cut("n2");
       const pauses = await roles.pausesAfterLossOf("n2");
       await lab.heal();
-      // Each pause includes the start of a program, which takes seconds on a busy machine.
-      for (const role of PROMISED) assert.ok(pauses[STRAY]! - pauses[role]! > LEAD_MIN_MS, JSON.stringify(pauses));
+      for (const role of PROMISED) assert.ok(pauses[role]! < BETWEEN_THE_WAITS_MS, JSON.stringify(pauses));
       assert.ok(pauses[STRAY]! > BETWEEN_THE_WAITS_MS, JSON.stringify(pauses));
     },
   },

@@ -14,6 +14,6 @@ export const CAUSES: Readonly<Record<string, string>> = {
     "minutes, and the role moves then. In a later run it exited at once, and the outage was 8 s.",
   "postgresql3/standby-links/one-way":
     "The third node reaches both. corosync can form a membership without the primary's node before the standby has " +
-    "withdrawn, and the role then fails over. This result is also older than the rule that the node without roles " +
-    "withdraws. One run with that rule passed.",
+    "withdrawn, and the role then fails over. This happened in one of two runs, before the rule that the node " +
+    "without roles withdraws. The only run with that rule passed.",
 };
