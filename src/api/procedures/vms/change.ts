@@ -23,7 +23,7 @@ import { createdFilesOf, hasRecords, requireKnownHardware, unmountedDisksOf, wit
 import { findVm, newMac, orderOn, refused, tryOrderOn } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 import { reserveForChange } from "./pool.ts";
-import { untilFollowed } from "./running.ts";
+import { untilFollowed, untilUndone } from "./running.ts";
 import { permit, sharedDiskUrl, withdraw } from "./shared-disks.ts";
 import { addVolumes } from "./volumes.ts";
 
@@ -146,7 +146,7 @@ async function storeChange(work: Work, vm: ValidVm, spec: VmSpec, { set, reset }
   const problem = isAtOnce && !work.dryRun && hasRecords(work) ? await untilFollowed(work, now) : null;
   if (problem === null) return work.keep();
   await work.command(reset);
-  await untilFollowed(work, await findVm(work, vm.name));
+  await untilUndone(work, now);
   throw refused(`Nothing was changed, because ${problem}. A machine that is off can have any change`);
 }
 

@@ -2,11 +2,14 @@ import { describeRunningVm, describeVm } from "../../../core/index.ts";
 import { pollUntil } from "../../../platform/clock.ts";
 import { hardwareDigest } from "../../../qemu/hardware-digest.ts";
 import type { Work } from "../work.ts";
+import { findVm } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 
 const POLL_MS = 40;
 /** Longer than a guest has to release a device, and than Ceph's programs have to answer. */
 const FOLLOW_LIMIT_MS = 90_000;
+/** A condition that outlasts an undone change by this long has another cause. */
+const CLEAR_LIMIT_MS = 10_000;
 
 /**
  * Waits until a running machine has the devices that it gets at once.
@@ -15,8 +18,6 @@ const FOLLOW_LIMIT_MS = 90_000;
  * @returns why it does not, as a clause; null = it does, or it has stopped meanwhile
  */
 export async function untilFollowed(work: Work, vm: ValidVm): Promise<string | null> {
-  const problemOf = ({ conditions = [] }: Pick<ValidVm, "conditions">) =>
-    conditions.find(({ kind }) => kind === "degraded")?.text;
   let problem: string | null = null;
   await work.refresh();
   const isOver = (): boolean => {
@@ -28,4 +29,20 @@ export async function untilFollowed(work: Work, vm: ValidVm): Promise<string | n
   };
   const isInTime = await pollUntil(isOver, { everyMs: POLL_MS, limitMs: FOLLOW_LIMIT_MS });
   return isInTime ? problem : `${vm.ownerNode} has not confirmed the change within ${FOLLOW_LIMIT_MS / 1_000} s`;
+}
+
+/**
+ * Waits until the owner of a running machine has seen that a change was undone. A guest that refused the change still
+ * has the earlier devices, so only the end of its condition shows that.
+ *
+ * @param vm as it was before the change
+ */
+export async function untilUndone(work: Work, vm: ValidVm): Promise<void> {
+  await untilFollowed(work, await findVm(work, vm.name));
+  const isClear = (): boolean => [undefined, problemOf(vm)].includes(problemOf(describeVm(work.state, vm.name)));
+  await pollUntil(isClear, { everyMs: POLL_MS, limitMs: CLEAR_LIMIT_MS });
+}
+
+function problemOf({ conditions = [] }: Pick<ValidVm, "conditions">): string | undefined {
+  return conditions.find(({ kind }) => kind === "degraded")?.text;
 }
