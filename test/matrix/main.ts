@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { rmSync } from "node:fs";
 import { availableParallelism, loadavg } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { earlierBuild, THIS_BUILD } from "../../bench/support/builds.ts";
 import { install } from "../../scripts/testing/packages.ts";
@@ -109,7 +109,7 @@ async function runStories(): Promise<void> {
   for (const name of missing.filter((one) => one in STORIES)) {
     install([...DEPLOYMENTS.flatMap(({ needs }) => needs), ...DOMAIN]);
     const startMs = Date.now();
-    report(name, await runStory(name), Date.now() - startMs);
+    report(name, await runStory(name, resolve(options.directory, name.replaceAll("/", "_"))), Date.now() - startMs);
   }
 }
 

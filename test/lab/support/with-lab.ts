@@ -13,7 +13,7 @@ export interface WithLabOptions extends Omit<LabOptions, "name"> {
    */
   readonly logs?: readonly string[];
   readonly logLines?: number;
-  /** A directory that gets these files whole when the body throws. */
+  /** A directory that gets these files whole when the body throws; default: `LAB_LOGS` of the environment. */
   readonly logsTo?: string;
 }
 
@@ -30,7 +30,7 @@ let made = 0;
  */
 export async function withLab<Value>(options: WithLabOptions, body: (lab: Lab) => Promise<Value>): Promise<Value> {
   await removeOrphans();
-  const { logs = [], logLines = LOG_LINES, logsTo, ...labOptions } = options;
+  const { logs = [], logLines = LOG_LINES, logsTo = process.env["LAB_LOGS"], ...labOptions } = options;
   const lab = await Lab.up({ ...labOptions, name: uniqueLabName() });
   const forget = whenInterrupted(() => lab.down());
   const stopWatching = watchExits(lab);

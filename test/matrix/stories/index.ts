@@ -33,10 +33,11 @@ export const STORIES: Readonly<Record<string, string>> = {
 
 const STORY_LIMIT_MS = 3_600_000;
 
-/** Its output goes to standard error. */
-export async function runStory(name: string): Promise<Verdict> {
+/** Its output goes to standard error. @param logsTo the directory that gets the logs of its hosts if it fails */
+export async function runStory(name: string, logsTo: string): Promise<Verdict> {
   const child = spawn(process.execPath, [...process.execArgv, ...STORIES[name]!.split(" ")], {
     cwd: fileURLToPath(new URL(".", import.meta.url)),
+    env: { ...process.env, LAB_LOGS: logsTo },
     stdio: ["ignore", process.stderr, process.stderr],
     timeout: STORY_LIMIT_MS,
   });
