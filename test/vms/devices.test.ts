@@ -30,6 +30,10 @@ async function plugging(site: VmSite, place: string, name: string, address: stri
   ];
   const set = async (options: string): Promise<void> =>
     assert.doesNotMatch((await vm.try(`vm set ${name} ${options}`)).text, /Restart pending|Nothing was changed|rror/);
+  // Both adapters are on one bridge. If the client learned the second one's MAC for the first one's address, it would
+  // lose the guest for up to a minute after the removal.
+  const askClient = `arping -q -c 1 -w 2 -I eth1 -s ${second.address} 10.79.0.250 && echo answered`;
+  await guest.run("echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore");
   await lines.start();
   await until("its address is listed", async () => (await vm.muster("vm list")).includes(address), POLLING);
 
@@ -47,7 +51,7 @@ async function plugging(site: VmSite, place: string, name: string, address: stri
   assert.equal(await vm.withQemu(bootIndex), 1);
   const read = "echo 3 > /proc/sys/vm/drop_caches; head -1 /dev/vdb; cat /dev/sr? 2> /dev/null | grep -ac RESCUE";
   assert.equal(await guest.run(read), "written\n1");
-  await vm.untilGuest(`arping -q -c 1 -w 2 -I eth1 10.79.0.250 && echo answered`, "answered");
+  await vm.untilGuest(askClient, "answered");
 
   // As with "Safely Remove Hardware" in Windows.
   const slotOf = async (device: string) => {
@@ -64,11 +68,7 @@ async function plugging(site: VmSite, place: string, name: string, address: stri
     async () => (await vm.muster(`role log ${name}`)).split("has ejected").length === 3,
     POLLING,
   );
-  await vm.untilGuest(
-    `ip address add ${second.address}/32 dev eth1; ip link set eth1 up
-    arping -q -c 1 -w 2 -I eth1 10.79.0.250 && echo answered`,
-    "answered",
-  );
+  await vm.untilGuest(`ip address add ${second.address}/32 dev eth1; ip link set eth1 up; ${askClient}`, "answered");
 
   await set("--remove-disk disk1 --remove-network net1");
   await set("--remove-disk iso");
