@@ -1,3 +1,4 @@
+import { waitingRoles } from "../core/index.ts";
 import { eventText } from "../http/event-stream.ts";
 import type { EventStream } from "../http/event-stream.ts";
 import type { ObjectChange } from "../model/changes.ts";
@@ -25,7 +26,9 @@ export class OverviewStream {
   /** The place that all readers know. */
   #at: string | undefined;
   #phase = "";
-  #health = "";
+  #waiting: readonly string[] = [];
+  /** The parts of the last update that can differ without an announced change. */
+  #unannounced = "";
   #timer: NodeJS.Timeout | null = null;
   #dueMs = 0;
   #sentMs = 0;
@@ -75,6 +78,8 @@ export class OverviewStream {
   #beat(): void {
     const { phase } = this.#facade.status;
     this.#write(`event: pulse\ndata: ${JSON.stringify(phase)}\n\n`);
+    // Health also depends on entries that change no object, such as the findings of a node.
+    if (this.#facade.changes.newest !== this.#at) this.#soon(PAUSE_MS);
     if (phase === this.#phase) return;
     // No entry of the log records that a node has lost its majority.
     this.#phase = phase;
@@ -102,19 +107,22 @@ export class OverviewStream {
     this.#changes = [];
     this.#isIncomplete = false;
     this.#sentMs = performance.now();
-    const health = this.#health;
+    const before = this.#unannounced;
     const text = this.#news(this.#isInDoubt ? undefined : this.#at, changes);
     if (text !== "") this.#isInDoubt = false;
-    // It was only looked whether the health is worked out by now.
-    if (changes?.length !== 0 || this.#health !== health) this.#write(text);
+    if (changes?.length !== 0 || this.#unannounced !== before) this.#write(text);
   }
 
   /** @returns "" while the node is between two incarnations: the next phase sends an update */
   #news(since: string | undefined, changes: readonly ObjectChange[] | null): string {
     try {
-      const overview = this.#overviews.answer(since);
-      if (since !== undefined || changes === null) this.#at = overview.at;
-      this.#health = JSON.stringify(overview.health);
+      const overview = this.#overviews.answer(since, this.#waiting);
+      this.#waiting = waitingRoles(overview);
+      // The first answer for a new reader reaches no other one.
+      if (since !== undefined || changes === null) {
+        this.#at = overview.at;
+        this.#unannounced = JSON.stringify([overview.health, overview.roles]);
+      }
       if (overview.askAgainMs !== null) this.#soon(overview.askAgainMs);
       return eventText(overview.at, "overview", { overview, changes } satisfies OverviewNews);
     } catch {

@@ -27,14 +27,17 @@ export class Overviews {
     this.#facade = facade;
   }
 
-  /** @param since the place that the asker's last overview showed; undefined = it has none */
-  answer(since: string | undefined): OverviewView {
+  /**
+   * @param since the place that the asker's last overview showed; undefined = it has none
+   * @param waiting the ids of roles to include even if they have not changed
+   */
+  answer(since: string | undefined, waiting?: readonly string[]): OverviewView {
     const { changes, status, nodeName } = this.#facade;
     const state = this.#facade.state();
     const isActive = status.phase === "active";
     const at = changes.newest;
     // A node without quorum sends its whole state, because all of it may be stale.
-    const seen = describeOverview(state, since === undefined || !isActive ? null : changes.since(since));
+    const seen = describeOverview(state, since === undefined || !isActive ? null : changes.since(since), waiting);
     const of = `${state.revision} ${status.phase}`;
     const health = this.#healthOf(of);
     const isOld = health.of !== of;

@@ -39,7 +39,7 @@ export type { Touched } from "./answers/changes.ts";
 export { describeCluster } from "./answers/cluster.ts";
 export { ownAddressOf } from "./answers/own-address.ts";
 export { restoreShared, shareState } from "./answers/shared-state.ts";
-export { describeOverview } from "./answers/overview.ts";
+export { describeOverview, waitingRoles } from "./answers/overview.ts";
 export { brokenThings, describeHealth } from "./answers/health.ts";
 export {
   guestAdaptersOf,

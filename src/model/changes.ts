@@ -19,8 +19,18 @@ export type ChangeObject = (typeof CHANGE_OBJECTS)[number];
 
 /**
  * `owner`: the node of a role, the role of a resource. `relations`: what it needs, who is in it, and where it may run.
+ * `status`: its conditions, its reason, or the progress of a move or drain, while its state stays the same.
  */
-export const CHANGE_KINDS = ["added", "deleted", "name", "properties", "state", "owner", "relations"] as const;
+export const CHANGE_KINDS = [
+  "added",
+  "deleted",
+  "name",
+  "properties",
+  "state",
+  "status",
+  "owner",
+  "relations",
+] as const;
 export type ChangeKind = (typeof CHANGE_KINDS)[number];
 
 export interface ObjectChange {

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { PROTOCOL_VERSION } from "../../src/model/version.ts";
+import { OpenConsole } from "./open-console.ts";
 import { runStory } from "./story.ts";
 
 /**
@@ -29,11 +30,13 @@ const decided = new Map<string, string>();
 for (const story of stories) {
   test(`story ${story}`, () => {
     const text = readFileSync(join(directory, story, "story.txt"), "utf8");
-    const { log, decisions } = runStory(text);
+    const watcher = new OpenConsole();
+    const { log, decisions } = runStory(text, (state) => watcher.follow(state));
     decided.set(`${story}@${hash("sha256", text.replaceAll(/^#.*\n/gm, "")).slice(0, 8)}`, decisions);
     const golden = join(directory, story, "golden.txt");
     if (isUpdating) writeFileSync(golden, log);
     assert.equal(log, existsSync(golden) ? readFileSync(golden, "utf8") : "");
+    assert.deepEqual(watcher.stale, []);
   });
 }
 

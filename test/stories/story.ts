@@ -26,9 +26,12 @@ import type { UpdateKind } from "./update-hosts.ts";
 /**
  * Runs a story: lines of inputs in, a golden log out. The nodes are simulated here, with what each of them runs; the
  * decisions are the core's. The language is described in README.md.
+ *
+ * @param onStep is called after each entry of the log
  */
-export function runStory(text: string): StoryRun {
+export function runStory(text: string, onStep?: (state: ClusterState) => void): StoryRun {
   const story = new Story();
+  story.onStep = onStep;
   for (const line of text.split("\n")) story.run(line);
   return story.result();
 }
@@ -60,6 +63,7 @@ interface Answer {
 }
 
 class Story {
+  onStep: ((state: ClusterState) => void) | undefined;
   #state: ClusterState | null = null;
   readonly #nodes: StoryNode[] = [];
   readonly #learners = new Set<number>();
@@ -916,6 +920,7 @@ class Story {
       input,
     );
     if (result.fault !== null) throw new Error(`the core failed: ${result.fault.message}`);
+    this.onStep?.(this.#cluster);
     this.#decisions.update(core.stateHash(this.#cluster)).update(JSON.stringify(result.effects));
     for (const resource of core.describeResources(this.#cluster)) this.#names.set(resource.id, resource.name);
     for (const event of result.events)

@@ -64,7 +64,8 @@ function remembering(): Api {
 function useRound({ name }: Action, subjects: readonly string[]): number {
   const [round, setRound] = useState(0);
   // A share, for example, is a property of its server.
-  const isOwn = (one: ObjectChange): boolean => subjects.includes(one.name) || !["state", "owner"].includes(one.what);
+  const isOwn = (one: ObjectChange): boolean =>
+    subjects.includes(one.name) || !["state", "status", "owner"].includes(one.what);
   useEffect(
     () => onChanges((change) => isSettings(name) && change?.changes.some(isOwn) !== false && setRound((at) => at + 1)),
     [],

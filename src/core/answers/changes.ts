@@ -32,13 +32,13 @@ const watched: Partial<Readonly<Record<TableName, Watched>>> = {
   // A member is shown as Joining until its inventory is known.
   nodeRuntime: {
     object: "node",
-    fields: { state: "state", inventoryKnown: "state", leaving: "state", drainStatus: "state" },
+    fields: { state: "state", inventoryKnown: "state", leaving: "status", drainStatus: "status", reason: "status" },
   },
   groups: {
     object: "role",
     fields: { ...named, instances: "properties", preferredOwners: "relations", startsAfter: "relations" },
   },
-  groupRuntime: { object: "role", fields: { owner: "owner", movingTo: "state" } },
+  groupRuntime: { object: "role", fields: { owner: "owner", movingTo: "state", reason: "status" } },
   resources: {
     object: "resource",
     fields: {
@@ -50,7 +50,7 @@ const watched: Partial<Readonly<Record<TableName, Watched>>> = {
       possibleOwners: "relations",
     },
   },
-  resourceRuntime: { object: "resource", fields: { state: "state", conditions: "state" } },
+  resourceRuntime: { object: "resource", fields: { state: "state", conditions: "status" } },
   resourceTypes: { object: "type", fields: { properties: "properties", privateProperties: "properties" } },
   groupSets: { object: "order", fields: { ...named, groups: "relations", startsAfter: "relations" } },
   affinityRules: {
@@ -97,9 +97,9 @@ export function changesOf(state: ClusterState, touched: readonly Touched[]): Obj
     const role = table === "resourceRuntime" ? state.tables.resources.get(key)?.group : undefined;
     if (role === undefined) continue;
     const hasStallChanged = stallOf(before) !== stallOf(after);
-    if (hasStallChanged) add("resource", key, "state");
-    if (hasStallChanged || differs(before, after, "state") || differs(before, after, "conditions"))
-      add("role", role, "state");
+    if (hasStallChanged) add("resource", key, "status");
+    if (hasStallChanged || differs(before, after, "conditions")) add("role", role, "status");
+    if (differs(before, after, "state")) add("role", role, "state");
   }
   return [...found.values()];
 }

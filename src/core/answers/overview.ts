@@ -11,10 +11,20 @@ import { describeRole, describeRoles } from "./roles.ts";
 
 /** Everything at one glance, and what has changed since. Reads only. */
 
+/** So many waiting roles are in every answer. The others get their new reason with their next change. */
+const WAITING_MAX = 50;
+
 type Seen = Pick<OverviewView, "nowMs" | "cluster" | "isWhole" | "nodes" | "roles" | "gone">;
 
-/** @param changes include only the objects that they affect; null = everything */
-export function describeOverview(state: ClusterState, changes: readonly ClusterChange[] | null): Seen {
+/**
+ * @param changes include only the objects that they affect; null = everything
+ * @param waiting and these: the {@link waitingRoles} of the last answer
+ */
+export function describeOverview(
+  state: ClusterState,
+  changes: readonly ClusterChange[] | null,
+  waiting: readonly string[] = [],
+): Seen {
   const cluster = state.tables.cluster.get(ONLY);
   const common = {
     nowMs: nowOf(state),
@@ -32,9 +42,10 @@ export function describeOverview(state: ClusterState, changes: readonly ClusterC
   const nodes = new Set(touched.filter(({ object }) => object === "node").map(({ id }) => id));
   // A node's location depends on its site, which may have been renamed.
   if (touched.some(({ object }) => object === "site")) for (const id of state.nodeIds()) nodes.add(String(id));
-  const roles = new Set(
-    touched.filter(({ object }) => object === "role").map(({ id }) => state.tables.groups.get(id)?.instance?.of ?? id),
+  const groups = touched.flatMap(({ object, id }) =>
+    object === "role" ? id : ((object === "resource" ? state.tables.resources.get(id)?.group : undefined) ?? []),
   );
+  const roles = new Set([...groups, ...waiting].map((id) => state.tables.groups.get(id)?.instance?.of ?? id));
   const nodeNames = new Map([...nodes].map((id) => [id, state.tables.nodes.get(id)?.name]));
   const roleNames = new Map([...roles].map((id) => [id, state.tables.groups.get(id)?.name]));
   const there = (names: ReadonlyMap<string, string | undefined>): string[] =>
@@ -46,6 +57,17 @@ export function describeOverview(state: ClusterState, changes: readonly ClusterC
     roles: there(roleNames).map((name) => roleAtAGlance(state, describeRole(state, name))),
     gone: [...nodeNames, ...roleNames].filter(([, name]) => name === undefined).map(([id]) => id),
   };
+}
+
+/**
+ * The ids of the roles that the next answer must describe again. What a role waits for follows from other objects, so
+ * no change of the role announces its new reason.
+ */
+export function waitingRoles({ roles }: Pick<OverviewView, "roles">): string[] {
+  const waiting = roles.filter(
+    ({ state, wantedState, node }) => state !== wantedState || (wantedState === "Online" && node === null),
+  );
+  return waiting.slice(0, WAITING_MAX).map(({ id }) => id);
 }
 
 function nodeAtAGlance(view: NodeView): OverviewNode {

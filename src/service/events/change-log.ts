@@ -35,7 +35,7 @@ export class ChangeLog {
     this.#newest = id;
     if (state !== this.#state) return this.#begin(id, state);
     if (touched.length === 0) return;
-    const changes = changesOf(state, touched).filter((change) => this.#isNew(change));
+    const changes = withoutImplied(changesOf(state, touched).filter((change) => this.#isNew(change)));
     if (changes.length > 0) this.#report({ id, changes, readAgain: false });
   }
 
@@ -92,4 +92,11 @@ export class ChangeLog {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
+}
+
+/** A new state or owner always comes with a new status. */
+function withoutImplied(changes: readonly ObjectChange[]): ObjectChange[] {
+  const keyOf = ({ object, id }: ObjectChange): string => `${object} ${id}`;
+  const changed = new Set(changes.filter(({ what }) => ["added", "state", "owner"].includes(what)).map(keyOf));
+  return changes.filter((one) => one.what !== "status" || !changed.has(keyOf(one)));
 }

@@ -240,6 +240,14 @@ describe("live updates for consoles", () => {
     first.stop();
     second.stop();
   });
+
+  test("a problem arrives although no object has changed", async (t) => {
+    const { reported, stop } = reader(new OverviewStream(facade, new Overviews(facade)));
+    t.after(stop);
+    facade.reportFindings([{ code: "clock", text: "The clock of n1 is wrong.", command: null }]);
+    const isShown = (): boolean => JSON.stringify(reported.at(-1)!.data.overview.health).includes("The clock of n1");
+    await until("the health has it", isShown, { limitMs: 10_000 });
+  });
 });
 
 describe("the state for a rehearsal in the browser", () => {

@@ -21,6 +21,7 @@ import { cutUnder, leaseParameters } from "../../../src/lease/rules/parameters.t
 import type { Requester } from "../../../src/model/audit.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
+import type { NodeFinding } from "../../../src/model/findings.ts";
 import type { Risks } from "../../../src/model/health.ts";
 import type { CoreInput, Effect } from "../../../src/model/inputs.ts";
 import type { JobControl, OperationProgress } from "../../../src/model/operations.ts";
@@ -281,6 +282,11 @@ export class FacadeOfCore implements ServiceFacade {
       processId: null,
     } as const;
     this.#step({ kind: "report", from: { node, incarnation: 1 }, ...about, status: { replica } });
+  }
+
+  /** The first node reports what it has found out about itself. */
+  reportFindings(findings: readonly NodeFinding[]): void {
+    this.#step({ kind: "findings", from: { node: 1, incarnation: 1 }, findings });
   }
 
   /** All that commands change, also while the node is in no view; who has asked is remembered for refusals as well. */

@@ -6,6 +6,7 @@ import * as core from "../../../src/core/index.ts";
 import type { StepResult } from "../../../src/core/index.ts";
 import { callsPerson, EventCatalogue } from "../../../src/model/events.ts";
 import type { ReportedStatus, ReportInput } from "../../../src/model/inputs.ts";
+import { OpenConsole } from "../../stories/open-console.ts";
 import { Driver } from "./driver.ts";
 
 const { ConditionBegan, ConditionEnded } = EventCatalogue;
@@ -77,4 +78,13 @@ test("a stop clears the conditions of the run, and can have its own", () => {
   assert.match(core.describeRole(driver.state, "db").reason.text, /The tape is worn/);
   driver.settle();
   assert.deepEqual([shown(driver), problems(driver)], [["Offline"], ""]);
+});
+
+test("an open console sees a condition begin and end, although the role stays online", () => {
+  const [driver, watcher] = [cluster(), new OpenConsole()];
+  for (const status of [{}, WORN, { conditions: [] }, WORN]) {
+    report(driver, status);
+    watcher.follow(driver.state);
+  }
+  assert.deepEqual(watcher.stale, []);
 });
