@@ -41,7 +41,7 @@ export function whyNoScaleOut(state: ClusterState, server: ResourceRecord): stri
   );
 }
 
-/** Where the instance on a node listens. */
+/** Where the instance on a node listens. An evicted node is still in the view for a moment, and has none. */
 export function clientAddresses(
   { tables: { networkInterfaces, networks, nodes } }: ClusterState,
   node: NodeId,
@@ -52,7 +52,7 @@ export function clientAddresses(
     const isForClients = role === NetworkRole.InternalAndClient || role === NetworkRole.ClientAccess;
     return own === node && isForClients && isLocal !== true ? addresses.map((one) => one.split("/")[0]!) : [];
   });
-  return found.length > 0 ? found.toSorted() : (nodes.get(String(node))!.addresses ?? []).slice(0, 1);
+  return found.length > 0 ? found.toSorted() : (nodes.get(String(node))?.addresses ?? []).slice(0, 1);
 }
 
 /** null = the cluster has no Scale-Out File Server. */

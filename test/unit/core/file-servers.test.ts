@@ -192,6 +192,12 @@ test("CTDB's list of nodes does not become shorter when the last node is evicted
   assert.equal(length(), before);
 });
 
+test("an evicted node has no addresses for clients while its instance stops", () => {
+  const driver = scaleOut();
+  driver.command({ verb: "node.evict", node: "3", force: true });
+  assert.deepEqual(core.scaleOutDuty(driver.state, 3)!.plan.addresses, []);
+});
+
 test("the name of a Scale-Out File Server has the addresses of the nodes that serve", () => {
   const driver = scaleOut();
   const record = { domain: "lab.test", workgroup: "LAB", account: "CLUS", password: "sealed:a", changedAtWallMs: 0 };
