@@ -8,6 +8,7 @@ import { MARK_FILE } from "../postgresql/inspection.ts";
 import type { Mark } from "../postgresql/inspection.ts";
 import { LONG_MS, runRbd } from "../qemu/images.ts";
 import { Pins } from "../qemu/pins.ts";
+import { removeImage } from "../storage/ceph/image-removal.ts";
 import { identityOf } from "../storage/ceph/programs.ts";
 import { requirePrograms, run, script } from "./programs.ts";
 import type { Restoring } from "./restoring.ts";
@@ -109,10 +110,8 @@ async function replaceImage(step: RestoreStep, part: number, disk: VmDisk, { tok
     step === "finish"
       ? one.startsWith(`${name}${RESTORE_MARK}-`)
       : one === staged && ["stage", "discard"].includes(step);
-  for (const one of present.filter(isRemoved)) {
-    await runRbd(disk, ["snap", "purge", "--no-progress", `${pool}/${one}`], LONG_MS);
-    await runRbd(disk, ["remove", "--no-progress", `${pool}/${one}`], LONG_MS);
-  }
+  for (const one of present.filter(isRemoved))
+    await removeImage({ ...image, name: one, path: `${pool}/${one}` }, LONG_MS);
   if (step === "check" && present.includes(name)) throw new Error(`the image ${image.path} exists already`);
   if (step === "stage")
     await dump(part, { command: ["rbd", ...identityOf(image), "import", "--no-progress", "-", `${pool}/${staged}`] });

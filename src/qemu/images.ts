@@ -8,6 +8,7 @@ import type { VmDisk } from "../model/vms.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { isInstalled, runTool } from "../platform/run.ts";
 import type { RunOptions } from "../platform/run.ts";
+import { removeImage } from "../storage/ceph/image-removal.ts";
 import { requirePrograms, run as runCeph } from "../storage/ceph/programs.ts";
 import { HEADER_BYTES, readImageHeader } from "./image-header.ts";
 import type { ImageHeader } from "./image-header.ts";
@@ -136,11 +137,7 @@ export async function removeFiles({ directory, disks }: VmOrder<"remove">): Prom
   for (const disk of disks)
     if (disk.kind === "file")
       await inDirectory(dirname(disk.source), (at) => run(["rm", "-f", `${at}/${basename(disk.source)}`], LONG_MS));
-    else if (await diskExists(disk)) {
-      const { path } = rbdDiskOf(disk);
-      await runRbd(disk, ["snap", "purge", "--no-progress", path], LONG_MS);
-      await runRbd(disk, ["remove", "--no-progress", path], LONG_MS);
-    }
+    else if (await diskExists(disk)) await removeImage(rbdDiskOf(disk), LONG_MS);
   if (directory === null || !(await exists(directory))) return;
   await inDirectory(directory, (at) => {
     const own = [savedStatePath(at), ...Object.values(STATE_FILES).map((name) => `${at}/${name}`)];

@@ -3,9 +3,10 @@ import { test } from "node:test";
 import { CEPH_POOL } from "../../src/lab/kernel/ceph.ts";
 import type { ClusterEvent } from "../../src/model/events.ts";
 import type { OperationView } from "../../src/model/operations.ts";
-import { withinMs } from "../../src/platform/clock.ts";
+import { sleepMs, withinMs } from "../../src/platform/clock.ts";
 import type { Qmp } from "../../src/qemu/qmp.ts";
 import { expectExit, SERVICE_PATTERN } from "../lab/support/exits.ts";
+import { halfRemove } from "../support/half-removed-image.ts";
 import { sh } from "../support/sh.ts";
 import { until } from "../support/until.ts";
 import { PATH, VOLUME } from "../volumes/rig.ts";
@@ -98,6 +99,16 @@ async function refusing(site: VmSite): Promise<void> {
   await vm.muster("vm stop empty --turn-off");
 }
 
+async function finishingRemoval(site: VmSite): Promise<void> {
+  const vm = new CreatedVm(site, "half", "");
+  await vm.muster(`vm create half ${IN_CEPH} --size 8M --memory 32M --no-start`);
+  await sh(site.lab.client, halfRemove(`${CEPH_POOL}/half-disk0`));
+  // Ceph keeps an image for 30 s after its last client was lost.
+  await sleepMs(35_000);
+  await vm.muster("vm delete half --delete-files");
+  assert.doesNotMatch(await sh(site.lab.client, `rbd list ${CEPH_POOL}`), /half-disk0/);
+}
+
 /** Follows one guest through moves of its disk between the volume and Ceph. */
 class Moves {
   readonly vm: CreatedVm;
@@ -161,9 +172,9 @@ class Moves {
     await vm.site.powerOn(owner);
     // Ceph keeps an image for 30 s after its last client was lost.
     const stay = `vm move-disk ${vm.name} ${(await this.source()).startsWith("/") ? ON_VOLUME : IN_CEPH}`;
-    await until("the other file is removed", async () => (await vm.muster(stay), (await this.files()).length === 1), {
-      everyMs: 2_000,
-    });
+    let answer = "";
+    const isRemoved = async () => ((answer = await vm.muster(stay)), (await this.files()).length === 1);
+    await until(() => `the other file is removed: ${answer}`, isRemoved, { everyMs: 2_000 });
     await lines.start();
   }
 }
@@ -251,6 +262,7 @@ test("devices change while a guest runs", { timeout: 2_400_000 }, (t) =>
       plugging(site, IN_CEPH, "b", "10.79.0.12"),
     );
     await scenario("a removal that the guest refuses is undone", () => refusing(site));
+    await scenario("an interrupted removal of an image is finished", () => finishingRemoval(site));
     let moves: Moves | undefined;
     const moved = (name: string, run: (moves: Moves) => Promise<void>) =>
       scenario(name, async () => {

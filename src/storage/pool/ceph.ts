@@ -2,7 +2,8 @@ import type { CephUsage, PoolOrder } from "../../model/pool-orders.ts";
 import type { DiskSnapshotView } from "../../model/pools.ts";
 import { rbdImageOf } from "../../model/rbd.ts";
 import type { ImageName } from "../../model/rbd.ts";
-import { requirePrograms, run, spaceOfPool } from "../ceph/programs.ts";
+import { isRemovedImage, removeImage } from "../ceph/image-removal.ts";
+import { attempt, failure, requirePrograms, run, spaceOfPool } from "../ceph/programs.ts";
 import { ask, watchersOf } from "../drivers/rbd/images.ts";
 
 /** What a pool of Ceph needs besides the images of drivers/rbd. Errors are clauses. */
@@ -14,7 +15,10 @@ export async function cephUsage(name: ImageName): Promise<CephUsage> {
   requirePrograms();
   const image = rbdImageOf(name);
   type Listed = { image: string; size: number; snapshot?: string }[];
-  const listed = JSON.parse(await run(image, "rbd", ["list", "--long", "--format=json", image.pool])) as Listed;
+  const listing = await attempt(image, "rbd", ["list", "--long", "--format=json", image.pool]);
+  // It has printed the other images. For a missing pool, it prints none.
+  if (listing.code !== 0 && (listing.output === "" || !isRemovedImage(listing))) throw failure(image, "rbd", listing);
+  const listed = JSON.parse(listing.output) as Listed;
   const space = await spaceOfPool(image);
   if (space === null) throw new Error(`Ceph reports no space for '${image.pool}'. Check its managers: ceph status`);
   const images = listed.filter(({ snapshot }) => snapshot === undefined).map((one) => [one.image, one.size] as const);
@@ -39,8 +43,7 @@ export async function cephRemove({ snapshot, ...name }: PoolOrder<"cephRemove">)
   const image = rbdImageOf(name);
   const rbd = (...args: string[]) => run(image, "rbd", [...args, "--no-progress"], REMOVE_LIMIT_MS);
   if (snapshot !== undefined) return void (await rbd("snap", "remove", `${image.path}@${snapshot}`));
-  const [watcher] = await watchersOf(image);
+  const [watcher] = isRemovedImage(await attempt(image, "rbd", ["info", image.path])) ? [] : await watchersOf(image);
   if (watcher !== undefined) throw new Error(`the image is open in the client ${watcher}`);
-  await rbd("snap", "purge", image.path);
-  await rbd("remove", image.path);
+  await removeImage(image, REMOVE_LIMIT_MS);
 }

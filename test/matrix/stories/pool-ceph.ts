@@ -5,7 +5,8 @@ import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
 import type { DiskSnapshotView, PoolView } from "../../../src/model/pools.ts";
 import { LabCluster } from "../../lab/support/cluster.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
-import { sh } from "../../storage/rounds/commands.ts";
+import { sh, until } from "../../storage/rounds/commands.ts";
+import { halfRemove } from "../../support/half-removed-image.ts";
 import { report } from "./pool-site.ts";
 
 /** A pool of Ceph gives disks by their size, takes snapshots, refuses to promise too much, and erases images. */
@@ -63,6 +64,18 @@ await withLab({ hosts: ["n1"], kernel: { storage: "ceph", needsGate: true } }, a
   await muster("role delete app --force");
   await muster("disk remove app-data --erase");
   assert.equal(await sh(host, `rbd --id muster list ${CEPH_POOL}`), "");
-  await muster("pool delete fast");
   report("the image is erased");
+
+  await muster("disk create half --size 64M");
+  await muster("resource stop half");
+  await sh(lab.host("storage"), halfRemove(`${CEPH_POOL}/half`));
+  await muster("disk create other --size 64M --dry-run");
+  // Ceph keeps an image for 30 s after its last client was lost.
+  await until("the removal is finished", async () => (await muster("disk remove half --erase"), true), {
+    everyMs: 5_000,
+    ignoresErrors: true,
+  });
+  assert.equal(await sh(host, `rbd --id muster list ${CEPH_POOL}`), "");
+  await muster("pool delete fast");
+  report("an interrupted removal is finished");
 });
