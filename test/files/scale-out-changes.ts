@@ -111,8 +111,7 @@ export const CHANGES: Readonly<Record<string, (cluster: LabCluster) => Promise<v
     await checkLogons(cluster, ["n1", "n2"]);
     await checkExclusive(cluster, "n2", "through-changes");
 
-    await cluster.try("n3", "node", "stop");
-    await cluster.muster("n3", "node", "reset", "--force");
+    // It needs no reset, because an evicted node deletes its membership itself.
     await sh(cluster.host("n3"), "rm -r /var/lib/ctdb/muster-*");
     await cluster.join("n1", "n3");
     await checkLogons(cluster, ALL);
