@@ -8,6 +8,7 @@ import type { DiskContents, VmDisks, VmOrder, VmSnapshot } from "../model/vm-req
 import { vmSockets, rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { withinMs } from "../platform/clock.ts";
+import { isRemoved } from "../storage/ceph/image-removal.ts";
 import { diskToolArguments } from "./arguments.ts";
 import { nodeOf } from "./block-nodes.ts";
 import type { BlockNode } from "./block-nodes.ts";
@@ -89,7 +90,8 @@ export async function listSnapshots(vm: VmDisks): Promise<VmSnapshot[]> {
 /** As the order "examineDisks". */
 export async function examineDisks(order: VmOrder<"examineDisks">): Promise<DiskContents> {
   const present: VmDisk[] = [];
-  for (const disk of order.disks) if (await diskExists(disk)) present.push(disk);
+  for (const disk of order.disks)
+    if ((await diskExists(disk)) && !(disk.kind === "rbd" && (await isRemoved(rbdDiskOf(disk))))) present.push(disk);
   for (const disk of present) await (disk.kind === "rbd" ? checkImage(order, disk) : checkFile(order, disk));
   const disks = present.filter(({ kind, format }) => kind === "rbd" || format === "qcow2");
   return {

@@ -8,14 +8,19 @@ import { attempt, failure } from "./programs.ts";
  */
 
 /** Whether `rbd` has failed because an image is partly or completely removed. */
-export function isRemovedImage({ errors }: ToolResult): boolean {
+export function reportsRemovedImage({ errors }: ToolResult): boolean {
   return /rbd: (error opening image \S+|delete error|listing images failed): \(2\)/.test(errors);
+}
+
+/** Whether the image is partly or completely removed. Other errors are left to the caller's next command. */
+export async function isRemoved(image: RbdImage): Promise<boolean> {
+  return reportsRemovedImage(await attempt(image, "rbd", ["info", image.path]));
 }
 
 /** Removes the image with its snapshots. It may be repeated. @throws Error with the next step */
 export async function removeImage(image: RbdImage, limitMs: number): Promise<void> {
   for (const verb of [["snap", "purge"], ["remove"]]) {
     const result = await attempt(image, "rbd", [...verb, "--no-progress", image.path], limitMs);
-    if (result.code !== 0 && !isRemovedImage(result)) throw failure(image, "rbd", result);
+    if (result.code !== 0 && !reportsRemovedImage(result)) throw failure(image, "rbd", result);
   }
 }

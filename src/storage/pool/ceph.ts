@@ -2,7 +2,7 @@ import type { CephUsage, PoolOrder } from "../../model/pool-orders.ts";
 import type { DiskSnapshotView } from "../../model/pools.ts";
 import { rbdImageOf } from "../../model/rbd.ts";
 import type { ImageName } from "../../model/rbd.ts";
-import { isRemovedImage, removeImage } from "../ceph/image-removal.ts";
+import { isRemoved, reportsRemovedImage, removeImage } from "../ceph/image-removal.ts";
 import { attempt, failure, requirePrograms, run, spaceOfPool } from "../ceph/programs.ts";
 import { ask, watchersOf } from "../drivers/rbd/images.ts";
 
@@ -17,7 +17,8 @@ export async function cephUsage(name: ImageName): Promise<CephUsage> {
   type Listed = { image: string; size: number; snapshot?: string }[];
   const listing = await attempt(image, "rbd", ["list", "--long", "--format=json", image.pool]);
   // It has printed the other images. For a missing pool, it prints none.
-  if (listing.code !== 0 && (listing.output === "" || !isRemovedImage(listing))) throw failure(image, "rbd", listing);
+  if (listing.code !== 0 && (listing.output === "" || !reportsRemovedImage(listing)))
+    throw failure(image, "rbd", listing);
   const listed = JSON.parse(listing.output) as Listed;
   const space = await spaceOfPool(image);
   if (space === null) throw new Error(`Ceph reports no space for '${image.pool}'. Check its managers: ceph status`);
@@ -25,10 +26,15 @@ export async function cephUsage(name: ImageName): Promise<CephUsage> {
   return { ...space, images: Object.fromEntries(images) };
 }
 
-/** Oldest first. */
+/** Oldest first. An image that is partly or completely removed has none. */
 export async function cephSnapshots(name: ImageName): Promise<DiskSnapshotView[]> {
   const image = rbdImageOf(name);
-  const snapshots = await ask<{ name: string; timestamp: string }[]>(image, ["snap", "list"]);
+  const snapshots = await ask<{ name: string; timestamp: string }[]>(image, ["snap", "list"]).catch(
+    async (error: unknown) => {
+      if (await isRemoved(image)) return [];
+      throw error;
+    },
+  );
   // Ceph writes the local time, which is also how it is read.
   return snapshots.map((one) => ({
     name: one.name,
@@ -43,7 +49,7 @@ export async function cephRemove({ snapshot, ...name }: PoolOrder<"cephRemove">)
   const image = rbdImageOf(name);
   const rbd = (...args: string[]) => run(image, "rbd", [...args, "--no-progress"], REMOVE_LIMIT_MS);
   if (snapshot !== undefined) return void (await rbd("snap", "remove", `${image.path}@${snapshot}`));
-  const [watcher] = isRemovedImage(await attempt(image, "rbd", ["info", image.path])) ? [] : await watchersOf(image);
+  const [watcher] = (await isRemoved(image)) ? [] : await watchersOf(image);
   if (watcher !== undefined) throw new Error(`the image is open in the client ${watcher}`);
   await removeImage(image, REMOVE_LIMIT_MS);
 }
