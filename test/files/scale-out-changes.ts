@@ -130,10 +130,13 @@ export const CHANGES: Readonly<Record<string, (cluster: LabCluster) => Promise<v
     await untilProblem(cluster, advice);
     await cluster.until("its smbd has exited", async () => (await sh(host, "pidof smbd || :")) === "");
     await sh(host, "nft delete table inet block");
-    const failures = (
-      await cluster.api(leader).get<ClusterEvent[]>("/v1/events", { query: { level: "warning", limit: "1000" } })
-    ).filter(({ code }) => code === EventCatalogue.ResourceFailed.code);
-    assert.match(failures.map(({ text }) => text).join("\n"), new RegExp(`failed on ${host.name}: ${advice.source}`));
+    const failure = new RegExp(`failed on ${host.name}: ${advice.source}`);
+    // The failure is reported when CTDB has stopped too.
+    await cluster.until("the failure is reported with that advice", async () => {
+      const query = { level: "warning", limit: "1000" };
+      const events = await cluster.api(leader).get<ClusterEvent[]>("/v1/events", { query });
+      return events.some(({ code, text }) => code === EventCatalogue.ResourceFailed.code && failure.test(text));
+    });
     await checkLogons(cluster, ALL);
     await untilProblem(cluster, advice, false);
     await checkExclusive(cluster, host.name, "through-block");

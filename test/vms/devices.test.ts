@@ -149,11 +149,13 @@ class Moves {
 
   /** Lets the copy finish while the owner's service cannot report that. */
   async untilSwitched(qmp: Qmp, owner: string, job: string): Promise<void> {
+    // To find the process can take longer than the switch and its commit.
+    const service = this.vm.site.lab.host(owner).processId(SERVICE_PATTERN)!;
     const ready = event(qmp, "BLOCK_JOB_READY");
     await qmp.execute("job-resume", { id: job });
     await ready;
     const completed = event(qmp, "BLOCK_JOB_COMPLETED");
-    this.vm.site.lab.host(owner).kill(SERVICE_PATTERN, "SIGSTOP");
+    process.kill(service, "SIGSTOP");
     await completed;
     assert.equal((await qmp.execute<{ status: string }>("query-status")).status, "paused");
   }
