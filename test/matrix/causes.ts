@@ -11,7 +11,8 @@ export const CAUSES: Readonly<Record<string, string>> = {
     "`muster status` names the disk and the network.",
   "iscsi/mount/remove":
     "After `umount --lazy`, Muster cannot abort the requests of the old mount. The program exits only after three " +
-    "minutes, and the role moves then. In a later run it exited at once, and the outage was 8 s.",
+    "minutes, and the role moves then. In two later runs it exited at once, and the outages were 8 and 6 s. " +
+    "`what-if` has no question for the loss of a mount, so the cell asks about the owner's paths to the disk.",
   "postgresql3/standby-links/one-way":
     "The third node reaches both. corosync can form a membership without the primary's node before the standby has " +
     "withdrawn, and the role then fails over. This happened in one of two runs, before the rule that the node " +
