@@ -72,8 +72,10 @@ export class DomainKeeper {
     return asCluster(this.#service, record, async (session) => {
       const failures: unknown[] = [];
       // After the logon, which takes a while: a name that was removed meanwhile must not come back.
-      const { names } = describeDomain(this.#service.state());
-      for (const { name, addresses, ttlS } of names.filter((one) => one.addresses.length > 0)) {
+      const wanted = describeDomain(this.#service.state());
+      // Otherwise a change back to the round's first input would not be noticed.
+      if (JSON.stringify(wanted) !== this.#known) this.#known = "";
+      for (const { name, addresses, ttlS } of wanted.names.filter((one) => one.addresses.length > 0)) {
         if (!refreshes && String(await registeredAddresses(session, name)) === String([...addresses].sort())) continue;
         await registerAddresses(session, name, addresses, ttlS).catch((error: unknown) => failures.push(error));
       }
