@@ -12,9 +12,11 @@ export function reportsRemovedImage({ errors }: ToolResult): boolean {
   return /rbd: (error opening image \S+|delete error|listing images failed): \(2\)/.test(errors);
 }
 
-/** Whether the image is partly or completely removed. Other errors are left to the caller's next command. */
+/** Whether the image is partly or completely removed. @throws Error with the next step */
 export async function isRemoved(image: RbdImage): Promise<boolean> {
-  return reportsRemovedImage(await attempt(image, "rbd", ["info", image.path]));
+  const result = await attempt(image, "rbd", ["info", image.path]);
+  if (result.code !== 0 && !reportsRemovedImage(result)) throw failure(image, "rbd", result);
+  return result.code !== 0;
 }
 
 /** Removes the image with its snapshots. It may be repeated. @throws Error with the next step */

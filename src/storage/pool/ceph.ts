@@ -4,7 +4,7 @@ import { rbdImageOf } from "../../model/rbd.ts";
 import type { ImageName } from "../../model/rbd.ts";
 import { isRemoved, reportsRemovedImage, removeImage } from "../ceph/image-removal.ts";
 import { attempt, failure, requirePrograms, run, spaceOfPool } from "../ceph/programs.ts";
-import { ask, watchersOf } from "../drivers/rbd/images.ts";
+import { watchersOf } from "../drivers/rbd/images.ts";
 
 /** What a pool of Ceph needs besides the images of drivers/rbd. Errors are clauses. */
 
@@ -29,12 +29,10 @@ export async function cephUsage(name: ImageName): Promise<CephUsage> {
 /** Oldest first. An image that is partly or completely removed has none. */
 export async function cephSnapshots(name: ImageName): Promise<DiskSnapshotView[]> {
   const image = rbdImageOf(name);
-  const snapshots = await ask<{ name: string; timestamp: string }[]>(image, ["snap", "list"]).catch(
-    async (error: unknown) => {
-      if (await isRemoved(image)) return [];
-      throw error;
-    },
-  );
+  const listing = await attempt(image, "rbd", ["snap", "list", "--format=json", image.path]);
+  if (reportsRemovedImage(listing)) return [];
+  if (listing.code !== 0) throw failure(image, "rbd", listing);
+  const snapshots = JSON.parse(listing.output) as { name: string; timestamp: string }[];
   // Ceph writes the local time, which is also how it is read.
   return snapshots.map((one) => ({
     name: one.name,
