@@ -31,6 +31,7 @@ import type { Unusable } from "./fault-reports.ts";
 export function hangNoticedMs(state: ClusterState, resource: ResourceRecord): number | null {
   // One unanswered request fails a machine.
   if (isVm(resource)) return intervalsOf(state, resource).isAliveMs + QEMU_SILENCE_MS;
+  if (resource.type === VOLUME_ACCESS) return UNREACHABLE_MS;
   const set = replicationPartOf(resource.type) ? replicaSetOf(state, state.tables.groups.get(resource.group)) : null;
   if (set !== null) return timeoutOf(set, "HangTimeout");
   const limitMs = checkLimitMs(resource, typeOf(state, resource));

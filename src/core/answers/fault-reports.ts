@@ -111,15 +111,18 @@ function readinessReport(state: ClusterState, from: Member, unusable: readonly U
 }
 
 function failureReports(state: ClusterState, from: Member, unusable: readonly Unusable[]): CoreInput[] {
-  return unusable.flatMap(({ resource: { id, group }, lacks, why }): CoreInput[] => {
-    // A guest without a network keeps running.
-    if (lacks === "bridge") return [];
-    const { owner, generation } = groupRow(state, group);
-    if (owner !== from.node || state.tables.resourceRuntime.get(id)?.state !== "Online") return [];
-    return [
-      { kind: "report", from, resource: id, generation, effect: null, state: "failed", reason: why, processId: null },
-    ];
-  });
+  // A guest without a network keeps running.
+  return unusable
+    .filter(({ resource, lacks }) => lacks !== "bridge" && groupRow(state, resource.group).owner === from.node)
+    .flatMap(({ resource, why }) => failureReport(state, resource, why) ?? []);
+}
+
+/** The report of its owner that a resource has failed; null = it is not online. */
+export function failureReport(state: ClusterState, { id, group }: ResourceRecord, reason: string): CoreInput | null {
+  const { owner, generation } = groupRow(state, group);
+  const from = steppedMembers(state).find(({ node }) => node === owner);
+  if (from === undefined || state.tables.resourceRuntime.get(id)?.state !== "Online") return null;
+  return { kind: "report", from, resource: id, generation, effect: null, state: "failed", reason, processId: null };
 }
 
 /** The requests that strike the copies which fall behind, for the disks that are in use. */

@@ -4,8 +4,10 @@ import type { ClusterEvent } from "../../model/events.ts";
 import type { Hypothesis, Outage, Plan, PlannedMove } from "../../model/explanations.ts";
 import type { GroupId, Member, NodeId, ResourceId } from "../../model/identifiers.ts";
 import type { Command, CoreInput, Effect, ReportInput } from "../../model/inputs.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
 import type { Sliced } from "../../model/sliced.ts";
 import { ResourceStatus } from "../../model/states.ts";
+import { VOLUME_ACCESS } from "../../model/volumes.ts";
 import type { OwnerChange } from "../context/context.ts";
 import { interfaceId } from "../networks/networks.ts";
 import { nodeText } from "../state/cluster-properties.ts";
@@ -26,7 +28,7 @@ import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.t
 import { groupRow, groupStateOf, nodeName, nodeRow } from "./describe.ts";
 import { expectedAnswer } from "./expected-answer.ts";
 import { outagesOf } from "./fault-outages.ts";
-import { ledgerRequests, memberReports, unusableAfter, witnessReports } from "./fault-reports.ts";
+import { failureReport, ledgerRequests, memberReports, unusableAfter, witnessReports } from "./fault-reports.ts";
 import type { Fault } from "./faults.ts";
 import { faultOf } from "./faults.ts";
 import { differencesOf } from "./plan-differences.ts";
@@ -198,7 +200,7 @@ export class Rehearsal {
   #suffer(fault: Fault): ErrorBody | null {
     const state = this.#state;
     this.#suffered = { fault, atMs: this.#now, startedMs: new Map() };
-    if (fault.failing !== null) return this.#command({ verb: "resource.fail", resource: fault.failing.name });
+    if (fault.failing !== null) return this.#fail(fault.failing);
     this.#notes.push(...fault.notes);
     const unusable = unusableAfter(state, fault);
     // The votes do not follow yet: a witness that fails together with a node still has its vote.
@@ -209,6 +211,16 @@ export class Rehearsal {
     if (this.#stopped) return null;
     for (const report of memberReports(state, fault, unusable)) this.#step(report);
     this.#followVotes();
+    return null;
+  }
+
+  #fail(resource: ResourceRecord): ErrorBody | null {
+    const { name, type } = resource;
+    if (type !== VOLUME_ACCESS || this.#stopped) return this.#command({ verb: "resource.fail", resource: name });
+    // The command refuses this type, but a mount can be lost all the same.
+    const report = failureReport(this.#state, resource, "its mount is assumed to be lost");
+    if (report === null) throw new MusterError("MUSTER_RESOURCE_NOT_ONLINE", { field: "resource", name });
+    this.#step(report);
     return null;
   }
 

@@ -72,7 +72,12 @@ export const iscsi: Deployment = {
       part: { kind: "sessions" },
     },
     switchPort("coordinator"),
-    { ...mount(VOLUME, PATH), except: ["read-only"] },
+    {
+      ...mount(VOLUME, PATH),
+      // The owner uses the volume through the coordinator, so the loss of its own paths would be another question.
+      hypothesis: () => ({ what: "resourceFails", resource: `${APP.role} volume ${VOLUME}` }),
+      except: ["read-only"],
+    },
     STORAGE,
     { ...STORAGE, name: "lun", title: "The storage's disk", part: { kind: "lun" } },
     { ...STORAGE, name: "volume", title: "The volume", at: "owner", part: { kind: "fileSystem", path: PATH } },

@@ -171,6 +171,7 @@ test("outages of a role on a shared volume", () => {
     [storage("data"), /Until the repair/],
     [storage("data", "node1"), /About .* waits for 'data volume'/],
     [storage("data", "node2"), null],
+    [{ what: "resourceFails", resource: "web volume data" }, /restarts on node2.* 60\.0 s to notice a hang/],
   ]);
 });
 
