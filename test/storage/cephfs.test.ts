@@ -32,7 +32,7 @@ async function backUpInTurn(first: LabHost, second: LabHost): Promise<void> {
 }
 
 test("a volume on CephFS", (t) =>
-  withLab({ hosts: HOSTS, logs: ["/var/lib/muster/nodes/*/*.log"] }, async (lab) => {
+  withLab({ hosts: HOSTS, logs: ["/var/lib/muster/nodes/*/*.log", "/var/log/ceph/*mds*.log"] }, async (lab) => {
     const cluster = new LabCluster(lab);
     await cephfsRig().setUp(cluster);
     await testSemantics(t, lab.host("n1"), lab.host("n2"));

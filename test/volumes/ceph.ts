@@ -5,6 +5,7 @@ import { CEPH_USER } from "../../src/model/cephfs.ts";
 import { VOLUMES_ROOT } from "../../src/model/volumes.ts";
 import { rightsOf } from "../../src/storage/ceph/programs.ts";
 import { sh } from "../storage/rounds/commands.ts";
+import { until } from "../support/until.ts";
 
 /** A Ceph with a file system on one host of a lab whose hosts are namespaces. */
 
@@ -46,12 +47,17 @@ export async function startMds(host: LabHost, name: string): Promise<void> {
   const [keyring, rights] = [`/run/mds.${name}.keyring`, "mon 'profile mds' osd 'allow *' mds allow"];
   await sh(
     host,
-    `ceph auth get-or-create mds.${name} ${rights} > ${keyring}; mkdir -p /run/ceph
+    `ceph auth get-or-create mds.${name} ${rights} > ${keyring}; mkdir -p /run/ceph /var/log/ceph
     setsid --fork ceph-mds --foreground --id ${name} --keyring ${keyring} < /dev/null > /dev/null 2>&1`,
   );
 }
 
-/** @param text in the output of `ceph mds stat` */
-export async function untilMds(lab: Lab, text: string): Promise<void> {
-  await sh(lab.client, `until ceph mds stat | grep -q '${text}'; do sleep 0.5; done`);
+/** @param pattern a regular expression for the output of `ceph mds stat` */
+export async function untilMds(lab: Lab, pattern: string): Promise<void> {
+  let state = "";
+  await until(
+    () => `the metadata servers match '${pattern}'. They are: ${state}`,
+    async () => (state = await sh(lab.client, "ceph mds stat")).match(pattern),
+    { limitMs: 180_000, everyMs: 500, ignoresErrors: true },
+  );
 }
