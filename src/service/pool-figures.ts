@@ -1,4 +1,4 @@
-import { describePools, diskSpecNamed, findPool, poolOfDisk } from "../core/index.ts";
+import { describePool, describePools, diskSpecNamed, findPool, poolOfDisk } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { DiskView } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
@@ -13,7 +13,9 @@ import type { Rpc } from "./peers/rpc.ts";
 /** Pools and snapshots, with what only Ceph knows about its own. */
 
 /** A list or a scrape of metrics must not wait for a Ceph that is down. */
-const LIMIT_MS = 5_000;
+const LIST_LIMIT_MS = 5_000;
+/** Whoever asks for one pool wants its figures, also from a slow Ceph. Clients give up after 30 s. */
+const SHOW_LIMIT_MS = 25_000;
 
 /** The questions that Ceph has not answered yet, so that repeated lists do not pile up. */
 const pending = new Map<string, Promise<PoolAnswer | null>>();
@@ -34,12 +36,21 @@ export function promisesOf({ settings }: PoolRecord, { usedBytes, freeBytes, ima
 
 /** All pools. @param node asks Ceph */
 export function poolsWithFigures(state: ClusterState, rpc: Rpc, node: string): Promise<PoolView[]> {
-  return Promise.all(
-    describePools(state).map((view) => (view.kind === "ceph" ? withFigures(state, rpc, node, view) : view)),
-  );
+  return Promise.all(describePools(state).map((view) => withFigures(state, { rpc, node }, view, LIST_LIMIT_MS)));
 }
 
-async function withFigures(state: ClusterState, rpc: Rpc, node: string, view: PoolView): Promise<PoolView> {
+/** One pool. @param node asks Ceph @throws MusterError if there is no such pool */
+export function poolWithFigures(state: ClusterState, rpc: Rpc, node: string, name: string): Promise<PoolView> {
+  return withFigures(state, { rpc, node }, describePool(state, name), SHOW_LIMIT_MS);
+}
+
+async function withFigures(
+  state: ClusterState,
+  { rpc, node }: { readonly rpc: Rpc; readonly node: string },
+  view: PoolView,
+  limitMs: number,
+): Promise<PoolView> {
+  if (view.kind !== "ceph") return view;
   const pool = findPool(state, view.name);
   const ask = () => rpc.ask(node, "poolQuery", { name: "cephUsage", order: imageIn(pool, "any") });
   if (!pending.has(pool.name))
@@ -47,7 +58,7 @@ async function withFigures(state: ClusterState, rpc: Rpc, node: string, view: Po
       pool.name,
       ask().finally(() => pending.delete(pool.name)),
     );
-  const answer = (await withinMs(pending.get(pool.name)!, LIMIT_MS, null)) as PoolAnswer<"cephUsage"> | null;
+  const answer = (await withinMs(pending.get(pool.name)!, limitMs, null)) as PoolAnswer<"cephUsage"> | null;
   if (answer === null) return view;
   if ("problem" in answer) return { ...view, reason: `On ${node}, ${answer.problem}.` };
   const { usedBytes, freeBytes, images } = answer.result;

@@ -14,7 +14,6 @@ import {
   describeCluster,
   describeDisks,
   describeDomain,
-  findPool,
   describeFileServers,
   describeIscsiTargets,
   describeVolumes,
@@ -59,7 +58,7 @@ import { version } from "../../model/version.ts";
 import { backupStatusWithProgress, listAllBackups } from "../../service/backups/listing.ts";
 import { disksWithSpace } from "../../service/disk-spaces.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
-import { poolsWithFigures, snapshotsOf } from "../../service/pool-figures.ts";
+import { poolsWithFigures, poolWithFigures, snapshotsOf } from "../../service/pool-figures.ts";
 import { describePostgresql, replicaSetsWithFigures, replicaSetWithFigures } from "../../service/replica-figures.ts";
 import { listImages } from "../image-list.ts";
 import { NameSchema, ReadQuerySchema, responses } from "../schemas/common.ts";
@@ -129,10 +128,7 @@ const readings: { readonly [Name in QueryName]: Reading<AnswerOf<Name>> } = {
     return snapshotsOf(facade, disk);
   },
   "pool list": (facade) => poolsWithFigures(facade.state(), facade.rpc, facade.nodeName),
-  "pool show": async (facade, wanted) => {
-    const { name } = findPool(facade.state(), wanted);
-    return (await poolsWithFigures(facade.state(), facade.rpc, facade.nodeName)).find((one) => one.name === name)!;
-  },
+  "pool show": (facade, name) => poolWithFigures(facade.state(), facade.rpc, facade.nodeName, name),
   "backup status": (facade) => backupStatusWithProgress(facade.state(), facade.rpc),
   "backup list": listAllBackups,
   "share list": fromState(describeFileServers),
