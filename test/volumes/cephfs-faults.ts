@@ -118,7 +118,12 @@ export async function lostMds(cluster: LabCluster): Promise<void> {
   const [survivor, lost] = await hostsOf(cluster);
   await startMds(lost, "node");
   await untilMds(lab, "1 up:standby");
-  await sh(lab.client, "ceph config set global mds_beacon_grace 600; ceph mds fail storage");
+  await sh(lab.client, "ceph config set global mds_beacon_grace 600");
+  // A failed MDS restarts itself, and can get its rank back before the standby does.
+  lab.client.kill("ceph-mds", "SIGSTOP");
+  await sh(lab.client, "ceph mds fail storage");
+  await untilMds(lab, "node=up:active");
+  lab.client.kill("ceph-mds", "SIGCONT");
   await untilMds(lab, "node=up:active.* 1 up:standby");
   const activeMds = (): Promise<string> => sh(lab.client, `ceph fs get ${FILE_SYSTEM} | grep '^up'`);
   const [before, client] = [await activeMds(), await clientOn(lost)];
