@@ -14,7 +14,7 @@ import type { Rpc } from "./peers/rpc.ts";
 
 /** A list or a scrape of metrics must not wait for a Ceph that is down. */
 const LIST_LIMIT_MS = 5_000;
-/** Whoever asks for one pool wants its figures, also from a slow Ceph. Clients give up after 30 s. */
+/** A request for one pool also waits for a slow Ceph. Clients give up after 30 s. */
 const SHOW_LIMIT_MS = 25_000;
 
 /** The questions that Ceph has not answered yet, so that repeated lists do not pile up. */
