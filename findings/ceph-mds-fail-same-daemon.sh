@@ -40,10 +40,13 @@ printf '%s\n' 'osd create' 'osd pool create meta 1' 'osd pool create data 1' 'fs
 ceph-osd --mkfs -i 0; ceph-osd -i 0
 ceph-mds -i a; ceph-mds -i b
 active() { until ceph mds stat | grep -oP '(?<=0=).(?==up:active} 1 up:standby)'; do sleep 0.1; done; }
+instance() { ceph fs get tank | grep '^up'; }
 for round in $(seq 400); do
-  before=$(active)
+  before=$(active) old=$(instance)
   sleep 0.$((round % 10))
   printf '%s\n' "config set global mds_beacon_grace $((600 + round))" "mds fail $before" | ceph
+  # The same name must not just mean that the command has had no effect yet.
+  while [ "$(instance)" = "$old" ]; do sleep 0.1; done
   if [ "$(active)" = "$before" ]; then echo "the failed daemon got its rank back"; else echo "the standby took over"; fi >>rounds
   sort -u rounds >seen
   [ "$(wc -l <seen)" = 1 ] || break
