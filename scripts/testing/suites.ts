@@ -55,6 +55,8 @@ function oneProcess(...patterns: string[]): string[] {
 }
 
 export const HOST_PROGRAMS = ["corosync", "ip", "nft", "openssl", "ping"];
+/** For the kernel and the image of whole machines, and for their client. */
+export const WHOLE_PROGRAMS = "apt-ftparchive bc cc curl ip make mkfs.ext4 mmdebstrap nft ping python3".split(" ");
 export const FILE_SERVER_PROGRAMS = [
   "smbd",
   "smbclient",
@@ -544,7 +546,7 @@ export const SUITES: readonly Suite[] = [
     name: "lab",
     covers: "clusters of machines that are cut, killed and switched off",
     command: nodeTest(2, "test/lab/*.test.ts"),
-    needs: [...HOST_PROGRAMS, ...LAB_PROGRAMS],
+    needs: [...HOST_PROGRAMS, ...LAB_PROGRAMS, ...WHOLE_PROGRAMS],
     isBuilt: true,
   },
 ];

@@ -6,7 +6,8 @@ import { printNote } from "./output.ts";
 
 /** The cluster in a lab: made on its hosts as an administrator makes it on machines, with the command. */
 
-const COMMAND_LIMIT_MS = 120_000;
+/** Enough for an emulated processor. */
+const COMMAND_LIMIT_MS = 600_000;
 const ATTEMPTS_MAX = 4;
 const RETRY_MS = 3_000;
 const NO_VIEW: readonly (number | null)[] = [
@@ -17,11 +18,11 @@ const CLUSTER_NAME = "lab";
 const ADDRESS_LAST = 200;
 
 /** @throws MusterError with the command's error output on the host where it failed */
-export async function formCluster(lab: Lab, profile: string): Promise<void> {
-  const [first, ...others] = lab.hosts;
+export async function formCluster(lab: Lab, profile: string, nodes = lab.hosts): Promise<void> {
+  const [first, ...others] = nodes;
   // All networks of a lab are 24 bits long; hosts are numbered from below, the client is .250.
   const own = first!.addresses[0]?.ipv4.replace(/\d+$/, `${ADDRESS_LAST}/24`);
-  printNote(`Forming a cluster of ${lab.hosts.length} node${lab.hosts.length === 1 ? "" : "s"}…`);
+  printNote(`Forming a cluster of ${nodes.length} node${nodes.length === 1 ? "" : "s"}…`);
   await muster(
     lab,
     first!.name,

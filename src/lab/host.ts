@@ -18,6 +18,7 @@ import { commandLine, isAlive, isStopped, processState, processesBeside, sendSig
 import type { ProcessIdentity } from "./processes.ts";
 import {
   hasOwnRoot,
+  isWholeHost,
   labPaths,
   readCables,
   readHostPause,
@@ -93,9 +94,19 @@ export class LabHost {
     return hasOwnRoot(this.record, this.name);
   }
 
+  /** It boots a complete Debian. Its files are on its own disk, so `stateDirectory` shows none of them. */
+  get isWhole(): boolean {
+    return isWholeHost(this.record, this.name);
+  }
+
+  /** The limit for a boot, and for a script that is part of one. */
+  protected get bootLimitMs(): number {
+    return BOOT_LIMIT_MS;
+  }
+
   /** The words that run `muster` in the host: its installed package, or else this program. */
   get musterCommand(): readonly string[] {
-    if (this.hasOwnRoot) return ["/usr/bin/muster"];
+    if (this.hasOwnRoot || this.isWhole) return ["/usr/bin/muster"];
     return [process.execPath, "--disable-warning=ExperimentalWarning", fileURLToPath(packageUrl("bin/muster.js"))];
   }
 
@@ -163,7 +174,7 @@ export class LabHost {
   /** Runs a shell script in the namespaces of the host, also when it is paused. @throws LabError when it fails */
   protected async runInChassis(script: string, input?: string): Promise<void> {
     const child = this.enter(["sh", "-c", script], { detached: true });
-    checkResult(`A script for the host '${this.name}'`, await collect(child, { timeoutMs: BOOT_LIMIT_MS, input }));
+    checkResult(`A script for the host '${this.name}'`, await collect(child, { timeoutMs: this.bootLimitMs, input }));
   }
 
   /** The words and the whole environment of a program of the host. */
@@ -250,14 +261,14 @@ export class LabHost {
    *
    * @throws LabError when the host is off, or its clock cannot be stopped; MusterError MUSTER_TIMEOUT
    */
-  async pause({ machine: isWholeHost = false, clockRuns = false }: PauseOptions = {}): Promise<void> {
+  async pause({ machine: isByHypervisor = false, clockRuns = false }: PauseOptions = {}): Promise<void> {
     const { processId } = this.#needInit();
     const lab = this.record.name;
-    if (clockRuns && !isWholeHost) throw invalid("--clock-runs", "it needs --machine");
-    if (isWholeHost && !clockRuns && this.record.hasOwnClocks !== true) throw clockCannotStop(lab, this.name);
-    if (isWholeHost && this.isPaused) throw hostIsPaused(lab, this.name);
+    if (clockRuns && !isByHypervisor) throw invalid("--clock-runs", "it needs --machine");
+    if (isByHypervisor && !clockRuns && this.record.hasOwnClocks !== true) throw clockCannotStop(lab, this.name);
+    if (isByHypervisor && this.isPaused) throw hostIsPaused(lab, this.name);
     writeFileSync(labPaths.paused(lab, this.name), "");
-    if (!isWholeHost) return this.freeze();
+    if (!isByHypervisor) return this.freeze();
     const remember = (pause: HostPause): void => writeJson(labPaths.hostPause(lab, this.name), pause);
     // First, so that `resume` also undoes a pause that was interrupted.
     remember({ clock: null });
@@ -340,7 +351,7 @@ export class LabHost {
   /** Waits while another process starts the host after a reboot. @throws MusterError MUSTER_TIMEOUT */
   async untilNotRebooting(): Promise<void> {
     const path = labPaths.rebooter(this.record.name, this.name);
-    await until(() => (readProcess(path)?.processId ?? process.pid) === process.pid, BOOT_LIMIT_MS);
+    await until(() => (readProcess(path)?.processId ?? process.pid) === process.pid, this.bootLimitMs);
   }
 
   /** Returns when the host, whose namespaces exist, can run programs. */

@@ -10,6 +10,7 @@ import { ControllerHost, checkDomainPackages } from "./domain.ts";
 import { labExists, switchIsGone } from "./errors.ts";
 import { LabHost } from "./host.ts";
 import type { PauseOptions } from "./host.ts";
+import { cacheDirectory } from "./kernel/cache.ts";
 import { CephClientHost, CephHost } from "./kernel/ceph.ts";
 import { KernelHost } from "./kernel/host.ts";
 import { checkKernelOptions, createDisks, prepareKernel } from "./kernel/options.ts";
@@ -68,7 +69,7 @@ export interface LabOptions {
   readonly hasSystemd?: boolean;
   /** Each host has its own root file system with Muster's Debian package, and can reboot. Needs `hasSystemd`. */
   readonly ownRoot?: OwnRootOptions;
-  /** Each host but the client boots its own kernel. With `hasSystemd`, a reboot switches the host off. */
+  /** Each host but the client boots its own kernel. Only whole machines then have systemd. */
   readonly kernel?: KernelOptions;
   /** A pause can stop the monotonic clock of a host. Needs a C compiler. Not together with `kernel`. */
   readonly hasOwnClocks?: boolean;
@@ -144,7 +145,7 @@ export class Lab {
     const plans = [...planHosts(hosts, networks)];
     if (options.kernel !== undefined) checkKernelOptions(options.kernel, stateBytesMax);
     if (hasOwnClocks && options.kernel !== undefined)
-      throw invalid("--own-clocks", "it cannot be combined with --kernel");
+      throw invalid("--own-clocks", "it cannot be combined with --kernel or --whole");
     if (ownRoot !== undefined) checkOwnRoot(ownRoot, hasSystemd && options.kernel === undefined);
     const storage = options.kernel?.storage;
     if (storage === "iscsi" || storage === "ceph") plans.splice(-1, 0, planStorage(plans, networks));
@@ -154,8 +155,7 @@ export class Lab {
     checkRequirements();
     if (hasDomain) checkDomainPackages();
     if (existsSync(labPaths.record(name))) throw labExists(name);
-    const stateRoot = directory === null ? labPaths.state(name) : resolve(directory);
-    checkStateRoot(stateRoot, directory);
+    const stateRoot = chooseStateRoot(name, directory, options.kernel?.whole !== undefined);
     const kernel = options.kernel === undefined ? undefined : await prepareKernel(options.kernel);
     const shown = [installation(), ...visible].map((path) => realpathSync(path));
     const record: LabRecord = {
@@ -176,6 +176,8 @@ export class Lab {
     createRecord(record);
     const lab = new Lab(record);
     try {
+      // The disks of a lab outlast a reboot of the machine, and its record does not.
+      if (directory === null) rmSync(stateRoot, { recursive: true, force: true });
       for (const host of plans) mkdirSync(join(stateRoot, host.name), { recursive: true, mode: 0o700 });
       createDisks(record);
       if (hasOwnClocks) await buildClockLibrary(labPaths.clockLibrary(name));
@@ -217,7 +219,7 @@ export class Lab {
   }
 
   get hasSystemd(): boolean {
-    return this.#record.hasSystemd === true;
+    return this.hasKernels ? this.hosts[0]!.isWhole : this.#record.hasSystemd === true;
   }
 
   /** False when the switch is gone: then the lab can only be taken down. */
@@ -447,8 +449,10 @@ function installation(): string {
 /** Every host has these for itself: what lies below is not what the machine sees there. */
 const PRIVATE = ["/etc", "/var/lib", "/var/log"];
 
-function checkStateRoot(stateRoot: string, directory: string | null): void {
-  if (directory === null) return;
+function chooseStateRoot(name: string, directory: string | null, hasWholeHosts: boolean): string {
+  // The disks of whole machines are too large for /run.
+  if (directory === null) return hasWholeHosts ? join(cacheDirectory(), "labs", name) : labPaths.state(name);
+  const stateRoot = resolve(directory);
   if (PRIVATE.some((path) => stateRoot === path || stateRoot.startsWith(`${path}/`)))
     throw invalid(
       "--directory",
@@ -456,6 +460,7 @@ function checkStateRoot(stateRoot: string, directory: string | null): void {
     );
   if (existsSync(stateRoot) && readdirSync(stateRoot).length > 0)
     throw invalid("--directory", `${stateRoot} is not empty. It would be deleted with the lab`);
+  return stateRoot;
 }
 
 export type { HostAddress, NetworkOptions } from "./plan.ts";

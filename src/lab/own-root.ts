@@ -27,6 +27,11 @@ export function checkOwnRoot({ packageFile }: OwnRootOptions, hasSystemd: boolea
     if (INSTALLED_LIBRARY.test(fileURLToPath(packageUrl("")))) return;
     throw invalid("--package", "--own-root needs the Debian package of Muster. To build it: npm run build:deb");
   }
+  checkPackageFile(packageFile);
+}
+
+/** @throws MusterError MUSTER_INVALID_ARGUMENT unless it is a file */
+export function checkPackageFile(packageFile: string): void {
   if (!existsSync(packageFile) || !statSync(packageFile).isFile())
     throw invalid("--package", `${packageFile} is not a file`);
 }

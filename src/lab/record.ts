@@ -13,7 +13,7 @@ import { availableParallelism } from "node:os";
 import { dirname, join } from "node:path";
 import { labExists, labNotFound } from "./errors.ts";
 import type { Kit } from "./kernel/kit.ts";
-import { CLIENT_NAME, CONTROLLER_NAME } from "./plan.ts";
+import { CLIENT_NAME, CONTROLLER_NAME, STORAGE_NAME } from "./plan.ts";
 import type { HostPlan, NetworkOptions } from "./plan.ts";
 import { isAlive } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
@@ -59,6 +59,10 @@ export interface KernelRecord {
   readonly disks: readonly number[];
   /** The storage host has the disks and exports them; null = every host has them as its own devices. */
   readonly storage: "iscsi" | "ceph" | "drbd" | null;
+  /** The nodes are whole machines, which boot copies of the system in this directory (whole/image.ts). */
+  readonly image?: string;
+  /** The Debian packages of Muster that whole machines get. */
+  readonly musterPackages?: readonly string[];
 }
 
 /** `error`: every read and write fails. `hang`: none completes. */
@@ -67,6 +71,13 @@ export type DiskFault = "error" | "hang";
 /** Whether this host of the lab has its own root file system (own-root.ts). */
 export function hasOwnRoot({ hasOwnRoots, hasDomain }: LabRecord, host: string): boolean {
   return hasOwnRoots === true && host !== CLIENT_NAME && !(hasDomain === true && host === CONTROLLER_NAME);
+}
+
+/** Whether this host boots a complete Debian. The client, the storage host and the domain controller never do. */
+export function isWholeHost({ kernel, hasDomain }: LabRecord, host: string): boolean {
+  if (kernel?.image === undefined || host === CLIENT_NAME) return false;
+  if (host === STORAGE_NAME) return kernel.storage !== "iscsi" && kernel.storage !== "ceph";
+  return !(hasDomain === true && host === CONTROLLER_NAME);
 }
 
 /** disk1, disk2 and so on. */

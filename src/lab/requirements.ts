@@ -26,15 +26,18 @@ export function checkRequirements(): void {
     );
   if (process.getuid?.() !== 0)
     throw new LabError("MUSTER_UNAUTHORIZED", "Only root can create and use a lab.", "Run the same command with sudo.");
-  for (const [program, debianPackage] of Object.entries(PROGRAMS)) {
-    if (!isThere(program))
-      throw new LabError(
-        "MUSTER_COMMAND_NOT_FOUND",
-        `The program '${program}' was not found.`,
-        `On Debian: apt install ${debianPackage}`,
-        { command: program },
-      );
-  }
+  for (const [program, debianPackage] of Object.entries(PROGRAMS)) checkProgram(program, debianPackage);
+}
+
+/** @throws LabError unless the program is installed */
+export function checkProgram(program: string, debianPackage: string): void {
+  if (isThere(program)) return;
+  throw new LabError(
+    "MUSTER_COMMAND_NOT_FOUND",
+    `The program '${program}' was not found.`,
+    `On Debian: apt install ${debianPackage}`,
+    { command: program },
+  );
 }
 
 function isThere(program: string): boolean {

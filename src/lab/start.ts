@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { LAB_VARIABLE } from "../platform/lab-host.ts";
 import { programPath } from "../platform/programs.ts";
@@ -8,7 +9,7 @@ import { CLIENT_NAME, CONTROLLER_NAME, findHost, hostsFile } from "./plan.ts";
 import type { HostPlan } from "./plan.ts";
 import { identify, sendSignal } from "./processes.ts";
 import type { ProcessIdentity } from "./processes.ts";
-import { hasOwnRoot, labPaths, readCables, processorEnvironment } from "./record.ts";
+import { hasOwnRoot, isWholeHost, labPaths, readCables, processorEnvironment } from "./record.ts";
 import type { LabRecord } from "./record.ts";
 import { SYSTEM_PATH } from "./requirements.ts";
 import { CHASSIS_INIT_SCRIPT, HOST_SCRIPT, INIT_SCRIPT, SUPERVISOR_SCRIPT, SWITCH_SCRIPT } from "./scripts.ts";
@@ -80,7 +81,7 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
     record,
     `the host '${host.name}'`,
     [
-      ...(isOwnRoot ? ["sh", "-c", SUPERVISOR_SCRIPT, "muster-lab"] : []),
+      ...(isOwnRoot || isWholeHost(record, host.name) ? ["sh", "-c", SUPERVISOR_SCRIPT, "muster-lab"] : []),
       "nsenter",
       `--mount=/proc/${switchProcessId}/ns/mnt`,
       ...namespaces,
@@ -103,6 +104,7 @@ export function startHost(record: LabRecord, host: HostPlan, switchProcessId: nu
         ...record.visible,
         // A kernel opens its disks and its kit from inside.
         ...(record.kernel === undefined ? [] : [record.stateRoot, dirname(record.kernel.kit.tools)]),
+        ...new Set(record.kernel?.musterPackages?.map((file) => dirname(file)).filter((path) => existsSync(path))),
       ].join("\n"),
       PORTS: ports.join("\n"),
       DEVICES: devices.join("\n"),

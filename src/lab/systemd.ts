@@ -23,7 +23,7 @@ exec unshare --cgroup sh -c "$SYSTEMD" muster-lab "$number"
 `;
 
 /** Variable: OWN_ROOT is not empty if the journal is to survive a reboot. */
-export const PREPARE_UNITS = `
+const PREPARE_UNITS = `
 # Nothing of the machine is mounted, started, set up or cleaned: what the host needs, its user starts.
 : > /etc/fstab
 if [ ! -e /etc/systemd/system/.muster-lab ]; then

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { Lab } from "../../src/lab/lab.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
+import { reboot } from "../matrix/stories/whole-site.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
 import { shWith } from "../support/sh.ts";
 import { untilWith } from "../support/until.ts";
@@ -42,9 +43,9 @@ async function network(lab: Lab): Promise<void> {
   await lab.cut("n1", { from: "client" });
   assert.equal(await answers(lab, "n1"), false);
   await lab.cut("n1", { network: "net1", unplug: true });
-  assert.equal(await sh(n1, "cat /sys/class/net/eth0/carrier /sys/class/net/eth1/carrier"), "1\n0");
+  assert.deepEqual((await sh(n1, "ip -brief link")).match(/^eth\d(?=.*NO-CARRIER)/gm), ["eth1"]);
   await lab.heal();
-  assert.equal(await sh(n1, "cat /sys/class/net/eth1/carrier"), "1");
+  assert.equal(await sh(n1, "cat /sys/class/net/eth1/operstate"), "up");
   await until("it answers after the cut", () => answers(lab, "n1"));
   await lab.pause("n1");
   assert.equal(await answers(lab, "n1"), false);
@@ -81,17 +82,34 @@ async function power(lab: Lab): Promise<void> {
   await until("a reset switches it off", () => !n1.isOn);
 }
 
-test("hosts with their own kernel", (t) =>
-  withLab({ hosts: 1, kernel: { storage: "iscsi", disks: [64 * 1024 ** 2] } }, async (lab) => {
-    await t.test("run programs", () => programs(lab));
-    await t.test("are cut, unplugged and paused", () => network(lab));
-    await t.test("have a disk that hangs, fails and loses a path", () => disks(lab));
-    await t.test("lose their page cache with the power", () => power(lab));
-  }));
+async function completeDebian(lab: Lab): Promise<void> {
+  const n1 = lab.host("n1");
+  await sh(n1, "for unit in systemd-udevd networking ssh; do systemctl is-active $unit || exit; done");
+  assert.match(await sh(n1, "cat /sys/fs/cgroup/cgroup.controllers"), /cpu .*memory/);
+  assert.equal(await sh(n1, "dpkg --search $(command -v muster)"), "muster: /usr/bin/muster");
+  await reboot(n1);
+  await until("it answers after the reboot", () => answers(lab, "n1"));
+  n1.spawn(["poweroff"], { stdio: "ignore" });
+  await until("it has shut down", () => !n1.isOn);
+  await lab.powerOn("n1");
+}
+
+for (const whole of [undefined, {}])
+  test(whole === undefined ? "hosts with their own kernel" : "whole machines", (t) =>
+    withLab({ hosts: 1, kernel: { storage: "iscsi", disks: [64 * 1024 ** 2], whole } }, async (lab) => {
+      if (whole !== undefined) await t.test("run Debian and the package, and reboot", () => completeDebian(lab));
+      await t.test("run programs", () => programs(lab));
+      await t.test("are cut, unplugged and paused", () => network(lab));
+      await t.test("have a disk that hangs, fails and loses a path", () => disks(lab));
+      await t.test("lose their page cache with the power", () => power(lab));
+    }),
+  );
 
 test("wrong options are refused before anything is fetched", async () => {
   const kernel = { storage: "iscsi", disks: [1024 ** 2] } as const;
   await assert.rejects(Lab.up({ hosts: 1, kernel: { ...kernel, disks: [1_000] } }), /--disks/);
   await assert.rejects(Lab.up({ hosts: ["storage"], kernel }), /name of the storage host/);
   await assert.rejects(Lab.up({ hosts: 1, kernel, stateBytesMax: 1024 ** 2 }), /--state-size/);
+  await assert.rejects(Lab.up({ hosts: 1, kernel: { memoryMb: 1 } }), /--memory/);
+  await assert.rejects(Lab.up({ hosts: 1, kernel: { whole: { packageFile: "/absent.deb" } } }), /--package/);
 });

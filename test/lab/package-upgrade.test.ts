@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { copyFileSync } from "node:fs";
 import { test } from "node:test";
+import { musterPackage, previousPackage } from "../../scripts/cached-packages.ts";
 import { PROTOCOL_VERSION, version } from "../../src/model/version.ts";
 import type { NodeInformation } from "../../src/model/views.ts";
 import { sh } from "../support/sh.ts";
-import { musterPackage, previousPackage } from "./support/muster-package.ts";
 import { inHost } from "./support/units.ts";
 import { checkEvidence, describeEvidence } from "./support/update-evidence.ts";
 import { BUSY_HOST, FEW_ROLES, UpdateSite } from "./support/update-site.ts";

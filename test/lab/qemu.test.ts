@@ -11,7 +11,8 @@ import { withLab } from "./support/with-lab.ts";
 
 test("a kernel that does not run its first process is distinguished from one that does", async () => {
   process.env["MUSTER_LAB_KERNEL"] = "uml";
-  assert.equal(await boots((await prepareKit()).kernel), true);
+  const { kernel, preload } = await prepareKit();
+  assert.equal(await boots(kernel, preload), true);
   assert.equal(await boots("/bin/echo"), false);
 });
 

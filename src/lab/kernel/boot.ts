@@ -3,26 +3,18 @@ import { availableParallelism } from "node:os";
 import { quoteWord } from "../../model/quote.ts";
 import { programPath } from "../../platform/programs.ts";
 import type { HostPlan } from "../plan.ts";
+import { isWholeHost } from "../record.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
-import { PREPARE_UNITS } from "../systemd.ts";
+import { IMAGE_INIT } from "../whole/image.ts";
 import type { Kit } from "./kit.ts";
 import { QEMU_STAGE_SCRIPT, qemuArgs } from "./qemu.ts";
-import { AGENT, RELAY_ADDRESS } from "./wire.ts";
+import { AGENT, CHASSIS, RELAY_ADDRESS, WIRING } from "./wire.ts";
 
 /**
  * How a host boots its own kernel. The kernel is a process in an ordinary host of the lab, the *chassis*, which gives
  * it cables, a host name and state directories. So cuts, delays and power work as for every other host.
  */
-
-/** In the chassis. */
-export const CHASSIS = {
-  init: "/run/muster-lab/init",
-  processId: "/run/muster-lab/kernel",
-} as const;
-
-/** A network namespace in the host that has the agent and the real interfaces. Its programs see only eth0, eth1, … */
-export const WIRING = "muster-lab";
 
 const SYSTEM_DISK_BYTES = 16 * 1024 ** 3;
 
@@ -32,13 +24,14 @@ const SYSTEM_DISK_BYTES = 16 * 1024 ** 3;
  */
 const RAISE_SHARE = "{ echo -10 > /proc/self/autogroup; } 2> /dev/null";
 
-const START_SYSTEMD = `
-[ -e /etc/systemd/system/.muster-lab ] || : > /etc/machine-id
-# Unlike Debian's other kernels, this one has RT_GROUP_SCHED, which denies real-time priority to the groups of units.
-echo -1 > /proc/sys/kernel/sched_rt_runtime_us
-OWN_ROOT=yes
-${PREPARE_UNITS}
-exec env -i PATH="$PATH" /lib/systemd/systemd --unit=multi-user.target`;
+/** The journal goes to the console too, where it can be read while the host is off. */
+const WHOLE_PARAMETERS = [
+  "ro",
+  `init=${IMAGE_INIT}`,
+  "systemd.journald.forward_to_console=1",
+  "systemd.show_status=0",
+  "systemd.mask=getty.target",
+];
 
 /** The name of a shared disk in the kernel. ubda is the system disk. */
 export function diskName(position: number): string {
@@ -50,28 +43,31 @@ function serialOf(file: string): string {
   return createHash("sha256").update(file).digest("hex").slice(0, 16);
 }
 
-/** The file that gets the messages of a host's kernel. It stays when the host is off. */
+/** The file that gets the messages of a host's kernel. Those of earlier boots move to this name with `.old`. */
 export function consoleFile({ stateRoot }: LabRecord, host: string): string {
   return `${stateRoot}/${host}/console.log`;
 }
 
 /** The command that runs the kernel of a host. */
-function kernelArgs(kernel: KernelRecord, host: HostPlan, system: string, disks: readonly string[]): string[] {
+function kernelArgs(record: LabRecord, host: HostPlan, system: string, disks: readonly string[]): string[] {
   const taps = ["agent", ...host.addresses.map((_, cable) => `tap${cable}`)];
-  const { kit, memoryMb } = kernel;
+  const { kit, memoryMb, image } = record.kernel!;
+  const isWhole = isWholeHost(record, host.name);
   if (kit.qemu !== undefined) {
     const drives = [system, ...disks].map((file) => ({ file, serial: serialOf(file) }));
-    return qemuArgs({ kernel: kit.kernel, qemu: kit.qemu, memoryMb, init: CHASSIS.init, disks: drives, taps });
+    const boot = isWhole
+      ? { kernel: image!, parameters: ["root=/dev/vda", ...WHOLE_PARAMETERS] }
+      : { kernel: kit.kernel, parameters: [`next=${CHASSIS.init}`] };
+    return qemuArgs({ ...boot, qemu: kit.qemu, memoryMb, disks: drives, taps });
   }
   return [
-    kernel.kit.kernel,
-    `mem=${kernel.memoryMb}M`,
+    kit.kernel,
+    `mem=${memoryMb}M`,
     `umid=${host.name}`,
     "uml_dir=/run/muster-lab",
-    "root=/dev/root",
-    "rootfstype=hostfs",
-    "ro",
-    `init=${CHASSIS.init}`,
+    ...(isWhole
+      ? ["root=/dev/ubda", "net.ifnames=0", ...WHOLE_PARAMETERS]
+      : ["root=/dev/root", "rootfstype=hostfs", "ro", `init=${CHASSIS.init}`]),
     "con=null",
     "con0=null,fd:1",
     "ssl=null",
@@ -102,7 +98,11 @@ export function chassisScript(record: LabRecord, host: HostPlan, disks: readonly
     ...[device, `tap${cable}`].map((name) => `link set ${name} master cable${cable} up`),
     `link set cable${cable} up`,
   ]);
-  const args = kernelArgs(kernel, host, system, disks);
+  const args = kernelArgs(record, host, system, disks);
+  const createSystem = isWholeHost(record, host.name)
+    ? `cp --reflink=auto ${quoteWord(`${kernel.image}/system.img`)} "$system.new"`
+    : `truncate --size ${SYSTEM_DISK_BYTES} "$system.new"
+       mkfs.ext4 -q -J size=16 -E lazy_itable_init=1,lazy_journal_init=1 "$system.new"`;
   // A system call is ten times slower if the kernel and its processes run on different processors.
   const processor = record.hosts.findIndex(({ name }) => name === host.name) % availableParallelism();
   return `
@@ -110,11 +110,12 @@ set -eu
 mkdir -p /run/muster-lab
 cat > ${CHASSIS.init}
 chmod +x ${CHASSIS.init}
-: > ${quoteWord(consoleFile(record, host.name))}
-if [ ! -e ${quoteWord(system)} ]; then
-  truncate --size ${SYSTEM_DISK_BYTES} ${quoteWord(`${system}.new`)}
-  mkfs.ext4 -q -J size=16 -E lazy_itable_init=1,lazy_journal_init=1 ${quoteWord(`${system}.new`)}
-  mv ${quoteWord(`${system}.new`)} ${quoteWord(system)}
+system=${quoteWord(system)} console=${quoteWord(consoleFile(record, host.name))}
+[ ! -e "$console" ] || cat "$console" >> "$console.old"
+: > "$console"
+if [ ! -e "$system" ]; then
+  ${createSystem}
+  mv "$system.new" "$system"
 fi
 ip -batch - <<END
 tuntap add agent mode tap
@@ -125,13 +126,14 @@ END
 processor=$(taskset -cp $$ | sed 's/.*: //' | tr , '\\n' |
   awk -F- '{ for (p = $1; p <= $NF; p++) print p }' | sed -n ${processor + 1}p)
 (
-  # A kernel reboots by executing its own name. That fails with this name, so a reset switches the host off.
-  TMPDIR=/dev/shm setsid taskset -c "$processor" bash -c '${RAISE_SHARE}; exec -a muster-lab-kernel "$@"' - \\
+  # A kernel reboots by executing its own name. That fails with this name, so the kernel exits instead.
+  TMPDIR=/dev/shm LD_PRELOAD=${quoteWord(kernel.kit.preload ?? "")} \\
+    setsid taskset -c "$processor" bash -c '${RAISE_SHARE}; exec -a muster-lab-kernel "$@"' - \\
     ${args.map(quoteWord).join(" ")} &
   echo $! > ${CHASSIS.processId}
   wait || :
-  kill -TERM 1
-) < /dev/null >> ${quoteWord(consoleFile(record, host.name))} 2>&1 &
+  if tail "$console" | grep -q 'reboot: Restarting system'; then kill -HUP 1; else kill -TERM 1; fi
+) < /dev/null >> "$console" 2>&1 &
 `;
 }
 
@@ -153,7 +155,7 @@ ip link set lo up
 ip netns add ${WIRING}
 ${networkScript(host)}
 nsenter --net=/run/netns/${WIRING} ${quoteWord(process.execPath)} ${quoteWord(programPath("labAgent"))} &
-${record.hasSystemd === true ? START_SYSTEMD : "exec env --ignore-signal=CHLD sleep infinity"}
+exec env --ignore-signal=CHLD sleep infinity
 `;
 }
 

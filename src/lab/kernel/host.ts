@@ -1,17 +1,22 @@
 import { spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { programPath } from "../../platform/programs.ts";
 import { checkResult, until } from "../commands.ts";
 import { LabError } from "../errors.ts";
 import { LabHost } from "../host.ts";
 import type { HostProcess, SpawnOptions } from "../host.ts";
 import { diskFiles, readCables } from "../record.ts";
-import { CHASSIS, WIRING, chassisScript, consoleFile, initScript, plugOf } from "./boot.ts";
+import { SYSTEM_PATH } from "../requirements.ts";
+import { wholeInitScript } from "../whole/boot.ts";
+import { installScript } from "../whole/packages.ts";
+import { chassisScript, consoleFile, initScript, plugOf } from "./boot.ts";
+import { CHASSIS, WIRING } from "./wire.ts";
 import type { Request } from "./wire.ts";
 
-const BOOT_LIMIT_MS = 120_000;
-const SCRIPT_LIMIT_MS = 180_000;
+const BOOT_LIMIT_MS = 180_000;
+/** An emulated processor needs minutes for systemd, and more for apt. */
+const WHOLE_BOOT_LIMIT_MS = 1_200_000;
 const REQUEST_LIMIT_MS = 15_000;
 const READY = "muster-lab: ready";
 /** Without the threads of the kernel and the first process. */
@@ -24,6 +29,16 @@ export class KernelHost extends LabHost {
     return readFileSync(consoleFile(this.record, this.name), "utf8");
   }
 
+  /** The same since the lab was created. For a whole machine, it includes the journal. */
+  get consoleOfAllBoots(): string {
+    const file = consoleFile(this.record, this.name);
+    return [`${file}.old`, file].map((path) => (existsSync(path) ? readFileSync(path, "utf8") : "")).join("");
+  }
+
+  protected override get bootLimitMs(): number {
+    return this.isWhole ? WHOLE_BOOT_LIMIT_MS : BOOT_LIMIT_MS;
+  }
+
   /**
    * The child is a relay: input, output, exit and the usual signals are those of the program, and SIGKILL kills the
    * program's process group. On a paused host the program starts when the host is resumed.
@@ -34,13 +49,16 @@ export class KernelHost extends LabHost {
 
   #relay(argv: readonly string[], options: SpawnOptions): readonly string[] {
     const { args, environment } = this.commandOf(argv, options);
-    const request: Request = { argv: args, environment };
+    // Nothing may show Muster on a whole machine that it is in a lab.
+    const { HOME, LANG, SHLVL, TERM } = environment;
+    const ofLogin = { HOME, LANG, SHLVL, TERM, PATH: SYSTEM_PATH, ...options.environment } as Request["environment"];
+    const request: Request = { argv: args, environment: this.isWhole ? ofLogin : environment };
     return [process.execPath, programPath("labRelay"), JSON.stringify(request)];
   }
 
   /** Runs a shell script in the host. @throws LabError when it fails */
   protected async runScript(what: string, script: string): Promise<void> {
-    checkResult(`On '${this.name}', ${what}`, await this.run(["sh", "-c", script], { timeoutMs: SCRIPT_LIMIT_MS }));
+    checkResult(`On '${this.name}', ${what}`, await this.run(["sh", "-c", script], { timeoutMs: this.bootLimitMs }));
   }
 
   /** @returns the output; empty when the host is off or paused, or does not answer */
@@ -88,10 +106,14 @@ export class KernelHost extends LabHost {
   async followCables(): Promise<void> {
     if (!this.isOn || this.isPaused) return;
     const cables = readCables(this.record.name, this.name);
-    const commands = this.addresses.map(
-      ({ network, device }) => `link set ${plugOf(device)} ${cables[network]?.unplugged === true ? "down" : "up"}`,
-    );
-    await this.runScript("plugging the cables", `ip -netns ${WIRING} -batch - <<END\n${commands.join("\n")}\nEND`);
+    const commands = this.addresses.map(({ network, device }) => {
+      const isUnplugged = cables[network]?.unplugged === true;
+      // The card of a whole machine cannot lose its carrier, but it can stop being operational (RFC 2863).
+      return this.isWhole
+        ? `ip link set ${device} ${isUnplugged ? "mode dormant state dormant" : "mode default state up"} || :`
+        : `ip -netns ${WIRING} link set ${plugOf(device)} ${isUnplugged ? "down" : "up"}`;
+    });
+    await this.runScript("plugging the cables", ["set -e", ...commands].join("\n"));
   }
 
   /** The files of the shared disks that this kernel has as its own devices. */
@@ -105,10 +127,11 @@ export class KernelHost extends LabHost {
   }
 
   protected override async boot(): Promise<void> {
-    await this.runInChassis(chassisScript(this.record, this.plan, this.ownDisks), initScript(this.record, this.plan));
-    await until(() => !this.isOn || this.console.includes(READY), BOOT_LIMIT_MS).catch(() => {});
+    const init = (this.isWhole ? wholeInitScript : initScript)(this.record, this.plan);
+    await this.runInChassis(chassisScript(this.record, this.plan, this.ownDisks), init);
+    await until(() => !this.isOn || this.console.includes(READY), this.bootLimitMs).catch(() => {});
     if (!this.console.includes(READY)) throw this.#didNotBoot();
-    await super.boot();
+    if (this.isWhole) await this.runScript("installing Muster", installScript(this.record.kernel!));
     await this.startServices();
     await this.afterChange();
   }

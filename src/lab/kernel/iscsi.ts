@@ -144,7 +144,9 @@ printf 'defaults {\\n  find_multipaths no\\n}\\nblacklist {\\n  devnode "^(ubd|v
 daemon /lib/systemd/systemd-udevd
 await udevadm control --ping
 daemon multipathd -d
-await multipathd show daemon`;
+await multipathd show daemon
+# On a whole machine, systemd has started it with the former settings.
+[ ! -d /run/systemd/system ] || multipathd reconfigure > /dev/null`;
 
 function untilPaths(wwid: string, count: number): string {
   return `await sh -c 'test -b /dev/mapper/${wwid} && dmsetup deps ${wwid} | grep -q "^${count} dep"'`;

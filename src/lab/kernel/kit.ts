@@ -1,21 +1,20 @@
 import { spawn } from "node:child_process";
-import { createHash } from "node:crypto";
-import { existsSync, mkdirSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { invalid } from "../../model/errors.ts";
 import { collect } from "../commands.ts";
-import { LabError } from "../errors.ts";
 import { SYSTEM_PATH } from "../requirements.ts";
+import { digestOf, part } from "./cache.ts";
+import type { Progress } from "./cache.ts";
 import { QEMU_KERNEL_SCRIPT } from "./qemu.ts";
+import { prepareRegisterLibrary } from "./register-state.ts";
 
-/**
- * What a host with its own kernel needs: Debian's user-mode Linux, and tools that are unpacked but not installed. Each
- * part is a directory of the cache that is built under a lock, appears by one rename, and never changes afterwards.
- */
+/** What a host with its own kernel needs: Debian's user-mode Linux, and tools that are unpacked but not installed. */
 
 export interface Kit {
   /** The executable of user-mode Linux; with `qemu`, the directory of Debian's ordinary kernel. */
   readonly kernel: string;
+  /** A library that user-mode Linux needs on this processor (register-state.ts). */
+  readonly preload?: string;
   /** The unpacked packages of QEMU, if the hosts run in that. */
   readonly qemu?: string;
   /** The directory mounted at /usr/lib/modules in a host. */
@@ -29,8 +28,7 @@ export interface KitOptions {
   readonly needsGate?: boolean;
   /** More of Debian's packages, which only some labs need. */
   readonly packages?: readonly string[];
-  /** Called with a line for each step that is not in the cache. */
-  readonly progress?: (text: string) => void;
+  readonly progress?: Progress;
 }
 
 /** LIO is configured through configfs and needs no package. */
@@ -49,9 +47,6 @@ const PACKAGES: readonly string[] = [
   "nfs-kernel-server",
 ];
 
-const DEFAULT_CACHE = "/var/cache/muster-lab";
-const STEP_LIMIT_MS = 20 * 60_000;
-
 const PROBE_LIMIT_MS = 60_000;
 
 /** The kernel panics when its first process exits, and signals its whole process group. */
@@ -59,7 +54,7 @@ const PROBE_SCRIPT = `
 ulimit -c 0
 directory=$(mktemp -d)
 trap 'rm -rf "$directory"' EXIT
-setsid --wait "$1" mem=64M uml_dir="$directory" root=/dev/root rootfstype=hostfs ro quiet \\
+setsid --wait env LD_PRELOAD="$2" "$1" mem=64M uml_dir="$directory" root=/dev/root rootfstype=hostfs ro quiet \\
   con=null con0=null,fd:1 ssl=null init=/bin/echo -- booted | cat
 `;
 
@@ -111,26 +106,26 @@ ln -s "$TOOLS/usr/bin/kmod" depmod
 `;
 
 /**
- * Fetches and builds what is not in the cache: /var/cache/muster-lab, or the directory in MUSTER_LAB_CACHE. Several
- * processes may call it at once, and it may be interrupted.
+ * Fetches and builds what is not in the cache.
  *
  * @throws LabError when a step fails; MusterError MUSTER_TIMEOUT (20 minutes for a step)
  */
 export async function prepareKit({ needsGate = false, packages = [], progress }: KitOptions = {}): Promise<Kit> {
   const unpack = (names: readonly string[], what: string): Promise<string> => {
     const list = [...new Set(names)].sort().join(" ");
-    const name = `tools-${createHash("sha256").update(list).digest("hex").slice(0, 12)}`;
+    const name = `tools-${digestOf(list)}`;
     return part({ name, what, script: TOOLS_SCRIPT, variables: { PACKAGES: list } }, progress);
   };
   const kernel = await part({ name: "kernel", what: "Downloading user-mode Linux", script: KERNEL_SCRIPT }, progress);
   const tools = await unpack([...PACKAGES, ...packages], "Downloading the storage tools");
-  const kit = { kernel: join(kernel, "usr/bin/linux.uml"), modules: join(kernel, "usr/lib/uml/modules"), tools };
-  if (await needsQemu(kit.kernel, progress)) {
+  const userMode = await chooseUserMode(join(kernel, "usr/bin/linux.uml"), progress);
+  if (userMode === null) {
     const qemu = await unpack(["qemu-system-x86"], "Downloading QEMU");
     const download = { name: "qemu-kernel", what: "Downloading Debian's kernel", script: QEMU_KERNEL_SCRIPT };
     const debian = await part({ ...download, variables: { TOOLS: tools } }, progress);
     return { kernel: debian, qemu, modules: join(debian, "lib/modules"), tools };
   }
+  const kit = { ...userMode, modules: join(kernel, "usr/lib/uml/modules"), tools };
   if (!needsGate) return kit;
   const variables = { KERNEL: kernel, TOOLS: await unpack(["flex", "bison"], "Downloading the build tools") };
   const what = "Building five nftables modules from the kernel source (a few minutes)";
@@ -138,67 +133,27 @@ export async function prepareKit({ needsGate = false, packages = [], progress }:
   return { ...kit, modules: join(gate, "lib/modules") };
 }
 
-/** MUSTER_LAB_KERNEL decides, or else whether user-mode Linux can run a program on this machine. */
-async function needsQemu(kernel: string, progress: KitOptions["progress"]): Promise<boolean> {
+/** How user-mode Linux runs here. @returns null for QEMU: MUSTER_LAB_KERNEL asks for it, or nothing else boots */
+async function chooseUserMode(kernel: string, progress?: Progress): Promise<Pick<Kit, "kernel" | "preload"> | null> {
   const chosen = process.env["MUSTER_LAB_KERNEL"] ?? "";
   if (!["", "uml", "qemu"].includes(chosen)) throw invalid("MUSTER_LAB_KERNEL", "it must be uml or qemu");
-  if (chosen !== "") return chosen === "qemu";
-  if (await boots(kernel)) return false;
-  progress?.("User-mode Linux does not boot on this machine. The hosts run in QEMU, which is slower.");
-  return true;
+  if (chosen === "qemu") return null;
+  if (await boots(kernel)) return { kernel };
+  // Without a compiler, QEMU remains.
+  const preload = await prepareRegisterLibrary(progress).catch(() => null);
+  if (preload !== null && (await boots(kernel, preload))) return { kernel, preload };
+  if (chosen === "uml") return { kernel };
+  progress?.("User-mode Linux does not boot on this machine. The hosts run in QEMU, which is slower without KVM.");
+  return null;
 }
 
-/** Whether this user-mode Linux gets as far as the output of its first process. */
-export async function boots(kernel: string): Promise<boolean> {
-  const child = spawn("bash", ["-c", PROBE_SCRIPT, "-", kernel], {
+/** Whether this user-mode Linux gets as far as the output of its first process. @param preload for LD_PRELOAD */
+export async function boots(kernel: string, preload = ""): Promise<boolean> {
+  const child = spawn("bash", ["-c", PROBE_SCRIPT, "-", kernel, preload], {
     detached: true,
     stdio: ["ignore", "pipe", "pipe"],
     env: { PATH: SYSTEM_PATH, TMPDIR: "/dev/shm" },
   });
   const result = await collect(child, { timeoutMs: PROBE_LIMIT_MS }).catch(() => null);
   return /^booted\b/m.test(result?.stdout ?? "");
-}
-
-interface Part {
-  readonly name: string;
-  readonly what: string;
-  /** Runs in an empty directory, and fills $OUT. */
-  readonly script: string;
-  readonly variables?: Readonly<Record<string, string>>;
-}
-
-/** @returns the directory of the part */
-async function part({ name, what, script, variables }: Part, progress: KitOptions["progress"]): Promise<string> {
-  const cache = resolve(process.env["MUSTER_LAB_CACHE"] ?? DEFAULT_CACHE);
-  const directory = join(cache, name);
-  if (existsSync(directory)) return directory;
-  progress?.(`${what} ...`);
-  mkdirSync(cache, { recursive: true });
-  const whole = `
-    set -euo pipefail
-    umask 022
-    [ ! -d "$PART" ] || exit 0
-    rm -rf "$PART.new"
-    trap 'rm -rf "$PART.new"' EXIT
-    OUT="$PART.new/out"
-    mkdir -p "$OUT"
-    cd "$PART.new"
-    ${script}
-    sync -f "$OUT"
-    mv "$OUT" "$PART"`;
-  const child = spawn("flock", [`${directory}.lock`, "bash", "-c", whole], {
-    detached: true,
-    stdio: ["ignore", "pipe", "pipe"],
-    env: { ...process.env, PATH: SYSTEM_PATH, ...variables, PART: directory },
-  });
-  const { code, stderr } = await collect(child, { timeoutMs: STEP_LIMIT_MS });
-  if (code === 0) return directory;
-  const problem = stderr.trim().split("\n").slice(-8).join("\n");
-  throw new LabError(
-    "MUSTER_INTERNAL",
-    `${what} failed: ${problem}`,
-    "Hosts with their own kernel need Debian on amd64 and access to its packages. Run this, then try again: " +
-      "apt-get update && apt-get install gcc libc6-dev make bc xz-utils",
-    { problem },
-  );
 }

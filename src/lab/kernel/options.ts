@@ -2,6 +2,10 @@ import { truncateSync, writeFileSync } from "node:fs";
 import { invalid } from "../../model/errors.ts";
 import { diskFiles } from "../record.ts";
 import type { KernelRecord, LabRecord } from "../record.ts";
+import { checkProgram } from "../requirements.ts";
+import { prepareImage } from "../whole/image.ts";
+import type { DebianRelease } from "../whole/image.ts";
+import { findPackages } from "../whole/packages.ts";
 import { CEPH_PACKAGES } from "./ceph.ts";
 import { prepareKit } from "./kit.ts";
 import type { KitOptions } from "./kit.ts";
@@ -18,9 +22,21 @@ export interface KernelOptions extends KitOptions {
    * ceph: it has an empty pool, and every host has the keys. drbd: there is none, and each host has its own disks.
    */
   readonly storage?: "iscsi" | "ceph" | "drbd";
+  /** Each node is a whole machine: it boots a complete Debian from a disk of its own. */
+  readonly whole?: WholeOptions;
+}
+
+export interface WholeOptions {
+  /** Default: 13. */
+  readonly release?: DebianRelease;
+  /** The package `muster`, with its metapackages beside it. Default: that of this clone; null = install none. */
+  readonly packageFile?: string | null;
 }
 
 const MEMORY_MB = 1_024;
+const WHOLE_MEMORY_MB = 2_048;
+const MEMORY_MB_MIN = 256;
+const MEMORY_MB_MAX = 65_536;
 /** The kernel has 16 devices, and the first is the system disk. */
 const DISKS_MAX = 15;
 const SECTOR_BYTES = 512;
@@ -28,8 +44,11 @@ const DISK_BYTES_MIN = 1024 ** 2;
 const DISK_BYTES_MAX = 1024 ** 4;
 
 /** @throws MusterError MUSTER_INVALID_ARGUMENT */
-export function checkKernelOptions({ disks = [], storage }: KernelOptions, stateBytesMax: number | null): void {
-  if (stateBytesMax !== null) throw invalid("--state-size", "it cannot be combined with --kernel");
+export function checkKernelOptions(options: KernelOptions, stateBytesMax: number | null): void {
+  const { disks = [], storage, memoryMb = MEMORY_MB } = options;
+  if (!(Number.isInteger(memoryMb) && memoryMb >= MEMORY_MB_MIN && memoryMb <= MEMORY_MB_MAX))
+    throw invalid("--memory", "it must be from 256M to 64G, in whole megabytes");
+  if (stateBytesMax !== null) throw invalid("--state-size", "it cannot be combined with --kernel or --whole");
   if (disks.length > DISKS_MAX || ((storage === "iscsi" || storage === "drbd") && disks.length === 0))
     throw invalid("--disks", `there must be 1 to ${DISKS_MAX} disks`);
   if (!disks.every((bytes) => bytes >= DISK_BYTES_MIN && bytes <= DISK_BYTES_MAX && bytes % SECTOR_BYTES === 0))
@@ -38,9 +57,15 @@ export function checkKernelOptions({ disks = [], storage }: KernelOptions, state
 
 /** @throws what {@link prepareKit} throws */
 export async function prepareKernel(options: KernelOptions): Promise<KernelRecord> {
-  const { memoryMb = MEMORY_MB, disks = [], storage = null } = options;
+  const { whole, progress, disks = [], storage = null } = options;
+  const { memoryMb = whole === undefined ? MEMORY_MB : WHOLE_MEMORY_MB } = options;
   const packages = [...(options.packages ?? []), ...(storage === "ceph" ? CEPH_PACKAGES : [])];
-  return { kit: await prepareKit({ ...options, packages }), memoryMb, disks, storage };
+  if (whole === undefined) return { kit: await prepareKit({ ...options, packages }), memoryMb, disks, storage };
+  checkProgram("mmdebstrap", "mmdebstrap apt-utils");
+  checkProgram("apt-ftparchive", "apt-utils");
+  const musterPackages = whole.packageFile === null ? [] : await findPackages(whole.packageFile, progress);
+  const kit = await prepareKit({ ...options, packages, needsGate: true });
+  return { kit, memoryMb, disks, storage, musterPackages, image: await prepareImage(whole.release ?? "13", progress) };
 }
 
 /** Creates the disks as sparse files. */

@@ -1,6 +1,9 @@
+import { closeSync, openSync } from "node:fs";
+
 /**
- * QEMU in place of user-mode Linux. It emulates the processor, so it runs wherever a program runs, and is several times
- * slower. The files of the machine reach the host through 9p, and the devices get the names of user-mode Linux.
+ * QEMU in place of user-mode Linux. Without KVM it emulates the processor, so it runs wherever a program runs, and is
+ * several times slower. The files of the machine reach the host through 9p, and the devices get the names of user-mode
+ * Linux.
  */
 
 /** The modules that the initial file system needs to mount the machine and the system disk. */
@@ -8,6 +11,10 @@ const BOOT_MODULES = "virtio_pci virtio_blk virtio_net 9pnet_virtio 9p overlay c
 
 /** How the machine is mounted. */
 const NINE_P = "trans=virtio,version=9p2000.L,msize=262144";
+
+/** The last three spare an emulated processor the self-tests and the slow clock that it would be given. */
+const PARAMETERS =
+  "console=ttyS0 loglevel=5 panic=-1 mitigations=off net.ifnames=0 cryptomgr.notests tsc=reliable no_timer_check";
 
 const EXPORT = "local,path=/,security_model=none,multidevs=remap";
 
@@ -38,31 +45,42 @@ chmod +x initial/init
 `;
 
 export interface QemuVm {
-  /** The part of the kit that {@link QEMU_KERNEL_SCRIPT} has filled. */
+  /** A directory with `vmlinuz` and `initrd`. */
   readonly kernel: string;
   /** The unpacked packages of QEMU. */
   readonly qemu: string;
   readonly memoryMb: number;
-  readonly init: string;
+  /** For the command line of the kernel. */
+  readonly parameters: readonly string[];
   readonly disks: readonly { readonly file: string; readonly serial: string }[];
   readonly taps: readonly string[];
 }
 
+function hasKvm(): boolean {
+  try {
+    closeSync(openSync("/dev/kvm", "r+"));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** The command that runs a host. QEMU exits when the host resets or panics. */
-export function qemuArgs({ kernel, qemu, memoryMb, init, disks, taps }: QemuVm): string[] {
+export function qemuArgs({ kernel, qemu, memoryMb, parameters, disks, taps }: QemuVm): string[] {
   const escaped = (path: string): string => path.replaceAll(",", ",,");
   return [
     ["env", `PATH=${qemu}/usr/bin:/usr/bin`, `LD_LIBRARY_PATH=${qemu}/usr/lib/x86_64-linux-gnu`],
     [`QEMU_MODULE_DIR=${qemu}/usr/lib/x86_64-linux-gnu/qemu`, "qemu-system-x86_64"],
     ["qemu", "seabios"].flatMap((name) => ["-L", `${qemu}/usr/share/${name}`]),
-    ["-accel", "tcg", "-cpu", "Nehalem", "-m", `${memoryMb}M`],
+    hasKvm() ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg,tb-size=1024", "-cpu", "Westmere,+rdrand"],
+    ["-m", `${memoryMb}M`],
     ["-nodefaults", "-no-reboot", "-display", "none", "-serial", "stdio"],
     ["-kernel", `${kernel}/vmlinuz`, "-initrd", `${kernel}/initrd`],
-    ["-append", `console=ttyS0 loglevel=5 panic=-1 mitigations=off net.ifnames=0 next=${init}`],
+    ["-append", [PARAMETERS, ...parameters].join(" ")],
     ["machine,readonly=on", "live"].flatMap((tag) => ["-virtfs", `${EXPORT},mount_tag=${tag}`]),
     disks.flatMap(({ file, serial }, position) => [
       "-drive",
-      `if=none,id=disk${position},format=raw,file.locking=off,file=${escaped(file)}`,
+      `if=none,id=disk${position},format=raw,discard=unmap,file.locking=off,file=${escaped(file)}`,
       "-device",
       `virtio-blk-pci,drive=disk${position},serial=${serial}`,
     ]),

@@ -82,7 +82,7 @@ export class LabCluster {
   }
 
   try(host: string, ...args: readonly string[]): ReturnType<LabHost["run"]> {
-    const release = this.#releaseOf?.(host);
+    const release = this.host(host).isWhole ? undefined : this.#releaseOf?.(host);
     const node = ["env", "MUSTER_BUILT=1", process.execPath, "--disable-warning=ExperimentalWarning"];
     const command =
       release === undefined ? this.host(host).musterCommand : [...node, join(release, "bin", "muster.js")];

@@ -22,6 +22,9 @@ const NOT_FATAL: readonly NodeJS.Signals[] = ["SIGSTOP", "SIGCONT"];
 /** What a service logs when it gives up. This also finds exits during the start, and in hosts with own kernels. */
 const FINAL_MESSAGE = /^(muster: node .* the service stops|\S+Z \S+ fatal: .*)$/gm;
 
+/** What systemd logs in a whole machine when a service of Muster has crashed, or was killed because it hung. */
+const UNIT_FAILURE = /muster(-\w+)?\.service: Failed with result '[\w-]+'/g;
+
 interface Service {
   /** The host's /proc. It is gone with the host's power. */
   readonly proc: string;
@@ -64,6 +67,8 @@ class HostWatch {
     this.poll();
     for (const directory of this.#nodeDirectories())
       for (const [line] of read(join(directory, "service.log")).matchAll(FINAL_MESSAGE)) this.#exits.add(line);
+    if (this.#host instanceof KernelHost && this.#host.isWhole)
+      for (const [line] of this.#host.consoleOfAllBoots.matchAll(UNIT_FAILURE)) this.#exits.add(line);
     return [...this.#exits].map((exit) => `the service of ${this.#host.name}: ${exit}`);
   }
 

@@ -88,7 +88,7 @@ async function describe(lab: Lab, logs: readonly string[], lines: number): Promi
 function keepLogs(lab: Lab, patterns: readonly string[], directory: string): void {
   mkdirSync(directory, { recursive: true });
   for (const host of lab.hosts) {
-    if (host instanceof KernelHost) writeFileSync(join(directory, `${host.name}-console.log`), host.console);
+    if (host instanceof KernelHost) writeFileSync(join(directory, `${host.name}-console.log`), host.consoleOfAllBoots);
     for (const pattern of patterns) {
       const root = outside(host, pattern);
       for (const file of root === null ? [] : globSync(root))

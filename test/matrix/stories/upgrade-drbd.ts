@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
-import type { LabHost } from "../../../src/lab/lab.ts";
+import { musterPackage, previousPackage } from "../../../scripts/cached-packages.ts";
+import { install } from "../../../scripts/testing/packages.ts";
+import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import type { OperationView } from "../../../src/model/operations.ts";
 import { withPassword } from "../../files/smb.ts";
-import { musterPackage, previousPackage } from "../../lab/support/muster-package.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { ADDRESS, createTable } from "../../storage/rounds/database.ts";
 import { startWitness, useWitness } from "../deployments/witness.ts";
 import { Site } from "../site.ts";
 import type { Deployment } from "../site.ts";
 import { checkData, INSTALLED, runUpdate, upgrade } from "./upgrade-site.ts";
+import { aptInstall } from "./whole-site.ts";
 
 /**
  * Two nodes of the previous release, with a database and a share on DRBD, are upgraded by an update run while clients
@@ -31,8 +33,7 @@ const deployment: Deployment = {
   description: "",
   lab: {
     hosts: ["n1", "n2", "witness"],
-    hasSystemd: true,
-    kernel: { storage: "drbd", disks: [DISK_BYTES, DISK_BYTES], needsGate: true, memoryMb: 2_048 },
+    kernel: { storage: "drbd", disks: [DISK_BYTES, DISK_BYTES], whole: { packageFile: previous } },
   },
   needs: [],
   workloads: [
@@ -41,9 +42,8 @@ const deployment: Deployment = {
   ],
   victims: [],
   async prepare(host, site) {
-    // The kernel keeps a descriptor for each file of the machine that it has seen, and man-db reads thousands.
-    await sh(host, `rm -f /var/lib/man-db/auto-update; [ -e /usr/bin/muster ] || dpkg --install ${previous}`);
     if (host.name === "witness") await startWitness(host, site);
+    else await aptInstall(host, "muster-postgresql muster-file-server");
   },
   async setUp(site) {
     await useWitness(site);
@@ -59,15 +59,10 @@ const deployment: Deployment = {
   },
 };
 
-async function upgradeWitness(host: LabHost, site: Site): Promise<void> {
-  await sh(host, `dpkg --install ${current}`);
-  await site.lab.kill(host.name, "witness serve", "SIGTERM");
-  await startWitness(host, site);
-}
-
+install([...WHOLE_PROGRAMS, "../lib/python3/dist-packages/impacket"]);
 await Site.with(deployment, INSTALLED, async (site) => {
   await checkData(site, Date.now());
-  await upgradeWitness(site.lab.host("witness"), site);
+  await sh(site.lab.host("witness"), `dpkg --install ${current}; systemctl restart muster-witness`);
   await checkData(site, Date.now());
   await upgrade(site, current);
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { musterPackage, previousPackage } from "../../../scripts/cached-packages.ts";
 import { CEPH_POOL } from "../../../src/lab/kernel/ceph.ts";
-import { musterPackage, previousPackage } from "../../lab/support/muster-package.ts";
 import { sh } from "../../storage/rounds/commands.ts";
 import { GUEST_MEMORY, guestArguments, testGuest } from "../../vms/support/guest.ts";
 import { BRIDGE, NETWORKS, prepareHypervisor, startCephWithPool } from "../../vms/support/site.ts";

@@ -18,12 +18,11 @@ import { report } from "./pool-site.ts";
 export const INSTALLED: Build = { name: "installed", root: "/usr/lib/muster" };
 const RUN_LIMIT_MS = 1_200_000;
 
-/** Starts an update run and follows it. A host with its own kernel is off after a reboot, and is switched on here. */
+/** Starts an update run and follows it. */
 export async function runUpdate(site: Site, plugin: string): Promise<void> {
   await site.cluster.muster("n1", "update", "run", "--no-wait", `CauPluginName=${plugin}`);
   let run: UpdateStatus["run"] | undefined;
   const hasFinished = async (): Promise<boolean> => {
-    if (site.lab.hasKernels) for (const node of site.nodes) await site.boot(node);
     run = (await site.ask<UpdateStatus>("/updates"))?.run;
     return run != null && run.finishedAtWallMs !== null;
   };

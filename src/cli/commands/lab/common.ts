@@ -56,7 +56,7 @@ export async function viewOf(lab: Lab): Promise<StatusView> {
     state: host.isPaused ? ("paused" as const) : host.isOn ? ("on" as const) : ("off" as const),
     processes: host.processes().length,
     addresses: host.addresses,
-    stateDirectory: isWhole ? host.stateDirectory : null,
+    stateDirectory: isWhole && !host.isWhole ? host.stateDirectory : null,
   }));
   const damage = isWhole ? await lab.damage() : { cuts: [], cables: [] };
   return { name, whole: isWhole, hasSystemd, hasKernels, hosts, disks: lab.storage?.disks ?? [], ...damage };
@@ -127,7 +127,7 @@ const RATE_STEP = 1_000;
 const SIZE_STEP = 1_024;
 
 /** A number with k, m or g behind it: thousands for rates, 1024s for sizes. */
-export function scaled(field: "--rate" | "--state-size" | "--disks", text: string, form: RegExp): number {
+export function scaled(field: "--rate" | "--state-size" | "--disks" | "--memory", text: string, form: RegExp): number {
   const found = form.exec(text.toLowerCase());
   if (found === null)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {

@@ -3,6 +3,7 @@ import { Option } from "commander";
 import type { Command as Program } from "commander";
 import type { KernelOptions } from "../../../lab/kernel/options.ts";
 import type { LabHost } from "../../../lab/lab.ts";
+import type { DebianRelease } from "../../../lab/whole/image.ts";
 import { invalid } from "../../../model/errors.ts";
 import { PROFILES } from "../../../model/heartbeat.ts";
 import { formCluster } from "../../lab-cluster.ts";
@@ -22,6 +23,9 @@ interface UpOptions extends LabCommandOptions {
   readonly directory?: string;
   readonly profile?: string;
   readonly kernel?: boolean;
+  readonly whole?: boolean;
+  readonly debian?: DebianRelease;
+  readonly memory?: string;
   readonly storage?: "iscsi" | "ceph" | "drbd";
   readonly disks?: string;
   readonly domain?: boolean;
@@ -88,13 +92,24 @@ function upCommand(lab: Program): void {
     .addOption(new Option("--hosts <names>").hideHelp())
     .option("--networks <count>", "how many networks: net0, for clients as well, net1, …", "2")
     .option("--state-size <size>", "limit of each host's state, as 64M; default: the disk's")
-    .option("--directory <dir>", "keep the hosts' state there while the lab lives; default: in /run")
+    .option(
+      "--directory <dir>",
+      "keep the hosts' state there while the lab lives; default: in /run, or in the cache with --whole",
+    )
     .addOption(
-      new Option("--profile <profile>", "of the cluster; default: standard, or slow with --kernel").choices(
+      new Option("--profile <profile>", "of the cluster; default: standard, or slow with --kernel or --whole").choices(
         Object.keys(PROFILES),
       ),
     )
     .option("--kernel", "each host boots its own kernel (user-mode Linux), without systemd")
+    .addOption(
+      new Option("--whole", "each host boots a complete Debian, and installs Muster's packages with apt").conflicts([
+        "ownRoot",
+        "systemd",
+      ]),
+    )
+    .addOption(new Option("--debian <release>", "with --whole; default: 13").choices(["12", "13"]))
+    .option("--memory <size>", "of each host with its own kernel; default: 1G, or 2G with --whole")
     .addOption(
       new Option(
         "--storage <kind>",
@@ -106,11 +121,7 @@ function upCommand(lab: Program): void {
     .option("--disks <sizes>", "the disks for iscsi or drbd, as 1G,512M; default: 1G")
     .option("--domain", "add the host dc: Samba as the controller of the Active Directory domain lab.test")
     .option("--own-root", "each host has its own root file system with Muster's Debian package, and can reboot")
-    .addOption(
-      new Option("--package <file>", "that package; default: the installed one; implies --own-root").implies({
-        ownRoot: true,
-      }),
-    )
+    .option("--package <file>", "that package; default: the installed one, or this clone's with --whole")
     .option("--own-clocks", "each host has a monotonic clock that pause --machine can stop; needs a C compiler")
     .option("--no-cluster", "start the hosts without forming a cluster")
     .option("--no-systemd", "start the hosts without systemd, even where this machine allows it")
@@ -155,7 +166,8 @@ async function up(options: UpOptions): Promise<void> {
   const kernel = kernelOf(options);
   const wantsSystemd = options.systemd && kernel === undefined;
   const obstacle = wantsSystemd ? whyNoSystemd() : null;
-  if (options.ownRoot === true && obstacle !== null) throw invalid("--own-root", `it needs systemd: ${obstacle}`);
+  const hasOwnRoots = options.ownRoot === true || (options.package !== undefined && options.whole !== true);
+  if (hasOwnRoots && obstacle !== null) throw invalid("--own-root", `it needs systemd: ${obstacle}`);
   const names = options.names ?? options.hosts;
   const made = await Lab.up({
     name: options.name,
@@ -164,7 +176,7 @@ async function up(options: UpOptions): Promise<void> {
     stateBytesMax: options.stateSize === undefined ? null : scaled("--state-size", options.stateSize, SIZE),
     directory: options.directory ?? null,
     hasSystemd: wantsSystemd && obstacle === null,
-    ownRoot: options.ownRoot === true ? { packageFile: options.package } : undefined,
+    ownRoot: hasOwnRoots ? { packageFile: options.package } : undefined,
     hasOwnClocks: options.ownClocks === true,
     hasDomain: options.domain === true,
     kernel,
@@ -189,14 +201,19 @@ async function up(options: UpOptions): Promise<void> {
   );
 }
 
-function kernelOf({ kernel, storage, disks }: UpOptions): KernelOptions | undefined {
+function kernelOf(options: UpOptions): KernelOptions | undefined {
+  const { kernel = false, whole: isWhole = false, debian, memory, storage, disks } = options;
   const hasDisks = storage === "iscsi" || storage === "drbd";
   if (disks !== undefined && !hasDisks) throw invalid("--disks", "it needs --storage iscsi or drbd");
-  if (kernel !== true) return undefined;
+  if (debian !== undefined && !isWhole) throw invalid("--debian", "it needs --whole");
+  if (memory !== undefined && !kernel && !isWhole) throw invalid("--memory", "it needs --kernel or --whole");
+  if (!kernel && !isWhole) return undefined;
   const sizes = hasDisks ? (disks ?? "1G").split(",") : [];
   return {
     storage,
     disks: sizes.map((size) => scaled("--disks", size.trim(), SIZE)),
+    memoryMb: memory === undefined ? undefined : scaled("--memory", memory, SIZE) / 1024 ** 2,
+    whole: isWhole ? { release: debian, packageFile: options.package } : undefined,
     needsGate: true,
     progress: printNote,
   };

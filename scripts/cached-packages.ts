@@ -17,10 +17,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { checkOut, recordedReleases } from "../../../scripts/releases.ts";
-import { version } from "../../../src/model/version.ts";
+import { version } from "../src/model/version.ts";
+import { checkOut, recordedReleases } from "./releases.ts";
 
-const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+/** Debian packages for labs. As a program, it prints the path of the package `muster` of the working tree. */
+
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const CACHE = join(ROOT, ".lab-cache");
 /** A change in one of these gives another package. */
 const INPUTS = ["src", "bin", "packaging", "scripts/*.ts", "package.json", "package-lock.json"];
@@ -29,7 +31,7 @@ const OTHER_FILES = ["scripts", "docs", "*.md", "LICENSE", "*.json"];
 /**
  * Muster's Debian package, uncompressed, from the working tree. It is kept until the sources change.
  *
- * @returns its path
+ * @returns its path. The metapackages are beside it
  */
 export function musterPackage(): Promise<string> {
   return cached("muster", digest(), (copy) => {
@@ -53,8 +55,9 @@ export function previousPackage(): Promise<string> {
 
 /** @param fill writes the sources to a directory, and returns options for build-deb.ts */
 async function cached(name: string, key: string, fill: (directory: string) => readonly string[]): Promise<string> {
-  const file = join(CACHE, `${name}-${key}.deb`);
-  if (existsSync(file)) return file;
+  const directory = join(CACHE, `${name}-${key}`);
+  const file = (): string => join(directory, globSync("muster_*.deb", { cwd: directory })[0]!);
+  if (existsSync(directory)) return file();
   // The build replaces dist/, which other tests may be running: so it gets a copy of the tree.
   const copy = mkdtempSync(join(tmpdir(), "muster-package-"));
   try {
@@ -63,12 +66,15 @@ async function cached(name: string, key: string, fill: (directory: string) => re
     await promisify(execFile)(process.execPath, args, {
       env: { ...process.env, SOURCE_DATE_EPOCH: String(Math.floor(Date.now() / 1_000)) },
     });
-    for (const old of globSync(join(CACHE, `${name}-*.deb`))) if (old !== file) rmSync(old, { force: true });
-    mkdirSync(CACHE, { recursive: true });
-    const partial = join(CACHE, `partial-${name}-${process.pid}.deb`);
-    cpSync(globSync(join(copy, "muster_*.deb"))[0]!, partial);
-    renameSync(partial, file);
-    return file;
+    for (const old of globSync(join(CACHE, `${name}-*`)))
+      if (old !== directory) rmSync(old, { recursive: true, force: true });
+    const partial = join(CACHE, `partial-${name}-${process.pid}`);
+    mkdirSync(partial, { recursive: true });
+    for (const built of globSync("*.deb", { cwd: copy })) cpSync(join(copy, built), join(partial, built));
+    // Another process may have built the same packages meanwhile.
+    if (existsSync(directory)) rmSync(partial, { recursive: true });
+    else renameSync(partial, directory);
+    return file();
   } finally {
     rmSync(copy, { recursive: true, force: true });
   }
@@ -81,3 +87,5 @@ function digest(): string {
     if (statSync(join(ROOT, path)).isFile()) hash.update(`${path}\0`).update(readFileSync(join(ROOT, path)));
   return hash.digest("hex").slice(0, 12);
 }
+
+if (import.meta.main) process.stdout.write(`${await musterPackage()}\n`);

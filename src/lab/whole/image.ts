@@ -1,0 +1,85 @@
+import { METAPACKAGES } from "../../model/metapackages.ts";
+import { digestOf, part } from "../kernel/cache.ts";
+import type { Progress } from "../kernel/cache.ts";
+import { CHASSIS } from "../kernel/wire.ts";
+
+/** The system disk of a whole machine: Debian as its installer leaves a server, without Muster. */
+
+export const DEBIAN_RELEASES = { "12": "bookworm", "13": "trixie" } as const;
+export type DebianRelease = keyof typeof DEBIAN_RELEASES;
+
+/** The first process. It is the only file of the lab in the image, so a change of the lab needs no new image. */
+export const IMAGE_INIT = "/usr/local/sbin/muster-lab-init";
+/** Where a whole machine sees the files of its chassis. systemd unmounts nothing below /run/initramfs. */
+export const OUTSIDE = "/run/initramfs/muster-lab";
+
+/** Besides the packages of priority "standard". */
+const INSTALLED = ["apparmor", "curl", "dbus", "e2fsprogs", "ifupdown", "linux-image-amd64", "openssh-server", "udev"];
+
+/** A lab has no way out. So these are downloaded for its hosts, with what they depend on. */
+const MIRRORED = [
+  ...Object.values(METAPACKAGES).flatMap(({ packages }) => packages),
+  ..."corosync iputils-arping libbpf1 ndisc6 nftables".split(" "),
+  ..."acl bridge-utils busybox-static catatonit ceph-common multipath-tools nginx open-iscsi podman".split(" "),
+];
+
+const INIT_SCRIPT = `#!/bin/sh
+set -e
+# hostfs of Linux 6.1 does not know the new mount interface.
+export PATH=/usr/sbin:/usr/bin LIBMOUNT_FORCE_MOUNT2=always
+[ -e /proc/self ] || mount -n -t proc proc /proc
+mountpoint -q /run || mount -n -t tmpfs -o mode=0755,nosuid,nodev tmpfs /run
+mkdir -p ${OUTSIDE}
+if grep -qw hostfs /proc/filesystems; then
+  mount -n -t hostfs -o / outside ${OUTSIDE}
+else
+  modprobe 9pnet_virtio
+  mount -n -t 9p -o trans=virtio,version=9p2000.L,msize=262144,cache=mmap live ${OUTSIDE}
+fi
+exec sh ${OUTSIDE}${CHASSIS.init}`;
+
+/** A hook of mmdebstrap, which passes the new root and the configuration of apt. */
+const MIRROR_HOOK = String.raw`
+set -e
+mkdir -p "$OUT/mirror/partial"
+APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get --yes --download-only -o Dir::Cache::Archives="$OUT/mirror" \
+  -o APT::Sandbox::User=root install $MIRRORED
+cd "$OUT/mirror"
+# apt writes the epoch of a version as %3a, and would decode that in an index.
+for file in *%*; do mv "$file" "$(echo "$file" | tr -d %)"; done
+apt-ftparchive packages . > Packages`;
+
+const IMAGE_SCRIPT = String.raw`
+export OUT
+unshare --mount --pid --fork --kill-child mmdebstrap --mode=root --format=directory --variant=standard \
+  --dpkgopt=force-unsafe-io --include="$INSTALLED" --customize-hook="$MIRROR_HOOK" \
+  --essential-hook='echo man-db man-db/auto-update boolean false | chroot "$1" debconf-set-selections' \
+  "$CODENAME" root >&2
+printf '%s\n' "$INIT_SCRIPT" | install /dev/stdin root${IMAGE_INIT}
+echo 'LABEL=root / ext4 errors=remount-ro 0 1' > root/etc/fstab
+# Each host gets an identity of its own, and nothing of the machine that built the image.
+rm -f root/var/lib/dbus/machine-id root/etc/ssh/ssh_host_* root/etc/apt/sources.list.d/*
+for file in machine-id hostname resolv.conf apt/sources.list; do : > root/etc/$file; done
+cp root/boot/vmlinuz-* "$OUT/vmlinuz"
+cp root/boot/initrd.img-* "$OUT/initrd"
+mke2fs -q -t ext4 -L root -E lazy_itable_init=0 -d root "$OUT/system.img" 16G
+`;
+
+/**
+ * Builds the image of a release, unless it is cached.
+ *
+ * @returns a directory with `system.img`, Debian's `vmlinuz` and `initrd`, and the flat apt repository `mirror`
+ * @throws what {@link part} throws
+ */
+export function prepareImage(release: DebianRelease, progress?: Progress): Promise<string> {
+  const variables = {
+    CODENAME: DEBIAN_RELEASES[release],
+    INSTALLED: INSTALLED.join(),
+    MIRRORED: [...new Set(MIRRORED)].sort().join(" "),
+    MIRROR_HOOK,
+    INIT_SCRIPT,
+  };
+  const name = `whole-${release}-${digestOf(IMAGE_SCRIPT + JSON.stringify(variables))}`;
+  const what = `Installing Debian ${release} in an image (a few minutes)`;
+  return part({ name, what, script: IMAGE_SCRIPT, variables }, progress);
+}
