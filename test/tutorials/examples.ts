@@ -13,7 +13,7 @@ export type Shell = (
 const REPEATABLE = /^curl |^journalctl |muster (status|role list|pool list)$/;
 
 /** The code blocks of a page, with continued lines joined. @param headings only of these sections; default: of all */
-export function blocksOf(page: string, language: "console" | "sh", headings?: readonly string[]): string[] {
+export function blocksOf(page: string, language: "console" | "sh" | "text", headings?: readonly string[]): string[] {
   const text = readFileSync(new URL(`../../${page}`, import.meta.url), "utf8").replaceAll("\\\n", "");
   const sections = headings?.map(
     (heading) =>
@@ -23,19 +23,28 @@ export function blocksOf(page: string, language: "console" | "sh", headings?: re
   return [...blocks].map(([, block]) => block!);
 }
 
-/** Runs the `console` blocks of a page in order. Each command must succeed, and print the output shown. */
-export async function runExamples(page: string, shell: Shell, headings?: readonly string[]): Promise<void> {
+/**
+ * Runs the `console` blocks of a page in order. Each command must succeed, and print the output shown.
+ *
+ * @param repeats for the queries that a reader would repeat
+ */
+export async function runExamples(
+  page: string,
+  shell: Shell,
+  headings?: readonly string[],
+  repeats = { limitMs: PATIENCE_MS, everyMs: 500 },
+): Promise<void> {
   const examples = blocksOf(page, "console", headings).flatMap((block) => block.split(/^(?=\$ |\w+# )/m));
   assert.ok(examples.length > 0, `${page} has no examples`);
   for (const example of examples) {
     const [, host = "", command, shown = ""] = /^(?:\$|(\w+)#) (.+)\n([^]*)/.exec(example) ?? [];
     assert.ok(command !== undefined, `${page}: no prompt in ${example}`);
-    const deadlineMs = REPEATABLE.test(command) ? Date.now() + PATIENCE_MS : 0;
+    const deadlineMs = REPEATABLE.test(command) ? Date.now() + repeats.limitMs : 0;
     for (;;) {
       const { code, stdout, stderr } = await shell(`${command} 2>&1`, host);
       if (code === 0 && matches(shown, stdout)) break;
       assert.ok(Date.now() < deadlineMs, `${page} shows:\n${example}but it exited with ${code}:\n${stdout}${stderr}`);
-      await sleep(500);
+      await sleep(repeats.everyMs);
     }
   }
 }

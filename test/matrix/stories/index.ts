@@ -29,9 +29,11 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/upgrade/drbd": "upgrade-drbd.ts",
   "stories/upgrade/guest": "upgrade-guest.ts",
   "stories/two-servers": "two-servers.ts",
+  "stories/whole/debian-12": "two-servers.ts --debian 12",
+  "stories/whole/workloads": "whole-workloads.ts",
 };
 
-const STORY_LIMIT_MS = 3_600_000;
+const STORY_LIMIT_MS = 5_400_000;
 
 /** Its output goes to standard error. @param logsTo the directory that gets the logs of its hosts if it fails */
 export async function runStory(name: string, logsTo: string): Promise<Verdict> {

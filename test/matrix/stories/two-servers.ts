@@ -1,124 +1,202 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { parseArgs } from "node:util";
+import { signingKey, writeRepository } from "../../../scripts/apt-repository.ts";
+import { musterPackage } from "../../../scripts/cached-packages.ts";
 import { install } from "../../../scripts/testing/packages.ts";
-import { HOST_PROGRAMS } from "../../../scripts/testing/suites.ts";
-import { WIRING } from "../../../src/lab/kernel/boot.ts";
+import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
-import type { VmView } from "../../../src/model/vm-requests.ts";
+import { standardNetworks } from "../../../src/lab/plan.ts";
+import type { DebianRelease } from "../../../src/lab/whole/image.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
-import { ask, ASK_MS, sh, until } from "../../storage/rounds/commands.ts";
+import { ADDRESS, createTable } from "../../storage/rounds/database.ts";
 import { blocksOf, runExamples } from "../../tutorials/examples.ts";
 import type { Shell } from "../../tutorials/examples.ts";
 import { asReader, HOSTS, TWO_SERVERS } from "../../tutorials/two-servers.ts";
-import { PROFILE } from "../site.ts";
+import { GuestFiles } from "../../vms/support/guest-files.ts";
+import { bootableGuest } from "../../vms/support/guest.ts";
+import { Client } from "../client.ts";
 import { GIB, report } from "./pool-site.ts";
+import {
+  acceptAptPrompts,
+  checkWrites,
+  LIMIT_MS,
+  ownerOf,
+  reboot,
+  sh,
+  until,
+  untilRecovered,
+  updateWithReboots,
+} from "./whole-site.ts";
 
 /**
- * The tutorial "Two servers and a witness", on hosts with their own kernel and DRBD. They have no systemd, and a guest
- * without an operating system. test/packaging/apt.test.ts runs the installation and the steps that need systemd.
+ * The tutorial "Two servers and a witness" on whole machines, from `apt install` to the restore, and then the routine
+ * of a server. A Linux guest and a client of the database write all the time.
+ *
+ * Options: `--debian 12`, and `--package FILE` for the packages of another build.
  */
 
-const COMMAND_LIMIT_MS = 600_000;
-const WITNESS_LOG = "/var/log/witness";
-const COUNTER = 256;
-/** A boot sector that adds one to its byte {@link COUNTER}, writes itself back with the BIOS, and halts. */
-const BOOT_CODE = [
-  "31c0 8ed8 8ec0", // ds = es = 0
-  "fe06007d", // inc byte [0x7c00 + 256]
-  "b80103 bb007c b90100 b600 cd13", // write one sector from 0x7c00 to the start of the boot disk
-  "f4 ebfd",
-];
+/** The client is also the gateway and the web server. */
+const GATEWAY = "10.77.0.254";
+const GUEST = "10.77.0.80";
 
-function bootSector(): string {
-  const sector = Buffer.alloc(512);
-  sector.write(BOOT_CODE.join("").replaceAll(" ", ""), "hex");
-  sector.write("55aa", 510, "hex");
-  return sector.toString("base64");
-}
-
-/** Where these hosts differ from real machines. */
+/** Every difference from the page, apart from the subnet. docs/testing.md has the reasons. */
 const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
-  // The default of virtual machines, which Muster does not recognize these hosts as.
-  [/^muster cluster create \w+/, `$& --profile ${PROFILE}`],
+  [/https:\/\/apt\.example\.org/, `http://${GATEWAY}`],
+  [/https:\/\/cloud\.debian\.org\S+/, `http://${GATEWAY}/guest.qcow2`],
+  [/\beno1\b/, "eth0"],
   [/\/dev\/sdb/g, "/dev/ubdb"],
-  [/--size 20G/, "--size 400M"],
-  [/--memory 1G/, "--memory 32M"],
-  [
-    /^wget -O (\S+) \S+/,
-    `echo ${bootSector()} | base64 -d > raw; truncate -s 1M raw; qemu-img convert -O qcow2 raw $1`,
-  ],
-  [/^systemctl enable --now muster-witness/, `setsid --fork muster witness serve < /dev/null > ${WITNESS_LOG}`],
-  [/^journalctl -u muster-witness/, `cat ${WITNESS_LOG}`],
+  [/(?<=--image \S+ --size )20G/, "1G"],
+  [/^muster (role create|vm create|backup run|backup restore)/, "$& --timeout 10m"],
 ];
-
-/**
- * What the page's /etc/network/interfaces does at each boot. The port is the kernel's own card: a host with only veth
- * devices counts as a container, whose bridges Muster does not use. It also hides the ssh keys of this machine.
- */
-function prepareServer(host: LabHost): Promise<string> {
-  const { ipv4, mac } = host.addresses[0]!;
-  return sh(
-    host,
-    `modprobe tun
-    for device in ${host.addresses.map(({ device }) => device).join(" ")}; do
-      ip address flush dev $device; ip link set $device down
-    done
-    ip -netns ${WIRING} link set vec1 netns 1
-    ip link add br0 address ${mac} up type bridge; ip link set vec1 master br0 up
-    ip address add ${ipv4}/24 brd + dev br0; ip route add default via 10.77.0.254
-    mkdir -p -m 700 /var/lib/root-ssh /root/.ssh; mount --bind /var/lib/root-ssh /root/.ssh`,
-  );
-}
 
 function shellOf(lab: Lab): Shell {
-  return async (command, name) => {
+  return asReader(async (command, name) => {
     const host = lab.host(name);
     if (command.startsWith("poweroff")) return lab.powerOff(name).then(() => ({ code: 0, stdout: "", stderr: "" }));
-    if (!host.isOn) {
-      await lab.powerOn(name);
-      await prepareServer(host);
-      await sh(host, "muster node start");
-    }
+    if (!host.isOn) await lab.powerOn(name);
     const typed = REPLACEMENTS.reduce((text, [from, to]) => text.replace(from, to), command);
-    const result = await host.run(["sh", "-c", typed], { timeoutMs: COMMAND_LIMIT_MS, workingDirectory: "/root" });
-    report(`${name}# ${command}\n${result.stdout}`);
+    const result = await host.run(["sh", "-ec", typed], {
+      timeoutMs: LIMIT_MS,
+      workingDirectory: "/root",
+      environment: { DEBIAN_FRONTEND: "noninteractive" },
+    });
+    report(`${name}# ${command}\n${result.stdout.split("\n").slice(-20).join("\n")}`);
     return result;
+  });
+}
+
+/** Writes the signed apt repository and the guest's image to a directory. */
+async function publish(directory: string, packageFile: string): Promise<void> {
+  cpSync(await bootableGuest(GUEST), join(directory, "guest.qcow2"));
+  cpSync(dirname(packageFile), join(directory, "muster"), { recursive: true });
+  process.env["GNUPGHOME"] = mkdtempSync(join(directory, "keys-"));
+  try {
+    const args = ["--batch", "--passphrase=", "--quick-generate-key", "Test", "ed25519", "sign", "never"];
+    execFileSync("gpg", args, { stdio: "pipe" });
+    writeRepository(join(directory, "muster"), { url: `http://${GATEWAY}/muster`, key: signingKey() });
+  } finally {
+    execFileSync("gpgconf", ["--kill", "all"]);
+  }
+}
+
+async function followInstall(lab: Lab, shell: Shell): Promise<void> {
+  const [onAll, onWitness, onServers] = blocksOf(TWO_SERVERS, "sh", ["Install"]) as [string, string, string];
+  const [bridge] = blocksOf(TWO_SERVERS, "text", ["Install"]) as [string];
+  const installOn = async (host: LabHost, at: number): Promise<void> => {
+    const type = async (script: string): Promise<void> => {
+      const { code, stderr } = await shell(script, host.name);
+      assert.equal(code, 0, stderr);
+    };
+    await acceptAptPrompts(host);
+    await type(onAll);
+    if (host.name === "witness") return type(onWitness);
+    await type(onServers);
+    const own = bridge.replace(".1/24", `.${at + 1}/24`);
+    await type(`sed -i '/^auto eth0/,$d' /etc/network/interfaces; cat >> /etc/network/interfaces <<END\n${own}END`);
+    await reboot(host);
   };
+  await Promise.all(lab.hosts.map(installOn));
 }
 
-/** Waits until the guest's disk has recorded so many boots. */
-async function untilBoots(host: LabHost, count: number): Promise<void> {
-  const image = (await ask<VmView>(host, "/v1/machines/web"))!.hardware!.disks[0]!.source;
-  let dump = "";
-  const isRecorded = async (): Promise<boolean> =>
-    (dump = await sh(host, `qemu-io -r -U -f qcow2 -c 'read -v ${COUNTER} 1' ${image}`)).includes(`:  0${count} `);
-  await until(() => `the guest has booted ${count} times: ${dump}`, isRecorded, { everyMs: ASK_MS });
+interface Workloads {
+  readonly files: GuestFiles;
+  readonly rows: Client;
 }
 
-install([...HOST_PROGRAMS, ..."restic nbdcopy sshd ssh psql qemu-img qemu-system-x86_64 genisoimage".split(" ")]);
-const kernel = { storage: "drbd", needsGate: true, disks: [4 * GIB], memoryMb: 2_048 } as const;
-const logs = ["/var/lib/muster/nodes/*/service.log"];
-await withLab({ hosts: HOSTS, kernel, logs }, async (lab) => {
-  const [n1, n2, witness] = lab.hosts as [LabHost, LabHost, LabHost];
-  for (const host of [n1, n2]) await prepareServer(host);
-  await sh(witness, "ssh-keygen -A; mkdir -p /run/sshd; /usr/sbin/sshd -f /dev/null -o 'Subsystem sftp internal-sftp'");
-  const shell = asReader(shellOf(lab));
+/** @returns the id of the guest's boot */
+async function checkData({ files, rows }: Workloads): Promise<string> {
+  await checkWrites("db", rows);
+  const boot = await files.untilBooted();
+  await files.verify();
+  report(`web has all ${files.acknowledged.length} synced files.`);
+  await files.write(2);
+  return boot;
+}
+
+/** A guest whose disk fails is restarted for a long time, so the first failure stops the wait. */
+async function untilGuestServes(node: LabHost, { guest }: GuestFiles): Promise<void> {
+  await until("the guest serves", async () => {
+    const failure = await sh(node, "grep -h \"'web machine' failed\" /var/lib/muster/nodes/*/service.log || :");
+    assert.equal(failure, "");
+    return (await guest.attempt("echo ready", 5_000)) === "ready";
+  });
+}
+
+async function followTutorial(lab: Lab, shell: Shell): Promise<Workloads> {
   const followed: string[] = [];
   const follow = (...headings: string[]): Promise<void> => {
     followed.push(...headings);
-    return runExamples(TWO_SERVERS, shell, headings);
+    return runExamples(TWO_SERVERS, shell, headings, { limitMs: LIMIT_MS, everyMs: 10_000 });
   };
   await follow("Prepare the witness", "Form the cluster", "Create the database and the guest");
-  await untilBoots(n1, 1);
-  await follow("Back up every night", "Pull the plug");
-  await untilBoots(n2, 2);
-  // After the restore the guest counts its second boot again, which must differ from what it has now.
-  await sh(n2, "muster vm stop web --turn-off; muster vm start web");
-  await untilBoots(n2, 3);
+  const files = new GuestFiles(lab.client, GUEST);
+  await untilGuestServes(lab.host("n1"), files);
+  await files.write();
+  await files.trim();
+  await createTable(lab, "n1", "/srv/db/postgresql");
+  const rows = new Client(lab.client, { protocol: "postgresql", address: ADDRESS });
+  await checkData({ files, rows });
+
+  const backedUp = { files: files.acknowledged, rows: rows.writes.length };
+  await follow("Back up every night");
+  await files.write();
+  await files.writeDuring(() => follow("Pull the plug"));
+  await checkData({ files, rows });
+
   await follow("Restore");
-  await untilBoots(n2, 2);
-  assert.deepEqual(
-    blocksOf(TWO_SERVERS, "console", followed),
-    blocksOf(TWO_SERVERS, "console"),
-    "a section was not run",
-  );
-});
+  await files.untilBooted();
+  assert.deepEqual(await files.stored(), backedUp.files);
+  files.acknowledged = backedUp.files;
+  rows.writes.length = backedUp.rows;
+  const all = blocksOf(TWO_SERVERS, "console");
+  assert.deepEqual(blocksOf(TWO_SERVERS, "console", followed), all, "a section was not run");
+  return { files, rows };
+}
+
+async function followRoutine(lab: Lab, workloads: Workloads): Promise<void> {
+  const nodes = [lab.host("n1"), lab.host("n2")] as const;
+  const restart = async (unit: string): Promise<unknown> => sh(await ownerOf(lab, "web"), `systemctl restart ${unit}`);
+  const changes = [
+    { what: "a restart of the firewall", keepsGuest: true, run: () => restart("nftables") },
+    { what: "a reboot of n2", keepsGuest: true, run: () => reboot(nodes[1]) },
+    { what: "a reboot of n1", keepsGuest: true, run: () => reboot(nodes[0]) },
+    { what: "a reboot of both nodes", keepsGuest: false, run: () => reboot(...nodes) },
+    // If it takes longer than the detection time, the node counts as lost.
+    { what: "a restart of the network", keepsGuest: false, run: () => restart("networking") },
+    { what: "an update run", keepsGuest: true, run: () => updateWithReboots(nodes) },
+  ];
+  await untilRecovered(nodes);
+  let boot = await checkData(workloads);
+  for (const { what, keepsGuest, run } of changes) {
+    report(`Starting ${what}.`);
+    await workloads.files.writeDuring(() => run().then(() => untilRecovered(nodes)));
+    const before = boot;
+    boot = await checkData(workloads);
+    report(`After ${what}, the guest has ${boot === before ? "kept running" : "booted again"}.`);
+    if (keepsGuest) assert.equal(boot, before, `${what} has restarted the guest`);
+  }
+}
+
+const { values } = parseArgs({ options: { debian: { type: "string", default: "13" }, package: { type: "string" } } });
+install([...WHOLE_PROGRAMS, "gpg", "gpg-agent", "qemu-img", "modprobe"]);
+const served = mkdtempSync(join(tmpdir(), "muster-served-"));
+try {
+  await publish(served, values.package ?? (await musterPackage()));
+  const whole = { release: values.debian as DebianRelease, packageFile: null };
+  const kernel = { whole, storage: "drbd", disks: [100 * GIB], memoryMb: 4_096, progress: report } as const;
+  await withLab({ hosts: HOSTS, networks: standardNetworks(1), kernel, visible: [served] }, async (lab) => {
+    report(`The machines of the lab '${lab.name}' have booted.`);
+    await sh(lab.client, `ip address add ${GATEWAY}/24 dev eth0`);
+    lab.client.spawn(["python3", "-m", "http.server", "--directory", served, "80"], { stdio: "ignore" });
+    await sh(lab.client, `curl --silent --retry 10 --retry-connrefused http://${GATEWAY}/`);
+    const shell = shellOf(lab);
+    await followInstall(lab, shell);
+    await followRoutine(lab, await followTutorial(lab, shell));
+  });
+} finally {
+  rmSync(served, { recursive: true, force: true });
+}

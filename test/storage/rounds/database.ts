@@ -48,11 +48,11 @@ export async function setUp(
 }
 
 /** Creates the table `ledger`, and lets the lab's client log in. */
-export async function createTable(lab: Lab, owner: string): Promise<void> {
+export async function createTable(lab: Lab, owner: string, data = DATA): Promise<void> {
   await sh(
     lab.host(owner),
-    `sed -i '1i host all all ${lab.client.addresses[0]!.ipv4}/32 trust' ${DATA}/pg_hba.conf; sync -f ${DATA}
-     runuser -u postgres -- psql -h ${DATA} -c 'create table ledger (id int primary key)' -c 'select pg_reload_conf()'`,
+    `sed -i '1i host all all ${lab.client.addresses[0]!.ipv4}/32 trust' ${data}/pg_hba.conf; sync -f ${data}
+     runuser -u postgres -- psql -h ${data} -c 'create table ledger (id int primary key)' -c 'select pg_reload_conf()'`,
   );
 }
 

@@ -1,0 +1,105 @@
+import assert from "node:assert/strict";
+import { install } from "../../../scripts/testing/packages.ts";
+import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import { formCluster } from "../../../src/cli/lab-cluster.ts";
+import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import { PASSWORD } from "../../files/smb.ts";
+import { withLab } from "../../lab/support/with-lab.ts";
+import { Client } from "../client.ts";
+import { witnessCredentials } from "../deployments/witness.ts";
+import { PROFILE } from "../site.ts";
+import { GIB, report } from "./pool-site.ts";
+import { aptInstall, checkWrites, reboot, sh, until, untilRecovered } from "./whole-site.ts";
+
+/**
+ * What the tutorial lacks, on whole machines and with the commands of the how-to pages: a replicated database, a share,
+ * a container and a balanced address. Each must return after a reboot of one node, and of both.
+ */
+
+const ENDPOINTS = {
+  orders: { protocol: "postgresql", address: "10.77.0.70" },
+  files: { protocol: "smb", address: "10.77.0.61" },
+  app: { protocol: "ledger", address: "10.77.0.63" },
+} as const;
+const BALANCED = "10.77.0.80";
+const IMAGE = "localhost/app:1";
+const PACKAGES = "muster-postgresql muster-file-server podman catatonit nginx busybox-static";
+
+/** BusyBox with the protocol of programs/ledger.py. The image stores its data as an ordinary user. */
+const BUILD_IMAGE = `
+mkdir -p /tmp/image/bin
+cd /tmp/image
+cp /bin/busybox bin/
+for name in sh nc cat sync; do ln -s busybox bin/$name; done
+cat > serve <<'END'
+while read -r line; do
+  if [ "$line" = read ]; then echo ok $(cat /data/numbers)
+  else echo " $line" >> /data/numbers && sync /data/numbers && echo ok app; fi
+done
+END
+tar -c . | podman import --quiet --change 'USER 1000' --change 'VOLUME /data' \\
+  --change 'CMD ["/bin/nc", "-ll", "-p", "8080", "-e", "/bin/sh", "/serve"]' - ${IMAGE} >&2
+podman save ${IMAGE} | base64`;
+
+async function createRoles(lab: Lab, [n1, n2]: readonly [LabHost, LabHost]): Promise<void> {
+  const muster = async (line: string, input?: string): Promise<void> =>
+    report(`muster ${line}\n${await sh(n1, `muster ${line} --timeout 10m 2>&1`, { input })}`);
+  const { orders, files, app } = ENDPOINTS;
+  // It has no gateway, by which Muster would recognize the clients' network.
+  await muster("network set 'Network 1' Role=both");
+  await muster(`witness set daemon Address=10.77.0.3:3345 ${await witnessCredentials(lab.host("witness"))}`);
+  await muster("pool create main --device n1:/dev/ubdb --device n2:/dev/ubdb");
+  const rules = "'AccessRules=local all all peer,host all all samenet trust'";
+  await muster(`role create orders --template postgresql --replicas 1 --address ${orders.address} ${rules}`);
+  await sh(n2, `psql -X -h ${orders.address} -U postgres -c 'create table ledger (id bigint primary key)'`);
+  await muster(`role create files --template file-server --size 1G --address ${files.address}`);
+  await muster("share user add alice --password-file -", PASSWORD);
+  await muster("share add docs");
+  await sh(n2, "base64 -d | podman load", { input: await sh(n1, BUILD_IMAGE) });
+  await muster(`role create app --image ${IMAGE} --address ${app.address} --port 8080 --size 1G`);
+}
+
+async function balance([n1, n2]: readonly [LabHost, LabHost]): Promise<void> {
+  for (const node of [n1, n2]) await sh(node, "hostname > /var/www/html/index.html");
+  await sh(n1, `muster nlb create --adapter eth0 --address ${BALANCED}/24`);
+  await sh(n1, "muster nlb rule set 80 --ports 80 --protocol tcp --affinity none");
+  await sh(n2, `muster nlb join ${await sh(n1, "muster nlb token")} --adapter eth0`);
+}
+
+/** Waits until 30 requests in a row are answered, and both nodes have answered some. */
+async function checkBalanced({ client }: Lab): Promise<void> {
+  const script = `for request in $(seq 30); do curl --silent --show-error --max-time 10 http://${BALANCED}/; done`;
+  const check = async (): Promise<boolean> => {
+    assert.deepEqual(new Set((await sh(client, script)).split("\n")), new Set(["n1", "n2"]));
+    return true;
+  };
+  await until("the address is balanced", check, { ignoresErrors: true });
+  report("Both nodes answer at the balanced address.");
+}
+
+install([...WHOLE_PROGRAMS, "../lib/python3/dist-packages/impacket"]);
+const kernel = { whole: {}, storage: "drbd", disks: [20 * GIB], progress: report } as const;
+await withLab({ hosts: ["n1", "n2", "witness"], kernel }, async (lab) => {
+  report(`The machines of the lab '${lab.name}' have installed Muster.`);
+  const nodes = [lab.host("n1"), lab.host("n2")] as const;
+  await sh(lab.host("witness"), "systemctl enable --now muster-witness");
+  await Promise.all(nodes.map((node) => aptInstall(node, PACKAGES)));
+  await formCluster(lab, PROFILE, nodes);
+  await createRoles(lab, nodes);
+  await balance(nodes);
+  const clients = Object.entries(ENDPOINTS).map(([role, endpoint]) => ({
+    role,
+    client: new Client(lab.client, endpoint),
+  }));
+  const check = async (): Promise<void> => {
+    await untilRecovered(nodes);
+    for (const { role, client } of clients) await checkWrites(role, client);
+    await checkBalanced(lab);
+  };
+  await check();
+  for (const hosts of [[nodes[0]], nodes]) {
+    report(`Rebooting ${hosts.map(({ name }) => name).join(" and ")}.`);
+    await reboot(...hosts);
+    await check();
+  }
+});
