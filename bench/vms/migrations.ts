@@ -93,7 +93,7 @@ export class PlainVm {
       version,
       hasKvm,
       user: { userId: 65_534, groupId: 65_534 },
-      fileOf: (path: string) => ({ path, isDevice: false, isDirect: false }),
+      fileOf: (path: string) => ({ path, isDevice: false, checksCaller: false, isDirect: false }),
       incoming,
       bootOrder: spec.disks.map(({ name }) => name),
     };

@@ -68,7 +68,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     ],
   },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
-  machines: { files: ["confinement", "hostile-guests", "opened-files", "vms"] },
+  machines: { files: ["confinement", "hostile-guests", "nfs", "opened-files", "vms"] },
   "replicated PostgreSQL": { files: ["failover", "traps"], needs: REPLICATED_PROGRAMS },
   backups: { files: ["files"], needs: BACKUP_PROGRAMS },
   metrics: null,

@@ -2,7 +2,7 @@ import { closeSync, openSync } from "node:fs";
 import { variablesNameOf, vmSockets } from "../model/vms.ts";
 import type { VmDisk, VmNetwork, VmSpec } from "../model/vms.ts";
 import { diskDevices, fileNode, formatNode, HOT_PLUG_BRIDGE, iscsiNode, netdevId, networkDevice } from "./devices.ts";
-import { rbdNode, tapName } from "./devices.ts";
+import { diskFileNode, rbdNode, tapName } from "./devices.ts";
 import type { OpenedFile } from "./devices.ts";
 
 /**
@@ -49,7 +49,7 @@ type Option = readonly [name: string, value?: string | object];
 
 /**
  * The guest stays paused until `cont`. QEMU starts as root, opens its disks, keys, taps and sockets, and becomes
- * `launch.user` before it serves QMP. So the shared files need no owner that all nodes agree on.
+ * `launch.user` before it serves QMP. Only on NFS 4.2 does the owner of a disk matter after that (disk-access.ts).
  */
 export function qemuArguments(spec: VmSpec, launch: Launch): string[] {
   const isEnlightened = spec.hasHyperV === true && launch.hasKvm;
@@ -108,7 +108,7 @@ export function diskToolArguments(disk: VmDisk, file: OpenedFile, launch: Pick<L
     ["-display", "none"],
     ["-qmp", "stdio"],
     ...confinement(launch),
-    ["-blockdev", formatNode(disk, fileNode(file))],
+    ["-blockdev", formatNode(disk, diskFileNode(disk, file))],
   ]);
 }
 
@@ -193,7 +193,7 @@ function diskOptions(spec: VmSpec, disk: VmDisk, launch: Launch): Option[] {
     empty: () => [],
     iscsi: () => [iscsiNode(spec, disk)],
     rbd: () => [formatNode(disk, rbdNode(disk))],
-    file: () => [formatNode(disk, fileNode(launch.fileOf(source)))],
+    file: () => [formatNode(disk, diskFileNode(disk, launch.fileOf(source)))],
   }[kind]();
   const devices = diskDevices(spec, disk);
   // Index 0 belongs to a kernel that is booted directly.

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { constants } from "node:os";
 import { isPluggable } from "../model/vm-live-changes.ts";
 import { iscsiDiskOf, rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk, VmNetwork, VmSpec } from "../model/vms.ts";
@@ -9,7 +10,11 @@ import type { Pinned } from "./pins.ts";
  * of a migration gets on its command line, so both are built here.
  */
 
-export type OpenedFile = Pick<Pinned, "path" | "isDevice" | "isDirect">;
+export interface OpenedFile extends Pick<Pinned, "path" | "isDevice" | "isDirect" | "checksCaller"> {
+  /** It belongs to the user that QEMU becomes (disk-access.ts). Default: false. */
+  readonly isOwned?: boolean;
+}
+
 export type Device = { readonly driver: string; readonly id: string } & Readonly<Record<string, unknown>>;
 
 /**
@@ -62,7 +67,7 @@ export function diskDevices(spec: VmSpec, disk: VmDisk, node = disk.name): Devic
 /**
  * The block node of a disk that is not empty.
  *
- * @param storage {@link fileNode} or {@link rbdNode}
+ * @param storage {@link diskFileNode} or {@link rbdNode}
  */
 export function formatNode({ name, format, media }: VmDisk, storage: object, node = name): object {
   const access = media === "cdrom" ? { "read-only": true } : { discard: "unmap" };
@@ -72,6 +77,22 @@ export function formatNode({ name, format, media }: VmDisk, storage: object, nod
 
 export function fileNode({ path, isDevice, isDirect }: OpenedFile): object {
   return { driver: isDevice ? "host_device" : "file", filename: path, cache: { direct: isDirect } };
+}
+
+/**
+ * The file of a disk, for a QEMU that gives up root. Where `fallocate` would be refused, a filter answers "not
+ * supported" in its place. QEMU then writes zeros itself and ignores discards, as on NFS 4.1. The driver "file" has no
+ * option for that.
+ */
+export function diskFileNode({ media }: VmDisk, file: OpenedFile): object {
+  if (media === "cdrom" || !file.checksCaller || file.isOwned === true) return fileNode(file);
+  // A rule for the event "none" is always active.
+  const rules = ["write-zeroes", "discard"].map((iotype) => ({
+    event: "none",
+    iotype,
+    errno: constants.errno.ENOTSUP,
+  }));
+  return { driver: "blkdebug", image: fileNode(file), "inject-error": rules };
 }
 
 /** `direct` turns librbd's cache off: the target of a migration must not keep what it read before the switch. */

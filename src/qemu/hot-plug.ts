@@ -8,7 +8,8 @@ import { openTap } from "../platform/tap.ts";
 import { identityOf } from "../storage/ceph/programs.ts";
 import { usesVhost, VHOST_DEVICE } from "./arguments.ts";
 import type { Launch } from "./arguments.ts";
-import { diskDeviceId, fileNode, formatNode, netdevId, rbdNode, tapName } from "./devices.ts";
+import { diskDeviceId, diskFileNode, formatNode, netdevId, rbdNode, tapName } from "./devices.ts";
+import { prepareAccess } from "./disk-access.ts";
 import { run, withPins } from "./images.ts";
 import type { Qmp } from "./qmp.ts";
 import { pinDisk, requireSingleFiles } from "./vm-files.ts";
@@ -24,13 +25,15 @@ export const STORAGE_LIMIT = { limitMs: 120_000 } as const;
 export interface RunningQemu extends Pick<Launch, "user" | "hasKvm"> {
   readonly qmp: Qmp;
   readonly spec: VmSpec;
+  /** Writes a clause to the role's output. */
+  readonly log: (text: string) => void;
 }
 
 /** Adds the block node of a file or an RBD image. */
 export async function openDisk(qemu: RunningQemu, disk: VmDisk, node = disk.name): Promise<void> {
   const { qmp } = qemu;
   const add = (storage: object) => qmp.execute("blockdev-add", formatNode(disk, storage, node), STORAGE_LIMIT);
-  await (disk.kind === "rbd" ? withKey(qemu, disk, add) : withFile(qmp, disk, add));
+  await (disk.kind === "rbd" ? withKey(qemu, disk, add) : withFile(qemu, disk, node, add));
   await requireSingleFiles(qmp, [disk], node).catch(async (error: unknown) => {
     await closeNode(qmp, node);
     throw error;
@@ -41,17 +44,24 @@ export async function closeNode(qmp: Qmp, node: string): Promise<void> {
   await qmp.execute("blockdev-del", { "node-name": node }, STORAGE_LIMIT);
 }
 
-function withFile(qmp: Qmp, disk: VmDisk, add: (storage: object) => Promise<unknown>): Promise<void> {
+function withFile(qemu: RunningQemu, disk: VmDisk, node: string, add: (storage: object) => Promise<unknown>) {
+  const { qmp, user } = qemu;
   return withPins(async (pins) => {
-    const file = await pinDisk(pins, disk);
+    const opener = { userId: user.userId, isTarget: false };
+    const { file, limitation, complete } = await prepareAccess(pins, disk, await pinDisk(pins, disk), opener);
     const access = disk.media === "cdrom" ? constants.O_RDONLY : constants.O_RDWR;
     const opened = await open(file.path, access | (file.isDirect ? constants.O_DIRECT : 0));
     const { "fdset-id": set } = await pass<{ "fdset-id": number }>(qmp, opened.fd, "add-fd").finally(() =>
       opened.close(),
     );
-    await add(fileNode({ ...file, path: `/dev/fdset/${set}` })).finally(() =>
+    await add(diskFileNode(disk, { ...file, path: `/dev/fdset/${set}` })).finally(() =>
       qmp.execute("remove-fd", { "fdset-id": set }),
     );
+    await complete().catch(async (error: unknown) => {
+      await closeNode(qmp, node);
+      throw error;
+    });
+    if (limitation !== null) qemu.log(limitation);
   }, STORAGE_LIMIT.limitMs);
 }
 

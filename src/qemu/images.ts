@@ -17,8 +17,8 @@ import { Pins } from "./pins.ts";
 /**
  * Examines and removes the disks of VMs. Every function throws an Error that is a clause with the next step.
  *
- * Shared storage is touched only by child processes, because a call waits for as long as a volume is paused. The files
- * belong to root: QEMU opens them before it gives up its rights, and so cannot open those of another VM later.
+ * Shared storage is touched only by child processes, because a call waits for as long as a volume is paused. Only root
+ * can reach the files: QEMU opens them before it gives up its rights, and so cannot open those of another VM later.
  */
 
 const SHORT_MS = 45_000;
@@ -124,11 +124,11 @@ export async function withStage<Result>(work: (stage: string) => Promise<Result>
  *
  * @param input a file of that user in a stage, which the program opens as /proc/self/fd/3
  * @param output another, as /proc/self/fd/4
+ * @param id of the user and its group
  */
-export function unprivileged(command: readonly string[], input: string, output = "/dev/null"): string[] {
+export function unprivileged(command: readonly string[], input: string, output = "/dev/null", id = NOBODY): string[] {
   const script =
-    'exec 3<"$1" 4<>"$2"; shift 2; ' +
-    `exec setpriv --reuid=${NOBODY} --regid=${NOBODY} --clear-groups --no-new-privs "$@"`;
+    'exec 3<"$1" 4<>"$2"; shift 2; ' + `exec setpriv --reuid=${id} --regid=${id} --clear-groups --no-new-privs "$@"`;
   return ["sh", "-ec", script, "sh", input, output, ...command];
 }
 

@@ -1,4 +1,4 @@
-import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, readFileSync, readSync } from "node:fs";
 import type { PinAnswer, PinRequest } from "./pins.ts";
 import { descriptorPath, openSafely } from "./safe-path.ts";
 
@@ -11,7 +11,14 @@ function pin(request: PinRequest): PinAnswer {
   const status = fstatSync(descriptor);
   const [isDevice, sizeBytes] = [status.isBlockDevice(), status.size];
   const isDirect = !status.isDirectory() && supportsDirect(path);
-  return { found: { path, isDevice, isDirect, sizeBytes, head: headOf(path, request) } };
+  const checksCaller = status.isFile() && isOnNfs42(descriptor);
+  return { found: { path, isDevice, isDirect, checksCaller, sizeBytes, head: headOf(path, request) } };
+}
+
+function isOnNfs42(descriptor: number): boolean {
+  const id = /^mnt_id:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, "utf8"))![1];
+  const mount = new RegExp(String.raw`^${id} .* - nfs4? \S+ \S*,vers=4\.[2-9]`, "m");
+  return mount.test(readFileSync("/proc/self/mountinfo", "utf8"));
 }
 
 function supportsDirect(path: string): boolean {

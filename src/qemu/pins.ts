@@ -23,6 +23,8 @@ export interface Pinned {
   readonly isDevice: boolean;
   /** It can be opened with O_DIRECT. */
   readonly isDirect: boolean;
+  /** It is on NFS 4.2, where `fallocate` and SEEK_HOLE need the rights of the caller, even on an open file. */
+  readonly checksCaller: boolean;
   /** 0 for a device. */
   readonly sizeBytes: number;
   readonly head: Buffer;
@@ -32,14 +34,15 @@ export type PinAnswer = { readonly found: Pinned | null } | { readonly problem: 
 
 /** Every method throws an Error that is a clause, for a symbolic link among others. */
 export class Pins {
-  readonly #signal: AbortSignal;
+  /** Aborted when the storage is given up on. */
+  readonly signal: AbortSignal;
   readonly #waiting: ((answer: PinAnswer) => void)[] = [];
   readonly #names = new Map<string, string>();
   #child: ChildProcess | null = null;
   #isClosed = false;
 
   private constructor(signal: AbortSignal) {
-    this.#signal = signal;
+    this.signal = signal;
   }
 
   /**
@@ -97,7 +100,7 @@ export class Pins {
       env: {},
       stdio: ["ignore", "ignore", "ignore", "ipc"],
       serialization: "advanced",
-      signal: this.#signal,
+      signal: this.signal,
       killSignal: "SIGKILL",
     });
     const onGone = (): void => {

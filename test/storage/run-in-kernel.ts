@@ -1,14 +1,24 @@
 import assert from "node:assert/strict";
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { collect } from "../../src/lab/commands.ts";
 import { prepareKit } from "../../src/lab/kernel/kit.ts";
+import { programs as PROGRAMS, programUrl } from "../../src/platform/programs.ts";
 import { withKernel } from "../support/kernel.ts";
 import type { WithKernelOptions } from "../support/kernel.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 
 const LIMIT_MS = 1_800_000;
-const BUNDLE = "/tmp/tests.mjs";
+/** It has the layout of a build, so that `programPath` works. */
+const BUNDLES = "/tmp/bundles";
+const BUNDLE = `${BUNDLES}/tests/tests.mjs`;
+
+export interface InKernelOptions extends WithKernelOptions {
+  readonly environment?: Readonly<Record<string, string>>;
+  /** Those of Muster's own programs that the tested code starts. */
+  readonly programs?: readonly (keyof typeof PROGRAMS)[];
+}
 
 /** Options of a test that takes too long where QEMU emulates the host. CI skips it there; a full run does not. */
 export async function slowInQemu(): Promise<{ readonly skip: string | false }> {
@@ -24,22 +34,9 @@ export async function slowInQemu(): Promise<{ readonly skip: string | false }> {
  */
 export async function runInKernel(
   file: string,
-  { environment = {}, ...options }: WithKernelOptions & { readonly environment?: Readonly<Record<string, string>> },
+  { environment = {}, programs = [], ...options }: InKernelOptions,
   sample?: RegExp,
 ): Promise<void> {
-  // In user-mode Linux, a Node process that has loaded its type stripper takes three times as long to fork.
-  const entryPoints = [fileURLToPath(new URL(`in-kernel/${file}`, import.meta.url))];
-  // A native module cannot be bundled. The host sees it at its usual path.
-  const koffi = fileURLToPath(import.meta.resolve("koffi"));
-  const native = { alias: { koffi }, external: [koffi] };
-  const { outputFiles } = await build({
-    entryPoints,
-    bundle: true,
-    write: false,
-    platform: "node",
-    format: "esm",
-    ...native,
-  });
   const pattern = process.env["STORAGE_TESTS"] ?? (IS_SAMPLE ? sample?.source : undefined);
   const args = [
     "--test-reporter=spec",
@@ -47,7 +44,10 @@ export async function runInKernel(
     ...(pattern === undefined ? [] : [`--test-name-pattern=${pattern}`]),
   ];
   await withKernel(options, async (host) => {
-    await host.run(["sh", "-c", `cat > ${BUNDLE}`], { input: outputFiles[0]!.text });
+    const store = async (source: URL, path: string) =>
+      host.run(["sh", "-c", `mkdir -p ${dirname(path)}; cat > ${path}`], { input: await bundle(source) });
+    await store(new URL(`in-kernel/${file}`, import.meta.url), BUNDLE);
+    for (const name of programs) await store(programUrl(name), `${BUNDLES}/${PROGRAMS[name]}.js`);
     const env = ["env", ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];
     const child = host.spawn([...env, process.execPath, ...args, BUNDLE], {
       detached: true,
@@ -60,4 +60,21 @@ export async function runInKernel(
     assert.equal(code, 0, `tests of ${file} failed`);
     assert.match(stdout, /pass [1-9]/);
   });
+}
+
+/** In user-mode Linux, a Node process that has loaded its type stripper takes three times as long to fork. */
+async function bundle(source: URL): Promise<string> {
+  const entryPoints = [fileURLToPath(source)];
+  // A native module cannot be bundled. The host sees it at its usual path.
+  const koffi = fileURLToPath(import.meta.resolve("koffi"));
+  const native = { alias: { koffi }, external: [koffi] };
+  const { outputFiles } = await build({
+    entryPoints,
+    bundle: true,
+    write: false,
+    platform: "node",
+    format: "esm",
+    ...native,
+  });
+  return outputFiles[0]!.text;
 }

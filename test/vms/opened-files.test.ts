@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readlinkSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readlinkSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
@@ -12,6 +12,7 @@ import { qemuCapabilities, qemuPath } from "../../src/qemu/capabilities.ts";
 import { Qmp } from "../../src/qemu/qmp.ts";
 import { requireSingleFiles } from "../../src/qemu/vm-files.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
+import { BareQemu, emptyDisk, isTrimmed } from "./support/bare-qemu.ts";
 
 /** The guards behind the check of the header, for an image that changes after it: QEMU gets the image unchecked. */
 
@@ -23,7 +24,10 @@ async function open(name: string, ...options: string[]): Promise<{ problem: stri
   execFileSync("qemu-img", ["create", "-q", "-f", "qcow2", ...options, source, "1M"]);
   const disk: VmDisk = { name, source, kind: "file", format: "qcow2", media: "disk", slot: 8, settings: {} };
   const launch = { version: (await qemuCapabilities()).version, user: { userId: 65_534, groupId: 65_534 } };
-  const child = spawn(qemuPath(), diskToolArguments(disk, { path: source, isDevice: false, isDirect: false }, launch));
+  const child = spawn(
+    qemuPath(),
+    diskToolArguments(disk, { path: source, isDevice: false, checksCaller: false, isDirect: false }, launch),
+  );
   try {
     const qmp = await Qmp.over(Duplex.from({ readable: child.stdout, writable: child.stdin }), PATIENCE_MS);
     const problem = await requireSingleFiles(qmp, [disk]).then(() => "", String);
@@ -41,4 +45,17 @@ test("QEMU does not open a backing file, and reports it and a data file before a
   assert.deepEqual(backed.files, [join(directory, "backed")]);
   assert.match(backed.problem, /has a backing file/);
   assert.match((await open("split", "-o", `data_file=${directory}/data`)).problem, /has an external data file/);
+});
+
+test("without root, QEMU writes, trims, copies and grows local files, which stay root's", async () => {
+  const disks = [await emptyDisk(`${directory}/a.qcow2`), await emptyDisk(`${directory}/b.raw`)];
+  await BareQemu.with(disks, null, async (vm) => {
+    for (const disk of disks) {
+      await vm.write(disk);
+      assert.ok(await isTrimmed(disk), `${disk.source} has kept its space`);
+      await vm.mirror(disk, await emptyDisk(`${directory}/${disk.name}2.qcow2`));
+      await vm.change(disk);
+      assert.equal(statSync(disk.source).uid, 0);
+    }
+  });
 });

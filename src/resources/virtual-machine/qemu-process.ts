@@ -9,8 +9,11 @@ import { withinMs } from "../../platform/clock.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 import { qemuArguments } from "../../qemu/arguments.ts";
 import { QEMU_PROGRAM, qemuCapabilities, qemuPath } from "../../qemu/capabilities.ts";
+import type { OpenedFile } from "../../qemu/devices.ts";
+import { prepareAccess } from "../../qemu/disk-access.ts";
+import type { DiskAccess } from "../../qemu/disk-access.ts";
 import { keyFiles } from "../../qemu/migration.ts";
-import type { Pinned, Pins } from "../../qemu/pins.ts";
+import type { Pins } from "../../qemu/pins.ts";
 import { Qmp } from "../../qemu/qmp.ts";
 import { pinFiles, requireSingleFiles } from "../../qemu/vm-files.ts";
 import type { Degradations } from "./degradations.ts";
@@ -36,10 +39,11 @@ export class QemuProcess {
   readonly user: VmUser;
   /** Resolves, with a clause, when it has exited. */
   readonly exited: Promise<string>;
+  readonly log: (text: string) => void;
   readonly #process: RoleProcess;
 
   private constructor(
-    parts: Pick<QemuProcess, "spec" | "bootOrder" | "qmp" | "hasKvm" | "user" | "exited">,
+    parts: Pick<QemuProcess, "spec" | "bootOrder" | "qmp" | "hasKvm" | "user" | "exited" | "log">,
     child: RoleProcess,
   ) {
     this.spec = parts.spec;
@@ -48,6 +52,7 @@ export class QemuProcess {
     this.hasKvm = parts.hasKvm;
     this.user = parts.user;
     this.exited = parts.exited;
+    this.log = parts.log;
     this.#process = child;
   }
 
@@ -69,7 +74,11 @@ export class QemuProcess {
       vmUser(spec.uuid),
       pinFiles(pins, spec),
     ]);
-    const fileOf = (path: string): Pinned => files.get(path)!;
+    const opener = { userId: user.userId, isTarget: incoming === "defer" };
+    const accesses = new Map<string, DiskAccess>();
+    for (const disk of spec.disks.filter(({ kind }) => kind === "file"))
+      accesses.set(disk.source, await prepareAccess(pins, disk, files.get(disk.source)!, opener));
+    const fileOf = (path: string): OpenedFile => accesses.get(path)?.file ?? files.get(path)!;
     const sockets = vmSockets(spec.uuid);
     createRunDirectory(sockets.directory, user);
     if (spec.hasTpm === true) onTpm(await Tpm.start(context, { spec, user, pins, problems }, incoming === null));
@@ -93,7 +102,12 @@ export class QemuProcess {
     });
     void exited.then(() => qmp.close());
     await requireSingleFiles(qmp, spec.disks);
-    return new QemuProcess({ spec, bootOrder, qmp, hasKvm, user, exited }, child);
+    const log = (text: string): void => context.log(text);
+    for (const { limitation, complete } of accesses.values()) {
+      await complete();
+      if (limitation !== null) log(limitation);
+    }
+    return new QemuProcess({ spec, bootOrder, qmp, hasKvm, user, exited, log }, child);
   }
 
   get processId(): number {

@@ -3,7 +3,7 @@ import { mkdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { VM_USER_IDS, VMS_DIRECTORY } from "../../model/vms.ts";
 import { findUser } from "../../platform/users.ts";
 
-/** The ids that a VM's QEMU runs with. They own no file, so they need no account, and nodes need not agree. */
+/** The ids that a VM's QEMU runs with. They need no account. They can open no disk, so nodes need not agree. */
 export interface VmUser {
   readonly userId: number;
   readonly groupId: number;

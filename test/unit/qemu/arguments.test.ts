@@ -13,7 +13,12 @@ const LAUNCH: Omit<Launch, "bootOrder"> = {
   version: "7.2.22",
   hasKvm: false,
   user: { userId: 990, groupId: 991 },
-  fileOf: (path) => ({ path: `/pinned${path}`, isDevice: false, isDirect: path.endsWith(".qcow2") }),
+  fileOf: (path) => ({
+    path: `/pinned${path}`,
+    isDevice: false,
+    checksCaller: false,
+    isDirect: path.endsWith(".qcow2"),
+  }),
   incoming: null,
 };
 const DISKS = [
