@@ -179,17 +179,6 @@ export function filteredNetworks({ networks }: VmSpec, values: PropertyBag): VmN
   return networks.filter(({ name }) => !unfiltered.includes(name));
 }
 
-/** The values of a machine from before {@link FILTER_LEVEL}, whose guest may depend on having no filter. */
-export function withUnfilteredNetworks(values: PropertyBag): PropertyBag {
-  try {
-    const names = readNetworks(values).map(({ name }) => name);
-    return names.length === 0 ? values : { ...values, UnfilteredNetworks: names };
-  } catch {
-    // It cannot start with these adapters.
-    return values;
-  }
-}
-
 export function isVm({ type }: Pick<ResourceRecord, "type">): boolean {
   return type === VIRTUAL_MACHINE;
 }

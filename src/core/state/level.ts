@@ -1,6 +1,5 @@
-import type { ClusterRecord, ResourceRecord } from "../../model/objects.ts";
+import type { ClusterRecord } from "../../model/objects.ts";
 import { FIRST_LEVEL, PROTOCOL_VERSION } from "../../model/version.ts";
-import { FILTER_LEVEL, isVm, withUnfilteredNetworks } from "../../model/vms.ts";
 import { ONLY } from "./state.ts";
 import type { ClusterState, TableName } from "./state.ts";
 
@@ -12,13 +11,7 @@ type RowUpgrade = (table: TableName, row: object) => object;
  * By the level that it leads to. A release that changes the shape of a record, durable or not, adds a pure function
  * here, and deletes those of earlier levels. New tables start empty, and tables that no longer exist are dropped.
  */
-const ROW_UPGRADES: Readonly<Record<number, RowUpgrade>> = {
-  [FILTER_LEVEL]: (table, row) => {
-    const resource = row as ResourceRecord;
-    if (table !== "resources" || !isVm(resource)) return row;
-    return { ...resource, privateProperties: withUnfilteredNetworks(resource.privateProperties) };
-  },
-};
+const ROW_UPGRADES: Readonly<Record<number, RowUpgrade>> = {};
 
 /** A record of the previous release's core, as this release's core would have it. */
 export function upgradeRow<Row extends object>(table: TableName, row: Row): Row {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { FILTER_LEVEL, VIRTUAL_MACHINE } from "../../../src/model/vms.ts";
+import { VIRTUAL_MACHINE } from "../../../src/model/vms.ts";
 import { Driver } from "./driver.ts";
 
 function withVm(): Driver {
@@ -16,15 +16,15 @@ function withVm(): Driver {
   return driver;
 }
 
-test("a new machine is filtered, and one from the previous release is not, even after its file is applied", () => {
+test("a new machine is filtered, and an exempt one is not, even after its file is applied", () => {
   const { state } = withVm();
   assert.deepEqual(core.describeUnfilteredVms(state), []);
-  const earlier = core.snapshot(state).replace(`{"level":${FILTER_LEVEL},`, `{"level":${FILTER_LEVEL - 1},`);
-  const upgraded = core.restore(earlier);
-  assert.deepEqual(core.describeUnfilteredVms(upgraded), [
+  const exempt = withVm();
+  exempt.do({ verb: "resource.set", resource: "guest", privateProperties: { UnfilteredNetworks: ["net0", "net1"] } });
+  assert.deepEqual(core.describeUnfilteredVms(exempt.state), [
     { role: "vm", resource: "guest", adapters: ["net0", "net1"] },
   ]);
-  assert.deepEqual(core.changesTo(upgraded, core.describeDocument(state), false).commands, []);
+  assert.deepEqual(core.changesTo(exempt.state, core.describeDocument(state), false).commands, []);
 });
 
 test("the addresses of roles are protected, also while they are offline", () => {
