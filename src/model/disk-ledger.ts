@@ -24,12 +24,27 @@ export interface CopiesLedger extends CopyList {
   readonly chosen: string | null;
   /** The chosen copy was taken for intact, so it must not be promoted if DRBD finds it partly copied. */
   readonly isChosenAsIntact?: boolean;
-  /** By copy. They explain the list and guard the commands of administrators. No start depends on them. */
+  /** By copy. They explain the list, guard commands and delay starts. They never allow a start. */
   readonly records?: Readonly<Record<string, CopyRecord>>;
 }
 
 /** Below this functional level, nodes send no {@link CopyReport}. */
 export const COPY_REPORTS_LEVEL = 6;
+
+/** Below this functional level, a report has no {@link CopyStart}. */
+export const COPY_STARTS_LEVEL = 7;
+
+/** _device_: it is not attached. _peer_: DRBD does not use it until it has met the other copy. */
+export const COPY_WAITS = ["device", "peer"] as const;
+export type CopyWait = (typeof COPY_WAITS)[number];
+
+/** Whether a disk could start on a copy. */
+export interface CopyStart {
+  /** Of its node. A report from before a reboot proves nothing. */
+  readonly incarnation: number;
+  /** null = it could. */
+  readonly awaits: CopyWait | null;
+}
 
 /** _refused_: DRBD drops each connection for another reason than a split brain, such as unrelated data. */
 export const COPY_FAULTS = ["failed", "splitBrain", "refused", "disconnected"] as const;
@@ -44,6 +59,7 @@ export interface CopyRecord {
   /** How far its synchronization has come; absent = DRBD did not call it Inconsistent when it was last attached. */
   readonly percent?: number;
   readonly fault?: CopyFault;
+  readonly start?: CopyStart;
 }
 
 /** What a node sees of its own copy. */
@@ -53,6 +69,7 @@ export interface CopyReport {
   /** A whole number; null = no synchronization is running. */
   readonly percent: number | null;
   readonly fault: CopyFault | null;
+  readonly start?: CopyStart;
 }
 
 export interface FreshCopy {
@@ -127,7 +144,8 @@ export function withRecord({ records }: CopiesLedger, copy: string, record: Copy
 }
 
 /** The record of a copy after a report of its node. */
-export function recordAfter(ledger: CopiesLedger, copy: string, { content, percent, fault }: CopyReport): CopyRecord {
+export function recordAfter(ledger: CopiesLedger, copy: string, report: CopyReport): CopyRecord {
+  const { content, percent, fault, start } = report;
   const { isNew, completeUntilWallMs, percent: last } = recordOfCopy(ledger, copy);
   // Until a copy is initialized, DRBD may still have the device that it replaces.
   const seen = isNew === true && ledger.fresh.some((one) => one.copy === copy) ? null : content;
@@ -137,6 +155,7 @@ export function recordAfter(ledger: CopiesLedger, copy: string, { content, perce
     ...(completeUntilWallMs !== undefined && { completeUntilWallMs }),
     ...(copied !== undefined && { percent: copied }),
     ...(fault !== null && { fault }),
+    ...(start && { start: { incarnation: start.incarnation, awaits: start.awaits } }),
   };
 }
 

@@ -177,6 +177,7 @@ export const COPY_STATES = [
   "Unknown",
   "NodeDown",
   "DeviceFailed",
+  "NotAttached",
   "Refused",
   "LinkDown",
 ] as const;

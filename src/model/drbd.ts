@@ -1,3 +1,5 @@
+import type { CopyWait } from "./disk-ledger.ts";
+
 /** The state of a DRBD 8.4 device on one node, in DRBD's own terms (DRBD 8.4 User's Guide, "Checking DRBD status"). */
 
 /** A replicated disk has one of these as its TCP port and as the minor number of its device. */
@@ -44,4 +46,10 @@ export function isAttached(disk: string): boolean {
 /** @param status null = there is no device */
 export function isDisconnected(status: DrbdStatus | null): boolean {
   return status === null || /^(StandAlone|WFConnection)$/.test(status.connection);
+}
+
+/** What a copy needs before it can be promoted without force; null = nothing. */
+export function awaitedBy(status: DrbdStatus | null): CopyWait | null {
+  if (status === null || !isAttached(status.disk)) return "device";
+  return hasData(status) ? null : "peer";
 }

@@ -100,6 +100,7 @@ export const EventCatalogue = {
   GroupWaiting: { code: 20015, level: "warning", title: "a role waits for something that is expected soon" },
   GroupBlocked: { code: 20240, ...NEEDS_PERSON, title: "a role does not start, because it may still run elsewhere" },
   GroupHasNoNode: { code: 20241, ...NEEDS_PERSON, title: "no node is allowed to run a role" },
+  GroupAwaitsDisk: { code: 20243, ...NEEDS_PERSON, title: "a role has long waited for a copy of its disk" },
   GroupMoveGivenUp: { code: 20016, level: "warning", title: "a move was abandoned and the role stays" },
   GroupWaitsToStart: { code: 20017, level: "information", title: "a role waits for its turn to start" },
   GroupDependencyTimeout: {

@@ -1,7 +1,8 @@
-import { nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
+import { incarnationOf, nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
 import type { CopyStep } from "../../src/core/index.ts";
-import type { CopyChange, DiskLedger } from "../../src/model/disk-ledger.ts";
-import { hasData, isDisconnected } from "../../src/model/drbd.ts";
+import { recordOfCopy } from "../../src/model/disk-ledger.ts";
+import type { CopyChange, CopyReport, DiskLedger } from "../../src/model/disk-ledger.ts";
+import { awaitedBy, hasData, isDisconnected } from "../../src/model/drbd.ts";
 import { copyOn } from "../../src/model/ledger.ts";
 import type { ClusterNode } from "../../src/node/node.ts";
 import type { DriverOptions, Started } from "./disk-start.ts";
@@ -15,6 +16,12 @@ export const COPIES = ["n1:device", "n2:device"];
 const POLL_MS = 100;
 const PROMOTE_ATTEMPTS = 12;
 const RETRY_MS = 1_000;
+const LATE_MS = 4_000;
+
+function reportOf({ status }: DrbdSide, hasFailed: boolean, incarnation: number): Required<CopyReport> {
+  const fault = hasFailed ? "failed" : isDisconnected(status) ? "disconnected" : null;
+  return { content: null, percent: null, fault, start: { incarnation, awaits: awaitedBy(status) } };
+}
 
 export class ReplicatedDisk {
   readonly #world: World;
@@ -41,6 +48,10 @@ export class ReplicatedDisk {
   keep(self: number, node: ClusterNode, inside: (action: () => void) => void): void {
     const side = this.sideOf(self);
     const keeper = { isBusy: false, hasFailed: false, attachAtMs: 0, hadDisk: false, wasDisconnected: false };
+    // After a boot, the device can be late.
+    if (side?.status === null)
+      keeper.attachAtMs = this.#world.scheduler.nowMs + this.#world.random.pick([0, 0, LATE_MS]);
+    let isReporting = false;
     const check = (): void => {
       this.#world.scheduler.after(POLL_MS, () => inside(check));
       if (node.replica.status.phase !== "active" || keeper.isBusy) return;
@@ -64,6 +75,17 @@ export class ReplicatedDisk {
           done(typeof answer !== "string" && answer.refusal === null);
         });
       };
+      const report = reportOf(side, keeper.hasFailed, incarnationOf(node.stateMachine.state, `n${self}`)!);
+      const { fault = null, start } = recordOfCopy(disk.ledger, own);
+      const isNews =
+        fault !== report.fault ||
+        start?.incarnation !== report.start.incarnation ||
+        start.awaits !== report.start.awaits;
+      if (isNews && !isReporting) {
+        isReporting = true;
+        const change = { kind: "report", version: disk.ledger.version, ...report } as const;
+        node.changeDiskLedger(disk.disk.id, change, () => (isReporting = false));
+      }
       if (step?.kind !== "attach") this.#carryOut(side, step, commit);
       else if (nowMs >= keeper.attachAtMs) keeper.hasFailed = !this.drbd.attach(side);
     };

@@ -44,6 +44,7 @@ import { copyWaitOf } from "../state/unmanaged-copies.ts";
 import { sharedVolumes, volumeAccessOf } from "../state/volumes.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { claimWaitOf } from "../storage/claims.ts";
+import { diskWaitOf } from "../storage/unready-copies.ts";
 import { voteOf, votesAreSettled } from "../votes/votes.ts";
 import { describeCheckpoints } from "./checkpoints.ts";
 import { withConditions } from "./conditions.ts";
@@ -252,6 +253,8 @@ function waitsForVolume(state: ClusterState, group: GroupRecord): Reason | null 
 }
 
 function waitsForCopy(state: ClusterState, group: GroupRecord, row: GroupRow): Reason | null {
+  const disk = diskWaitOf(state, group);
+  if (disk !== null) return { rule: "waits", text: disk.text, command: disk.command, sinceMs: row.reason.sinceMs };
   const wait = copyWaitOf(state, group) ?? claimWaitOf(state, group);
   return wait === null ? null : { ...wait, rule: "unmanaged copy", sinceMs: row.reason.sinceMs };
 }

@@ -22,6 +22,7 @@ import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, newestCopyCheck, uncheckedNodes } from "../state/unmanaged-copies.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { step } from "../step.ts";
+import { expectedCopyReports } from "../storage/unready-copies.ts";
 import { expectedVolumesReport, hasVolumesReport } from "../storage/volume-duties.ts";
 import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
@@ -333,8 +334,10 @@ export class Rehearsal {
       stores,
       ...(claimed ? { claimed } : {}),
     });
-    for (const member of this.#there)
-      if (known.get(member.node) !== true) this.#step({ kind: "inventory", from: member, resources: [] });
+    for (const member of this.#there.filter(({ node }) => known.get(node) !== true)) {
+      this.#step({ kind: "inventory", from: member, resources: [] });
+      for (const report of expectedCopyReports(this.#state, nodeName(this.#state, member.node))) this.#command(report);
+    }
     this.#followVotes();
   }
 

@@ -1,6 +1,6 @@
 import { changeLedger, deviceOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
-import { COPY_FAULTS, recordOfCopy, withRecord } from "../../model/disk-ledger.ts";
-import type { CopiesLedger, CopyRecord, DiskLedger, LedgerChange } from "../../model/disk-ledger.ts";
+import { COPY_FAULTS, COPY_WAITS, recordOfCopy, withRecord } from "../../model/disk-ledger.ts";
+import type { CopiesLedger, CopyRecord, CopyStart, DiskLedger, LedgerChange } from "../../model/disk-ledger.ts";
 import { copiesOf, diskOf, isReplicated } from "../../model/disks.ts";
 import { DRBD_ID, DRBD_PORTS } from "../../model/drbd.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
@@ -57,8 +57,8 @@ function followRecords(before: CopiesLedger, after: CopiesLedger, wallMs: number
     if (!isPartlyCopied(before, copy)) records[copy] = { ...records[copy], completeUntilWallMs: wallMs };
   // Only DRBD completes a copy. The choice of an administrator does not change what it holds.
   for (const copy of after.complete.filter((one) => !before.complete.includes(one) && one !== after.chosen)) {
-    const { fault } = recordOfCopy(after, copy);
-    records[copy] = fault === undefined ? {} : { fault };
+    const { fault, start } = recordOfCopy(after, copy);
+    records[copy] = { ...(fault && { fault }), ...(start && { start }) };
   }
   return records;
 }
@@ -236,9 +236,13 @@ function recordChange({ state, stamp }: Configuring, command: CommandOf<"disk.le
 
 const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every((one) => typeof one === "string");
 
+function isStart(start: CopyStart | null): boolean {
+  return start !== null && Number.isSafeInteger(start.incarnation) && [null, ...COPY_WAITS].includes(start.awaits);
+}
+
 function checkChange(value: unknown): LedgerChange {
   const change = requireBag(value, "change") as Record<string, unknown>;
-  const { kind, generation, version, client, fenced, complete, content, percent, fault } = change;
+  const { kind, generation, version, client, fenced, complete, content, percent, fault, start } = change;
   const isValid: Readonly<Record<LedgerChange["kind"], boolean>> = {
     take: Number.isSafeInteger(generation),
     client: Number.isSafeInteger(generation) && (client === null || typeof client === "string") && isTexts(fenced),
@@ -250,7 +254,8 @@ function checkChange(value: unknown): LedgerChange {
       Number.isSafeInteger(version) &&
       [null, "whole", "partial"].some((one) => one === content) &&
       (percent === null || Number.isSafeInteger(percent)) &&
-      [null, ...COPY_FAULTS].some((one) => one === fault),
+      [null, ...COPY_FAULTS].some((one) => one === fault) &&
+      (start === undefined || isStart(start as CopyStart | null)),
     lineage: true,
   };
   if (typeof kind !== "string" || isValid[kind as LedgerChange["kind"]] !== true)

@@ -9,6 +9,7 @@ import type { CoreRequest, Effect, Stamp } from "../../model/inputs.ts";
 import type { GroupRecord, Reason, ResourceRecord } from "../../model/objects.ts";
 import type { ReasonRule } from "../../model/reasons.ts";
 import { ResourceStatus } from "../../model/states.ts";
+import { disksWithUnreadyCopy } from "../state/disk-copies.ts";
 import { hasInstances, instancesOf, originalId, primaryOf } from "../state/instances.ts";
 import { EVENTS_KEPT } from "../state/limits.ts";
 import { WAITING } from "../state/placement-indices.ts";
@@ -253,6 +254,7 @@ export class StepContext {
   touchWaiting(): void {
     const { waiting, failedInterfaces } = this.state.placement;
     for (const id of waiting.of(WAITING)) this.touched.add(id);
+    for (const { resource } of disksWithUnreadyCopy(this.state)) this.touched.add(resource.group);
     for (const node of this.state.nodeIds())
       if (failedInterfaces.count(String(node)) > 0 || needsReboot(this.state, node))
         for (const id of this.state.groupIdsOwnedBy(node)) this.touched.add(id);

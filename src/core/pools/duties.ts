@@ -33,9 +33,10 @@ export function isGivenUp({ pool }: PooledDisk, copy: string): boolean {
   return member === undefined || member.isLeaving === true;
 }
 
-/** DRBD notices a missing device only when it writes. */
+/** DRBD notices a missing device only when it writes, and is never given one whose pool hangs. */
 function hasLostDevice({ pool, ledger }: PooledDisk, copy: string): boolean {
-  return recordOfCopy(ledger, copy).fault === "failed" || memberOfCopy(pool, copy)?.report?.fault === "missing";
+  const [{ fault, start }, ofMember] = [recordOfCopy(ledger, copy), memberOfCopy(pool, copy)?.report?.fault];
+  return fault === "failed" || ofMember === "missing" || (ofMember === "failed" && start?.awaits === "device");
 }
 
 /** The copy that has lost its node or its device; undefined = none has. A lost link is no reason to rebuild. */

@@ -21,7 +21,7 @@ import { isClusterStopped, nodeStops } from "../state/shutdown.ts";
 import { blockingCopy, whyCopyKeeps } from "../state/unmanaged-copies.ts";
 import { groupWantedOnline, resourceWantedOnline, wantsAnything } from "../state/wanted.ts";
 import { hasClaim, settleClaims } from "../storage/claims.ts";
-import { hasCompleteCopy, leaveStaleCopy } from "./disk-copies.ts";
+import { hasCompleteCopy, hasReadyCopy, leaveStaleCopy, leaveUnreadyCopy } from "./disk-copies.ts";
 import { hasDiskMove, settleDiskMove } from "./disk-move.ts";
 import { followScores, noteElection } from "./election.ts";
 import { failBackToInstance, failBackWhenOnline } from "./failback.ts";
@@ -125,7 +125,7 @@ function advanceOnce(context: StepContext, group: GroupRecord): boolean {
     return true;
   if (leaveUnreadyNode(context, group) || leaveStaleCopy(context, group) || leaveWithoutVolume(context, group))
     return true;
-  if (leaveUnfitNode(context, group) || followReplicas(context, group)) return true;
+  if (leaveUnreadyCopy(context, group) || leaveUnfitNode(context, group) || followReplicas(context, group)) return true;
   if (row.queuedMove !== null && tryQueuedMove(context, group, row.queuedMove)) return true;
   if (isMigrating(context, group)) return false;
   // A migration may have finished just now, and its move with it.
@@ -354,6 +354,7 @@ function startWhatCan(
       logResourceWaits(context, resourceRow, "the move of its disk is being undone", "copy");
     else if (copy !== null) logResourceWaits(context, resourceRow, copy, "copy");
     else if (!hasCompleteCopy(context, group, resource) || !hasVolumes(context, group, resource)) continue;
+    else if (!hasReadyCopy(context, group, resource)) continue;
     // The claim comes before the check for copies, which is valid only in the step that completes it.
     else if (blockingCopy(context.state, group) === null && !hasClaim(context, group, resource)) continue;
     else if (!(isFree ??= isFreeOfCopies(context, group))) waitForCopies(context, group, resource.id);

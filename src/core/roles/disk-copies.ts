@@ -3,8 +3,11 @@ import type { StepContext } from "../context/context.ts";
 import { quote } from "../context/text.ts";
 import { bestNode } from "../placement/placement.ts";
 import { describeCopies } from "../state/copy-states.ts";
+import { allProviders } from "../state/dependency.ts";
 import { incompleteDiskOn } from "../state/disk-copies.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
+import { logStartWait } from "../storage/start-waits.ts";
+import { isLasting, unreadyCopyOf, waitForCopy } from "../storage/unready-copies.ts";
 import { move } from "./moving.ts";
 
 /** A role can be on a node whose copy of its disk is not complete: the role was offline, or the copy has failed. */
@@ -35,5 +38,36 @@ export function hasCompleteCopy(context: StepContext, group: GroupRecord, resour
     const reason = context.reason("waits", text, `muster disk show ${quote(stale.resource.name)}`);
     context.setResource(resource.id, { reason, waitsFor: "copy" });
   }
+  return false;
+}
+
+/**
+ * A role does not wait for its owner's copy if DRBD can use the other one alone. It cannot loop, because the role does
+ * not wait there.
+ *
+ * @returns whether it leaves
+ */
+export function leaveUnreadyCopy(context: StepContext, group: GroupRecord): boolean {
+  const { owner, movingTo } = context.group(group.id);
+  const unready = movingTo === null ? unreadyCopyOf(context.state, group) : null;
+  if (unready === null || !isLasting(unready)) return false;
+  const to = bestNode(context, group, owner);
+  if (to === null || unreadyCopyOf(context.state, group, to) !== null) return false;
+  const why = `the copy of disk '${unready.disk.resource.name}' on ${context.nodeName(owner!)} is not ready`;
+  move(context, group, { to, kind: "move", why });
+  return true;
+}
+
+/** To be called when a resource is about to start. @returns whether it may */
+export function hasReadyCopy(context: StepContext, group: GroupRecord, resource: ResourceRecord): boolean {
+  const unready = unreadyCopyOf(context.state, group);
+  // The disk may depend on this resource.
+  if (unready === null || allProviders(context.state, unready.disk.resource).some(({ id }) => id === resource.id))
+    return true;
+  const [wait, row] = [waitForCopy(context.state, unready), context.resource(resource.id)];
+  if (row.waitsFor !== "copy") context.setResource(resource.id, { waitsFor: "copy" });
+  if (resource.id === unready.disk.resource.id) logStartWait(context, group, resource, wait, "GroupAwaitsDisk");
+  else if (row.reason.text !== wait.text)
+    context.setResource(resource.id, { reason: context.reason("waits", wait.text, wait.command) });
   return false;
 }

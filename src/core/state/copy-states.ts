@@ -43,9 +43,11 @@ function faultOfCopy(state: ClusterState, disk: ReplicatedDisk, copy: string): D
   if (!isNodeUp(state, nodeOfCopy(copy))) return { state: "NodeDown", text: `${nodeOfCopy(copy)} is down` };
   if (recordOfCopy(ledger, copy).fault === "failed")
     return { state: "DeviceFailed", text: "its device has failed or cannot be used" };
+  const isUnattached = (one: string): boolean => recordOfCopy(ledger, one).start?.awaits === "device";
+  if (isUnattached(copy)) return { state: "NotAttached", text: "it is not attached yet" };
   // A missing connection counts against the copy that causes it, or else against the one that it leaves behind.
   const isAhead = ledger.complete.includes(copy) && !ledger.complete.includes(other);
-  if (isAhead || !isNodeUp(state, nodeOfCopy(other)) || hasFault(disk, "failed")) return null;
+  if (isAhead || isUnattached(other) || !isNodeUp(state, nodeOfCopy(other)) || hasFault(disk, "failed")) return null;
   if (hasFault(disk, "splitBrain"))
     return { state: "Refused", text: "DRBD refuses to connect it, because both copies have changed" };
   if (hasFault(disk, "refused")) return { state: "Refused", text: "DRBD refuses to connect it (see dmesg)" };

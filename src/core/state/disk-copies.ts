@@ -1,4 +1,4 @@
-import { EMPTY_LEDGER, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
+import { EMPTY_LEDGER, recordOfCopy, UNKNOWN_COPIES } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, DiskLedger } from "../../model/disk-ledger.ts";
 import { AVAILABLE_STORAGE, copiesOf, diskSpecOf } from "../../model/disks.ts";
 import type { DiskSpec } from "../../model/disks.ts";
@@ -61,4 +61,13 @@ export function incompleteDiskOn(state: ClusterState, group: GroupRecord, node: 
   const isIncomplete = ({ resource, ledger }: ReplicatedDisk): boolean =>
     resourceWantedOnline(group, resource) && copyOn(ledger.complete, nameOf(state, node)) === undefined;
   return replicatedDisks(state, group).find(isIncomplete) ?? null;
+}
+
+/** The disks of which a complete copy has reported that it is not ready. */
+export function disksWithUnreadyCopy(state: ClusterState): ReplicatedDisk[] {
+  const isUnready = (ledger: CopiesLedger = UNKNOWN_COPIES): boolean =>
+    ledger.complete.some((copy) => recordOfCopy(ledger, copy).start?.awaits != null);
+  // This usually spares the scan of all resources.
+  if (!state.tables.disks.keys().some((id) => isUnready(ledgerOf(state, id).copies))) return [];
+  return replicatedDisks(state).filter(({ ledger }) => isUnready(ledger));
 }

@@ -9,7 +9,6 @@ import type { StepContext } from "../context/context.ts";
 import { nodeNumber, nodeText } from "../state/cluster-properties.ts";
 import { diskRecord, openClaim } from "../state/disks.ts";
 import { hasRunning } from "../state/group-state.ts";
-import { titleOf } from "../state/instances.ts";
 import { claimedRole, requiresFencing, roleClaimId } from "../state/role-claims.ts";
 import { nodesShuttingDown } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -17,6 +16,8 @@ import { isToBeStarted, runsOn } from "../state/unmanaged-copies.ts";
 import { vmOf, unfencedPathOf, unfencedPathsOf } from "../state/vms.ts";
 import { resourceWantedOnline } from "../state/wanted.ts";
 import { awaitedNodes, noteReturn, recordForcedStart } from "./lost-claims.ts";
+import { logStartWait } from "./start-waits.ts";
+import type { StartWait } from "./start-waits.ts";
 import { forgetPromise, resetTimeOf } from "./watchdogs.ts";
 
 /**
@@ -31,15 +32,6 @@ import { forgetPromise, resetTimeOf } from "./watchdogs.ts";
 const ASK_AGAIN_MS = 1_000;
 /** After FenceDelay, a fence agent has this long to report that a node is off. Then a person is called. */
 const FENCE_AGENT_MS = 120_000;
-
-/** Why a role waits for a claim. */
-export interface ClaimWait {
-  /** Whole sentences. */
-  readonly text: string;
-  readonly command: string;
-  /** For so long, it waits for a fence agent or a watchdog. 0 = it needs a person. */
-  readonly patienceMs: number;
-}
 
 /** The id of the claim that the resource needs: a disk without a fence, or a machine with files on such storage. */
 export function claimIdOf(state: ClusterState, resource: ResourceRecord): string | null {
@@ -293,7 +285,7 @@ export function noteDiskOnline(context: StepContext, resource: ResourceRecord): 
 }
 
 /** Why the role cannot start: another node may still be running it, or writing to its disk. null = that is not so. */
-export function claimWaitOf(state: ClusterState, group: GroupRecord): ClaimWait | null {
+export function claimWaitOf(state: ClusterState, group: GroupRecord): StartWait | null {
   const awaited = awaitedNodes(state);
   if (state.tables.disks.size + awaited.length === 0) return null;
   for (const resource of state.resourceIdsOf(group.id).map((key) => state.tables.resources.get(key)!)) {
@@ -313,7 +305,7 @@ function lostHolder(state: ClusterState, group: GroupRecord, id: string): string
   return nodes.get(String(holder.node))?.name ?? `node ${holder.node}`;
 }
 
-function roleWait(state: ClusterState, group: GroupRecord, awaited: readonly string[]): ClaimWait | null {
+function roleWait(state: ClusterState, group: GroupRecord, awaited: readonly string[]): StartWait | null {
   if (!requiresFencing(group)) return null;
   const [why, harm] = ["It has RequireFencing=1", "two copies may run"];
   if (awaited.length > 0) return waitForNodes(why, awaited, harm);
@@ -326,7 +318,7 @@ function diskWait(
   group: GroupRecord,
   resource: ResourceRecord,
   awaited: readonly string[],
-): ClaimWait | null {
+): StartWait | null {
   const id = claimIdOf(state, resource);
   if (id === null) return null;
   const [why, harm] = [`${subjectOf(state, resource)} has no fence`, "the file system may be destroyed"];
@@ -342,7 +334,7 @@ function diskWait(
   return waitForHolder(state, `${why}, and ${name} may still be writing to it.`, name, harm);
 }
 
-function waitForHolder(state: ClusterState, why: string, name: string, harm: string): ClaimWait {
+function waitForHolder(state: ClusterState, why: string, name: string, harm: string): StartWait {
   const node = state.nodeIds().find((id) => state.tables.nodes.get(String(id))!.name === name);
   const hasAgent = node !== undefined && nodeText(state, node, "FenceAgent") !== "";
   const delayS = hasAgent ? nodeNumber(state, node, "FenceDelay") : UNSET;
@@ -355,7 +347,7 @@ function waitForHolder(state: ClusterState, why: string, name: string, harm: str
   };
 }
 
-function waitForNodes(why: string, nodes: readonly string[], harm: string): ClaimWait {
+function waitForNodes(why: string, nodes: readonly string[], harm: string): StartWait {
   return {
     text:
       `${why}, and after a forced start or a restore it is not known which node had it. ` +
@@ -368,21 +360,5 @@ function waitForNodes(why: string, nodes: readonly string[], harm: string): Clai
 
 function logWaiting(context: StepContext, group: GroupRecord, resource: ResourceRecord): void {
   const wait = claimWaitOf(context.state, group);
-  if (wait === null) return;
-  const isNew = context.resource(resource.id).reason.text !== wait.text;
-  if (isNew) context.setResource(resource.id, { reason: context.reason("waits", wait.text, wait.command) });
-  const { owner, cause, hasCalled, lookAtMs: checkAtMs } = context.group(group.id);
-  const callAtMs = context.resource(resource.id).reason.sinceMs + wait.patienceMs;
-  const calls = context.now >= callAtMs;
-  if (!calls && callAtMs < (checkAtMs ?? Number.POSITIVE_INFINITY)) context.setGroup(group.id, { lookAtMs: callAtMs });
-  if (!isNew && (!calls || hasCalled === true)) return;
-  context.setGroup(group.id, { hasCalled: calls });
-  const text = `${titleOf(context.state, group)} waits. ${wait.text}`;
-  context.event(calls ? "GroupBlocked" : "GroupWaiting", {
-    node: owner,
-    group: group.name,
-    text,
-    next: wait.command,
-    cause,
-  });
+  if (wait !== null) logStartWait(context, group, resource, wait, "GroupBlocked");
 }

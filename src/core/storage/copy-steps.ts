@@ -83,7 +83,9 @@ export function isStruck({ complete }: CopiesLedger, copy: string): boolean {
 }
 
 function completeCopies({ ledger, own, peer, status, hasFailed }: CopySituation): readonly string[] {
-  if (status !== null && (isInStep(status) || isResyncing(status))) {
+  // Without a DRBD device it has no connection, so its peer has to strike it before it writes. Its device may be late.
+  if (status === null) return ledger.complete;
+  if (isInStep(status) || isResyncing(status)) {
     const isPeerNew = ledger.fresh.some(({ copy }) => copy === peer);
     const current = [
       status.disk === "UpToDate" ? [own] : [],
@@ -94,8 +96,8 @@ function completeCopies({ ledger, own, peer, status, hasFailed }: CopySituation)
     return current.flat().filter((one) => isCompared || ledger.complete.includes(one));
   }
   // DRBD calls no handler when a device fails, or when a Secondary is taken down.
-  const isOwnStale = status === null || status.disk === "Diskless" ? hasFailed : STALE.test(status.disk);
+  const isOwnStale = status.disk === "Diskless" ? hasFailed : STALE.test(status.disk);
   if (isOwnStale) return ledger.complete.filter((one) => one !== own);
-  const isPeerStale = status?.disk === "UpToDate" && STALE.test(status.peerDisk);
+  const isPeerStale = status.disk === "UpToDate" && STALE.test(status.peerDisk);
   return isPeerStale ? ledger.complete.filter((one) => one !== peer) : ledger.complete;
 }

@@ -2,7 +2,7 @@ import { isStruck, nextCopyStep } from "../../core/index.ts";
 import type { CopyStep } from "../../core/index.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopiesLedger, CopyChange, CopyFault, CopyReport } from "../../model/disk-ledger.ts";
-import { isAttached, isDisconnected, isInStep, isResyncing } from "../../model/drbd.ts";
+import { awaitedBy, isAttached, isDisconnected, isInStep, isResyncing } from "../../model/drbd.ts";
 import { attributeOf, pathOfDevice } from "../../storage/devices.ts";
 import { connect } from "../../storage/drivers/drbd/connect.ts";
 import { attach, configured, demote, disconnect, drbdsetup } from "../../storage/drivers/drbd/device.ts";
@@ -136,14 +136,19 @@ export class CopyKeeper {
       : null;
   }
 
-  /** The copy as DRBD shows it now. The ledger that the report refers to must be read first. */
-  report(): CopyReport {
+  /**
+   * The copy as DRBD shows it now. The ledger that the report refers to must be read first.
+   *
+   * @param incarnation of this node; null = the report is to have no `start`
+   */
+  report(incarnation: number | null = null): CopyReport {
     const status = statusOf(this.#options.names);
     const isPartial = status?.disk === "Inconsistent";
     return {
       content: status === null || !isAttached(status.disk) ? null : isPartial ? "partial" : "whole",
       percent: isPartial && status.fraction !== null ? Math.floor(100 * status.fraction) : null,
       fault: this.#faultOf(status),
+      ...(incarnation !== null && { start: { incarnation, awaits: awaitedBy(status) } }),
     };
   }
 

@@ -23,9 +23,12 @@ export class CopyReporter {
 
   /** @param ledger must have been read just now @param nowMs monotonic */
   tick(ledger: CopiesLedger, own: string, nowMs: number): void {
-    if (this.#isSending || nowMs < this.#checkAtMs) return;
+    const known = recordOfCopy(ledger, own);
+    // A role may be waiting for this report.
+    const isAwaited = known.start?.awaits != null;
+    if (this.#isSending || (nowMs < this.#checkAtMs && !isAwaited)) return;
     this.#checkAtMs = nowMs + POLL_MS;
-    const [known, seen] = [recordOfCopy(ledger, own), this.#read()];
+    const seen = this.#read();
     this.#disconnectedAtMs = seen.fault === "disconnected" ? (this.#disconnectedAtMs ?? nowMs) : null;
     const isConnecting = this.#disconnectedAtMs !== null && nowMs < this.#disconnectedAtMs + CONNECT_MS;
     const report = isConnecting ? { ...seen, fault: known.fault ?? null } : seen;
@@ -39,6 +42,6 @@ export class CopyReporter {
   }
 }
 
-function keyOf({ isNew, percent, fault }: CopyRecord): string {
-  return `${isNew} ${percent === undefined} ${fault}`;
+function keyOf({ isNew, percent, fault, start }: CopyRecord): string {
+  return `${isNew} ${percent === undefined} ${fault} ${start?.incarnation} ${start?.awaits}`;
 }

@@ -20,8 +20,10 @@ const CLOSE_SURVEY_MS = 2_000;
 const RETRY_MS = 5_000;
 /** DRBD closes a volume a moment after the log has given it up, so the first failures are no problem. */
 const REPORTED_AFTER_FAILURES = 2;
-/** One LVM command takes a fraction of a second. Checking the metadata of a large thin pool can take minutes. */
+/** One LVM command takes a fraction of a second. */
 const HUNG_MS = 30_000;
+/** The first survey reads all devices of a machine that is booting, and an activation checks the pool's metadata. */
+const START_HUNG_MS = 600_000;
 const MOVE_REPORT_PERCENT = 5;
 const NOTHING = { capacityBytes: 0, usedBytes: 0, metadataPercent: 0, devices: [], volumes: [] };
 
@@ -31,7 +33,8 @@ export class PoolKeeper {
   #work: Promise<void> | null = null;
   /** A `pvmove` runs beside the other steps, because it can take hours. */
   #move: Promise<void> | null = null;
-  #beganAtMs = 0;
+  /** The LVM command that is under way, or was last. */
+  #command = { beganAtMs: 0, limitMs: HUNG_MS };
   #dueAtMs = 0;
   #planText = "";
   #survey: MemberSurvey | null = null;
@@ -51,7 +54,7 @@ export class PoolKeeper {
 
   /** Whether the volume is as it should be, or cannot be made so. Until then DRBD is not attached to it. */
   isPrepared(volume: string, sizeBytes: number): boolean {
-    return this.#isHung || this.#prepared.has(`${volume} ${sizeBytes}`);
+    return this.#prepared.has(`${volume} ${sizeBytes}`);
   }
 
   /** Has the next tick survey the member, because something else has changed it. */
@@ -64,22 +67,28 @@ export class PoolKeeper {
     if (this.#work !== null) return this.#watch(recorded, nowMs);
     const planText = JSON.stringify(plan);
     if (nowMs < this.#dueAtMs && planText === this.#planText) return;
-    [this.#planText, this.#beganAtMs] = [planText, nowMs];
+    this.#planText = planText;
     this.#work = this.#pass(plan, recorded).finally(() => ([this.#work, this.#isHung] = [null, false]));
   }
 
   /** A command that waits for a dead device cannot be killed. No other is started beside it. */
   #watch(recorded: MemberState | undefined, nowMs: number): void {
-    if (this.#isHung || nowMs < this.#beganAtMs + HUNG_MS) return;
+    const { beganAtMs, limitMs } = this.#command;
+    if (this.#isHung || nowMs < beganAtMs + limitMs) return;
     this.#isHung = true;
-    const problem = `LVM has not answered for ${HUNG_MS / 1_000} s. A device may hang. See: dmesg`;
+    const problem = `LVM has not answered for ${limitMs / 1_000} s. A device may hang. See: dmesg`;
     this.#options.log(problem);
     this.refresh();
     void this.#options.send({ ...(recorded ?? NOTHING), fault: "failed", problem }, []);
   }
 
+  #beginCommand(isStart: boolean): void {
+    this.#command = { beganAtMs: monotonicMs(), limitMs: isStart ? START_HUNG_MS : HUNG_MS };
+  }
+
   /** Surveys the member, and takes one step or else reports. */
   async #pass(plan: MemberPlan, recorded: MemberState | undefined): Promise<void> {
+    this.#beginCommand(this.#survey === null);
     const survey = await surveyMember(plan.member, this.#survey === null ? [] : pathsOf(this.#survey)).catch(
       (error: Error) => error,
     );
@@ -94,6 +103,7 @@ export class PoolKeeper {
     const step = steps.find(isDue);
     if (step !== undefined) {
       this.#dueAtMs = 0;
+      this.#beginCommand(step.kind === "activateThinPool");
       const done = this.#carryOut(plan, survey, step);
       if (step.kind !== "move") return done;
       this.#move = done.finally(() => ([this.#move, this.#dueAtMs] = [null, 0]));

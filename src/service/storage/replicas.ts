@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import {
+  incarnationOf,
   levelOf,
   memberOfCopy,
   pooledDisk,
@@ -8,8 +9,8 @@ import {
   replicationAddresses,
 } from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
-import { COPY_REPORTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
-import type { CopyChange } from "../../model/disk-ledger.ts";
+import { COPY_REPORTS_LEVEL, COPY_STARTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
+import type { CopyChange, CopyReport } from "../../model/disk-ledger.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import { quoteWord } from "../../model/quote.ts";
@@ -115,7 +116,7 @@ export class Replicas {
 
   #open(replicated: ReplicatedDisk): OwnCopy {
     const { disk, resource } = replicated;
-    const { node, protect, log } = this.#options;
+    const { node, nodeName, protect, log } = this.#options;
     const commit = async (change: CopyChange): Promise<boolean> =>
       (await commitToLedger(node, disk.id, change)).refusal === null;
     const keeper = new CopyKeeper({
@@ -124,7 +125,11 @@ export class Replicas {
       protect,
       log: (line) => log(`disk ${resource.name}: ${line}`),
     });
-    return { keeper, reporter: new CopyReporter(() => keeper.report(), commit), disk: replicated };
+    const report = (): CopyReport => {
+      const { state } = node.stateMachine;
+      return keeper.report(levelOf(state) >= COPY_STARTS_LEVEL ? incarnationOf(state, nodeName) : null);
+    };
+    return { keeper, reporter: new CopyReporter(report, commit), disk: replicated };
   }
 
   #planOf(state: ClusterState, replicated: ReplicatedDisk): CopyPlan {

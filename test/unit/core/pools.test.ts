@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { storageRisks } from "../../../src/core/answers/storage-risks.ts";
 import * as core from "../../../src/core/index.ts";
+import type { CopyFault, CopyWait } from "../../../src/model/disk-ledger.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
 import type { Command } from "../../../src/model/inputs.ts";
@@ -95,6 +96,19 @@ class Rig {
       for (const duty of core.operationDuties(this.driver.state)) this.refusal(duty);
     }
     this.nodes.follow();
+  }
+
+  /** A node reports its copy of the first disk. */
+  report(node: number, awaits: CopyWait | null, fault: CopyFault | null = awaits && "disconnected"): void {
+    const { disk, ledger } = this.contents.disks[0]!;
+    const start = { incarnation: this.driver.member(node).incarnation, awaits };
+    const change = { kind: "report", version: ledger.version, content: null, percent: null, fault, start } as const;
+    this.driver.do({ verb: "disk.ledger", id: disk.id, node: `node${node}`, lineage: 0, change });
+  }
+
+  get role(): string {
+    const { state, ownerNode } = core.describeGroup(this.driver.state, "db");
+    return `${state} ${ownerNode}`;
   }
 
   up(node: number): void {
@@ -394,6 +408,63 @@ test("a device that disappears and returns causes one event each", () => {
     rig.pass(0);
     assert.deepEqual([rig.countOf("PoolMemberFailed"), rig.countOf("PoolMemberWorks")], [1, isMissing ? 0 : 1]);
   }
+});
+
+/** Both nodes of the role `db` have rebooted, and have not reported their copies yet. */
+function rebooted(): Rig {
+  const rig = new Rig(3, Driver.started(5));
+  rig.add("db", 100);
+  for (const node of [1, 2]) rig.report(node, null);
+  rig.driver.down(1, 2);
+  assert.equal(core.whatIf(rig.driver.state, [{ what: "nodeUp", node: "node1" }]).groups[0]!.after, "Online");
+  for (const node of [1, 2]) rig.up(node);
+  return rig;
+}
+
+test("after a boot, a role waits for the pools of both nodes, and calls a person if that lasts", () => {
+  const rig = rebooted();
+  assert.match(rig.problems, /Role db is Pending: It waits: pool 'main' has not yet provided .* on node1/);
+  rig.report(1, "peer");
+  rig.report(2, "device");
+  assert.match(rig.problems, /It waits: pool 'main' .* on node2\. .* muster disk use-copy db-data --node node1/);
+  assert.equal(rig.copies(), "node1:Complete node2:NotAttached");
+  assert.equal(rig.countOf("GroupAwaitsDisk"), 0);
+  rig.driver.wait(20 * MINUTE_MS);
+  assert.equal(rig.countOf("GroupAwaitsDisk"), 1);
+  rig.report(2, null);
+  assert.equal(rig.role, "Pending node1");
+  rig.report(1, null);
+  assert.equal(rig.role, "Online node1");
+});
+
+test("a role leaves a pool that hangs if the other copy can be used, and the copy is rebuilt elsewhere", () => {
+  const rig = rebooted();
+  rig.report(1, "device");
+  rig.report(2, null, "disconnected");
+  assert.equal(rig.role, "Online node2");
+  const { id: member, report } = rig.contents.pool.members[0]!;
+  rig.driver.do({ verb: "pool.report", pool: "main", member, report: { ...report!, fault: "failed" } });
+  for (const waitMs of [0, 30 * MINUTE_MS]) {
+    rig.driver.wait(waitMs);
+    for (const duty of core.poolDuties(rig.driver.state, rig.driver.now, 0)) rig.driver.do(duty);
+  }
+  assert.equal(rig.copies(), "node3:LinkDown node2:Complete");
+});
+
+test("a role that waits for the other copy starts when an administrator chooses one", () => {
+  const rig = rebooted();
+  rig.report(1, "device");
+  rig.report(2, "peer");
+  assert.equal(rig.role, "Pending node1");
+  assert.match(rig.problems, /muster disk use-copy db-data --node node2/);
+  rig.driver.do({ verb: "disk.choose", resource: "db-data", node: "node2" });
+  assert.equal(rig.role, "Online node2");
+});
+
+test("a copy whose device is late after a boot does not strike itself", () => {
+  const { ledger, copies } = rebooted().contents.disks[0]!;
+  const seen = { status: null, isAsked: false, hasFailed: true, holdsCopy: false, wasDisconnected: true };
+  assert.equal(core.nextCopyStep({ ledger, lineage: 0, own: copies[0]!, peer: copies[1]!, ...seen })?.kind, "attach");
 });
 
 function randomCommand(rig: Rig, random: Random, number: number): Command {

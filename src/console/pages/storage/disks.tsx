@@ -48,6 +48,7 @@ const COPY_LABELS = {
   Unknown: ["unknown", "Unknown"],
   NodeDown: ["bad", "Node down"],
   DeviceFailed: ["bad", "Device failed"],
+  NotAttached: ["warn", "Not attached"],
   Refused: ["bad", "Refused by DRBD"],
   LinkDown: ["bad", "Link down"],
 } as const satisfies Record<CopyState, unknown>;

@@ -1,0 +1,102 @@
+import { COPY_WAITS, recordOfCopy } from "../../model/disk-ledger.ts";
+import type { CopyWait } from "../../model/disk-ledger.ts";
+import type { NodeId } from "../../model/identifiers.ts";
+import type { Command } from "../../model/inputs.ts";
+import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
+import type { GroupRecord } from "../../model/objects.ts";
+import { quote } from "../context/text.ts";
+import { incarnationOf } from "../operations/procedures.ts";
+import { isNodeUp, replicatedDisks } from "../state/disk-copies.ts";
+import type { ReplicatedDisk } from "../state/disk-copies.ts";
+import { poolOfDisk } from "../state/pools.ts";
+import type { ClusterState } from "../state/state.ts";
+import { resourceWantedOnline } from "../state/wanted.ts";
+import type { StartWait } from "./start-waits.ts";
+
+/** Complete copies on which a disk cannot start yet, as after a boot. Its role waits, and counts no failure. */
+
+/** Long enough for the other server to boot. */
+const PATIENCE_MS = 300_000;
+
+export interface UnreadyCopy {
+  readonly disk: ReplicatedDisk;
+  readonly own: string;
+  readonly peer: string;
+}
+
+/** null = a start is to be tried. */
+function awaitedByCopy(state: ClusterState, { ledger }: ReplicatedDisk, copy: string): CopyWait | null {
+  const { start, fault } = recordOfCopy(ledger, copy);
+  if (start === undefined) return null;
+  if (start.incarnation !== incarnationOf(state, nodeOfCopy(copy))) return "device";
+  // The only complete copy has failed, and so does the role.
+  if (fault === "failed" && String(ledger.complete) === copy) return null;
+  return start.awaits === "peer" && ledger.chosen === copy ? null : start.awaits;
+}
+
+/** The first copy that the role would wait for on the node; null = none. @param node default: its owner */
+export function unreadyCopyOf(
+  state: ClusterState,
+  group: GroupRecord,
+  node: NodeId | null = state.tables.groupRuntime.get(group.id)?.owner ?? null,
+): UnreadyCopy | null {
+  const { nodes, resourceRuntime } = state.tables;
+  for (const disk of replicatedDisks(state, group)) {
+    const own = copyOn(disk.ledger.complete, nodes.get(String(node))?.name ?? "");
+    const isOffline = (resourceRuntime.get(disk.resource.id)?.state ?? "Offline") === "Offline";
+    if (own === undefined || !isOffline || !resourceWantedOnline(group, disk.resource)) continue;
+    if (awaitedByCopy(state, disk, own) !== null) return { disk, own, peer: disk.copies.find((one) => one !== own)! };
+  }
+  return null;
+}
+
+/** Whether the copies have had time to connect, and have not. Otherwise a report may just be on its way. */
+export function isLasting({ disk, peer }: UnreadyCopy): boolean {
+  return recordOfCopy(disk.ledger, peer).fault !== undefined;
+}
+
+/** What the role waits for, and the command that shows more. */
+export function waitForCopy(state: ClusterState, { disk, own, peer }: UnreadyCopy): StartWait {
+  const [{ name }, pool] = [disk.resource, poolOfDisk(state, disk.disk)?.name];
+  const [late, attached] = COPY_WAITS.map((wait) =>
+    [own, peer].find((one) => awaitedByCopy(state, disk, one) === wait),
+  );
+  const advice =
+    attached === undefined || !disk.ledger.complete.includes(attached)
+      ? ""
+      : ` DRBD cannot prove that the copy on ${nodeOfCopy(attached)} is the newest until the other one connects. ` +
+        `If that is lost for good: muster disk use-copy ${quote(name)} --node ${nodeOfCopy(attached)}`;
+  const cause =
+    late === undefined ? `the copies of disk '${name}' have not connected yet` : whyLate(state, disk, nodeOfCopy(late));
+  const command = pool === undefined ? `muster disk show ${quote(name)}` : `muster pool show ${pool}`;
+  return { text: `It waits: ${cause}.${advice}`, command, patienceMs: PATIENCE_MS };
+}
+
+function whyLate(state: ClusterState, { disk, resource }: ReplicatedDisk, node: string): string {
+  if (!isNodeUp(state, node)) return `${node} is down`;
+  const [pool, copy] = [poolOfDisk(state, disk), `the copy of disk '${resource.name}' on ${node}`];
+  return pool === undefined ? `${copy} is not attached yet` : `pool '${pool.name}' has not yet provided ${copy}`;
+}
+
+/** null = the role does not wait for a copy now. */
+export function diskWaitOf(state: ClusterState, group: GroupRecord): StartWait | null {
+  const unready = unreadyCopyOf(state, group);
+  const isWaiting = unready !== null && state.tables.resourceRuntime.get(unready.disk.resource.id)?.waitsFor === "copy";
+  return isWaiting ? waitForCopy(state, unready) : null;
+}
+
+/** For rehearsals: the reports that are expected when this node has returned, and all goes well. */
+export function expectedCopyReports(state: ClusterState, returned: string): Command[] {
+  const own = replicatedDisks(state).filter(({ copies }) => copyOn(copies, returned) !== undefined);
+  return own.flatMap((disk) =>
+    disk.ledger.complete.flatMap((copy): Command[] => {
+      const [node, { version, lineage }] = [nodeOfCopy(copy), disk.ledger];
+      const incarnation = incarnationOf(state, node);
+      const isResolved = awaitedByCopy(state, disk, copy) === (node === returned ? "device" : "peer");
+      if (incarnation === null || !isResolved) return [];
+      const start = { incarnation, awaits: null };
+      const change = { kind: "report", version, content: "whole", percent: null, fault: null, start } as const;
+      return [{ verb: "disk.ledger", id: disk.disk.id, node, lineage: lineage ?? 0, change }];
+    }),
+  );
+}
