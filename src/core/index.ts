@@ -136,6 +136,7 @@ export { versionsOf } from "./state/checkpoint-versions.ts";
 export { idOfInstance, originalId } from "./state/instances.ts";
 export { describeDisks, offlineProviders } from "./answers/disks.ts";
 export { describeOperation, describeOperations } from "./answers/operations.ts";
+export { busyNodes, whyComparisonYields } from "./operations/busy-nodes.ts";
 export { incarnationOf } from "./operations/procedures.ts";
 export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";
 export { nodesOfRun, runningUpdate, updateSettings } from "./state/updates.ts";

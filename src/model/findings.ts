@@ -27,6 +27,7 @@ export const FINDING_CODES = [
   "reboot",
   "ceph",
   "growth",
+  "verification",
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];

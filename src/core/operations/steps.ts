@@ -10,6 +10,7 @@ import { activeMigration, migrationOfOperation, migrationRecordOf } from "../sta
 import { replicaSetOf, replicaSets, reportOn } from "../state/replicas.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { busyNodes, whyComparisonYields } from "./busy-nodes.ts";
 import { procedureDuties } from "./procedures.ts";
 
 /**
@@ -49,9 +50,10 @@ const kinds: Readonly<Record<DiskOperationKind, Kind>> = {
   "disk.verify": {
     title: (disk) => `Compare the copies of disk '${disk}'`,
     next(state, { node }, resource) {
-      if (!isNodeUp(state, node)) return finish("failed", `${node} is down.`);
-      const isWhole = replicatedDisk(state, resource)?.ledger.complete.length === 2;
-      return isWhole ? WORK : finish("failed", "One of the copies is no longer complete.");
+      const disk = replicatedDisk(state, resource);
+      if (disk === null || copyOn(disk.copies, node) === undefined) return finish("cancelled", "A copy was replaced.");
+      const why = whyComparisonYields(disk, busyNodes(state));
+      return why === null ? WORK : { kind: "wait", why };
     },
   },
   "disk.check": {

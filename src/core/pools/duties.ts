@@ -6,7 +6,8 @@ import { footprintOf, guestVolumeOf, inExtents, POOL_DISK_BYTES, verifyIntervalM
 import { quote } from "../context/text.ts";
 import { runningDiskOperations } from "../operations/steps.ts";
 import { copyViews, isPartlyCopied } from "../state/copy-states.ts";
-import { isNodeUp } from "../state/disk-copies.ts";
+import { isNodeUp, replicatedDisk } from "../state/disk-copies.ts";
+import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { clusterHold, roleOnHold } from "../state/on-hold.ts";
 import { allPools, contentsOf, memberOfCopy, spaceLeftOn, volumeOfCopy } from "../state/pools.ts";
 import type { PoolContents, PooledDisk } from "../state/pools.ts";
@@ -145,8 +146,20 @@ function rebuildCommands(state: ClusterState, contents: PoolContents, disk: Pool
   return step.kind === "move" && !isMoving ? [{ verb: "group.move", group, node: step.to }] : [];
 }
 
+function hasBothCopies(state: ClusterState, disk: ReplicatedDisk): boolean {
+  return copyViews(state, disk).every((copy) => copy.state === "Complete");
+}
+
 function isWhole(state: ClusterState, disk: PooledDisk): boolean {
-  return disk.entry.isGrowing !== true && copyViews(state, disk).every((copy) => copy.state === "Complete");
+  return disk.entry.isGrowing !== true && hasBothCopies(state, disk);
+}
+
+/** A comparison that waits for a lost copy does not hold up those of other disks. */
+function isComparing(state: ClusterState): boolean {
+  return runningDiskOperations(state).some(({ kind, resource }) => {
+    const disk = kind === "disk.verify" ? replicatedDisk(state, state.tables.resources.get(resource)) : null;
+    return disk !== null && hasBothCopies(state, disk);
+  });
 }
 
 function verification(state: ClusterState, { pool, disks }: PoolContents, nowWallMs: number): Command[] {
@@ -156,7 +169,7 @@ function verification(state: ClusterState, { pool, disks }: PoolContents, nowWal
       isWhole(state, disk) &&
       whyHeld(state, disk) === null,
   );
-  if (due === undefined || runningDiskOperations(state).some(({ kind }) => kind === "disk.verify")) return [];
+  if (due === undefined || isComparing(state)) return [];
   return synchronizingNodes(state, { pool, disks }).length > 0
     ? []
     : [{ verb: "disk.verify", resource: due.resource.id }];

@@ -2,12 +2,14 @@ import { operationDuties, runningDiskOperations, runningOperations } from "../..
 import type { ClusterState } from "../../core/index.ts";
 import { diskOf } from "../../model/disks.ts";
 import { isResyncing } from "../../model/drbd.ts";
+import type { NodeFinding } from "../../model/findings.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { DiskOperation, OperationProgress } from "../../model/operations.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import { checkProgressOf } from "../../storage/check-progress.ts";
 import { namesOf, statusOf } from "../../storage/drivers/drbd/status.ts";
 import { verifyCopies } from "../storage/verification.ts";
+import { Verifications } from "./verifications.ts";
 
 export interface OperationRunnerOptions {
   readonly nodeName: string;
@@ -33,12 +35,17 @@ const COMMANDS_MAX = 32;
 export class OperationRunner {
   readonly #options: OperationRunnerOptions;
   readonly #samples = new Map<number, readonly Sample[]>();
-  readonly #verifications = new Map<number, AbortController>();
+  readonly #verifications: Verifications;
   #checkAtMs = 0;
   #commandsWaiting = 0;
 
   constructor(options: OperationRunnerOptions) {
     this.#options = options;
+    this.#verifications = new Verifications({
+      nodeName: options.nodeName,
+      verify: verifyCopies,
+      finish: (id, verdict) => this.#send({ verb: "operation.finish", id, ...verdict }),
+    });
   }
 
   tick(nowMs: number): void {
@@ -49,14 +56,12 @@ export class OperationRunner {
     const own = runningDiskOperations(state).filter((operation) => operation.node === nodeName);
     const running = runningOperations(state);
     for (const id of this.#samples.keys()) if (!running.some((one) => one.id === id)) this.#samples.delete(id);
-    for (const [id, abort] of this.#verifications)
-      if (!own.some((one) => one.id === id) && this.#verifications.delete(id)) abort.abort();
+    const compared = this.#verifications.tick(state, own, nowMs);
     for (const operation of own) {
-      if (operation.kind === "disk.verify" && !this.#verifications.has(operation.id)) this.#verify(state, operation);
       const role = state.tables.resources.get(operation.resource)?.group ?? "";
       const fraction =
         operation.kind === "replica.copy" ? node.replicas.figures()[role]?.fraction : fractionOf(state, operation);
-      this.sample(operation.id, fraction ?? null, nowMs);
+      this.sample(operation.id, fraction ?? compared.get(operation.id) ?? null, nowMs);
     }
     if (this.#commandsWaiting > 0) return;
     const duties = [...this.#newChecks(state, own), ...(node.replica.isOrderer ? operationDuties(state) : [])];
@@ -68,8 +73,12 @@ export class OperationRunner {
     return Object.fromEntries([...this.#samples].map(([id, samples]) => [id, progressOf(samples)]));
   }
 
+  findings(): NodeFinding[] {
+    return this.#verifications.findings();
+  }
+
   close(): void {
-    for (const abort of this.#verifications.values()) abort.abort();
+    this.#verifications.close();
   }
 
   /** Records the progress of an operation of this node. @param fraction from 0 to 1; null = not known */
@@ -86,20 +95,6 @@ export class OperationRunner {
       const isKnown = own.some((one) => one.kind === check.kind && one.resource === resource);
       return isKnown || fractionOf(state, check) === null ? [] : [{ verb: "operation.begin", ...check }];
     });
-  }
-
-  #verify(state: ClusterState, { id, resource }: DiskOperation): void {
-    const record = state.tables.resources.get(resource);
-    if (record === undefined) return;
-    const abort = new AbortController();
-    this.#verifications.set(id, abort);
-    void verifyCopies(namesOf(diskOf(record)!), abort.signal)
-      .catch((error: Error) => ({ status: "failed", result: `It could not be started: ${error.message}` }) as const)
-      .then((verdict) => {
-        // If the outcome cannot be sent, the verification is repeated.
-        if (!abort.signal.aborted && !this.#send({ verb: "operation.finish", id, ...verdict }))
-          this.#verifications.delete(id);
-      });
   }
 
   /** @returns false = the queue of commands is full */
@@ -121,7 +116,7 @@ function fractionOf(state: ClusterState, { kind, resource }: Pick<DiskOperation,
   if (disk === null) return null;
   if (kind === "disk.check") return checkProgressOf(disk.id);
   const status = statusOf(namesOf(disk));
-  return status !== null && isResyncing(status) === (kind === "disk.sync") ? status.fraction : null;
+  return status !== null && isResyncing(status) && kind === "disk.sync" ? status.fraction : null;
 }
 
 /** @param samples at least one, oldest first */

@@ -1,4 +1,4 @@
-import { isInStep } from "../../model/drbd.ts";
+import type { DrbdStatus } from "../../model/drbd.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
 import { sleepMs } from "../../platform/clock.ts";
 import { attributeOf } from "../../storage/devices.ts";
@@ -7,6 +7,8 @@ import { statusOf } from "../../storage/drivers/drbd/status.ts";
 import type { DrbdNames } from "../../storage/drivers/drbd/status.ts";
 
 const POLL_MS = 250;
+/** A comparison may itself be what breaks the connection. */
+const ATTEMPTS_MAX = 3;
 const SECTORS_PER_KIB = 2;
 
 export interface Verdict {
@@ -14,30 +16,87 @@ export interface Verdict {
   readonly result: string;
 }
 
+/** Suspends a verification, and follows it. */
+export interface Pace {
+  /** Asked several times a second. */
+  mustWait(): boolean;
+  /** @param fraction of the whole disk, from 0 to 1 */
+  progress(fraction: number): void;
+}
+
+/** What DRBD has compared without a pause. */
+interface Stretch {
+  readonly outcome: "finished" | "suspended" | "disconnected";
+  readonly readKib: number;
+  readonly differingKib: number;
+  /** Of the whole disk. */
+  readonly fraction: number;
+}
+
+const UNPACED: Pace = { mustWait: () => false, progress: () => undefined };
+
 /**
- * Has DRBD compare both copies from their beginning. An aborted verification is stopped.
+ * Has DRBD compare both copies from their beginning. A suspended verification continues where it was, one that has
+ * lost the connection begins again, and an aborted one is stopped.
  *
  * @throws Error if it cannot be started
  */
-export async function verifyCopies(names: DrbdNames, signal: AbortSignal): Promise<Verdict> {
-  const isVerifying = (): boolean => statusOf(names)?.connection.startsWith("Verify") === true;
-  const stop = async (): Promise<void> => {
-    // DRBD stops when it has passed the given sector. It also reports an error, because it cannot start a second one.
-    if (isVerifying()) await drbdsetup("verify", names.minor, "--stop=0").catch(() => undefined);
-  };
+export async function verifyCopies(names: DrbdNames, signal: AbortSignal, pace = UNPACED): Promise<Verdict> {
   // What an earlier service had begun cannot be judged.
-  await stop();
-  while (isVerifying() && !signal.aborted) await sleepMs(POLL_MS);
-  const before = statusOf(names);
-  await drbdsetup("verify", names.minor, "--start=0");
-  while (isVerifying() && !signal.aborted) await sleepMs(POLL_MS);
-  await stop();
-  const after = statusOf(names);
-  if (signal.aborted) return { status: "cancelled", result: "" };
-  const sizeKib = Number(attributeOf(`drbd${names.minor}`, "size")) / SECTORS_PER_KIB;
-  if (before === null || after === null || !isInStep(after) || after.readKib - before.readKib < sizeKib)
-    return { status: "failed", result: "It was interrupted, because the copies lost their connection." };
-  if (after.outOfSyncKib === 0) return { status: "succeeded", result: "The copies are equal." };
-  const result = `The copies differ in ${after.outOfSyncKib} KiB. To rebuild one, see: muster disk replace --help`;
+  await stop(names, signal);
+  let done: Pick<Stretch, "fraction" | "readKib"> | null = null;
+  for (let attempts = 0; attempts < ATTEMPTS_MAX;) {
+    while (!signal.aborted && (pace.mustWait() || !isIdle(statusOf(names)))) await sleepMs(POLL_MS);
+    const stretch: Stretch | null = signal.aborted ? null : await compare(names, signal, pace, done?.fraction ?? null);
+    if (stretch === null || signal.aborted) return { status: "cancelled", result: "" };
+    const { outcome, differingKib, fraction }: Stretch = stretch;
+    // This cannot wait for the rest: DRBD overwrites a difference when the copies next connect.
+    if (differingKib > 0) {
+      const size = `${outcome === "finished" ? "" : "at least "}${differingKib} KiB`;
+      return {
+        status: "failed",
+        result: `The copies differ in ${size}. To rebuild one, see: muster disk replace --help`,
+      };
+    }
+    const readKib: number = (done?.readKib ?? 0) + stretch.readKib;
+    const sizeKib = Number(attributeOf(`drbd${names.minor}`, "size")) / SECTORS_PER_KIB;
+    if (outcome === "finished" && readKib >= sizeKib) return { status: "succeeded", result: "The copies are equal." };
+    done = outcome === "suspended" ? { fraction, readKib } : null;
+    if (done === null) attempts++;
+  }
+  const result = `It was interrupted ${ATTEMPTS_MAX} times, because the copies lost their connection. See: dmesg`;
   return { status: "failed", result };
+}
+
+/** @param from the fraction at which it was suspended; null = it begins */
+async function compare(names: DrbdNames, signal: AbortSignal, pace: Pace, from: number | null): Promise<Stretch> {
+  const [readBeforeKib, begun] = [statusOf(names)?.readKib ?? 0, from ?? 0];
+  // Without --start, DRBD continues at the sector that it had reached. Its progress then refers to the rest.
+  await drbdsetup("verify", names.minor, ...(from === null ? ["--start=0"] : []));
+  let [fraction, differingKib, status] = [begun, 0, statusOf(names)];
+  for (; isVerifying(status) && !signal.aborted && !pace.mustWait(); status = statusOf(names)) {
+    [fraction, differingKib] = [begun + (1 - begun) * (status!.fraction ?? 0), status!.outOfSyncKib];
+    pace.progress(fraction);
+    await sleepMs(POLL_MS);
+  }
+  await stop(names, signal);
+  const after = statusOf(names);
+  if (after === null || !isIdle(after)) return { outcome: "disconnected", readKib: 0, differingKib, fraction };
+  const outcome = isVerifying(status) ? "suspended" : "finished";
+  return { outcome, readKib: after.readKib - readBeforeKib, differingKib: after.outOfSyncKib, fraction };
+}
+
+async function stop(names: DrbdNames, signal: AbortSignal): Promise<void> {
+  // DRBD stops when it has passed the given sector. It also reports an error, because it cannot start a second one.
+  if (isVerifying(statusOf(names))) await drbdsetup("verify", names.minor, "--stop=0").catch(() => undefined);
+  while (isVerifying(statusOf(names)) && !signal.aborted) await sleepMs(POLL_MS);
+}
+
+function isVerifying(status: DrbdStatus | null): boolean {
+  return status?.connection.startsWith("Verify") === true;
+}
+
+/** Whether a comparison could begin. */
+function isIdle(status: DrbdStatus | null): boolean {
+  return status?.connection === "Connected" && status.disk === "UpToDate" && status.peerDisk === "UpToDate";
 }

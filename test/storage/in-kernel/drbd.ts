@@ -313,6 +313,27 @@ describe("drbd: administration", () => {
     assert.ok(a.status!.readKib - readKib < SECTORS / 4);
   });
 
+  test("a verification that is suspended continues where it was, and begins again after a cut", async () => {
+    let waitsFrom = 0.3;
+    let reached = 0;
+    const pace = { mustWait: () => reached >= waitsFrom, progress: (fraction: number) => (reached = fraction) };
+    const before = a.status!.readKib;
+    const share = (): number => (a.status!.readKib - before) / (SECTORS / 2);
+    const suspended = verifyCopies(a.names, new AbortController().signal, pace);
+    await until("it is suspended", () => pace.mustWait() && a.status!.connection === "Connected");
+    assert.ok(share() < 0.95, `it has read ${share()} of the disk`);
+    waitsFrom = Number.POSITIVE_INFINITY;
+    assert.equal((await suspended).status, "succeeded");
+    assert.ok(share() < 1.1, `it has read ${share()} of the disk`);
+
+    const interrupted = verifyCopies(a.names, new AbortController().signal);
+    await until("it has progress", () => a.status!.fraction !== null);
+    await cut();
+    await until("the cut is noticed", () => a.status!.connection === "WFConnection");
+    await heal();
+    assert.equal((await interrupted).status, "succeeded");
+  });
+
   test("the owner keeps its disk while its own copy is rebuilt", async () => {
     const claimant = nextClaimant(a);
     await take(a, claimant);

@@ -3,6 +3,8 @@ import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
 import type { CopyReport, LedgerChange } from "../../../src/model/disk-ledger.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import { Verifications } from "../../../src/service/operations/verifications.ts";
+import type { Pace } from "../../../src/service/storage/verification.ts";
 import { Driver } from "./driver.ts";
 
 const COPIES = ["node1:a", "node2:b"];
@@ -127,8 +129,37 @@ test("a synchronization is an operation that waits, finishes by itself, and cann
   driver.do({ verb: "disk.verify", resource: "data" });
   driver.down(2);
   observe("node1", ["node1:a"]);
-  assert.deepEqual(follow(), ["disk.sync node2 is down", "disk.verify cancelled", "disk.verify failed"]);
+  assert.deepEqual(follow(), ["disk.sync node2 is down", "disk.verify cancelled", "disk.verify node2 is down"]);
 });
+
+for (const [why, command] of [
+  ["role 'web' is starting", { verb: "group.online", group: "web", node: "node2" }],
+  ["role 'db' is moving", { verb: "group.move", group: "db", node: "node2" }],
+  ["node1 is being drained", { verb: "node.pause", node: "node1", drain: true }],
+] as const)
+  test(`a comparison yields while ${why}, is reported if that lasts, and continues after a calm`, () => {
+    const { driver, observe } = replicated();
+    observe("node1");
+    driver.role("web", { online: false });
+    driver.do({ verb: "disk.verify", resource: "data" });
+    let pace: Pace | undefined;
+    const verifications = new Verifications({
+      nodeName: "node1",
+      verify: (_names, _signal, given) => new Promise(() => (pace = given)),
+      finish: () => true,
+    });
+    const waitsAt = (seconds: number): boolean => {
+      verifications.tick(driver.state, core.runningDiskOperations(driver.state), 1_000 * seconds);
+      return pace!.mustWait();
+    };
+    assert.deepEqual([waitsAt(1), waitsAt(100)], [true, false]);
+    driver.command(command);
+    assert.equal(core.describeOperations(driver.state)[0]!.waitsFor, why);
+    assert.deepEqual([waitsAt(101), verifications.findings(), waitsAt(30_000)], [true, [], true]);
+    assert.match(verifications.findings()[0]!.text, new RegExp(why));
+    driver.settle();
+    assert.deepEqual([waitsAt(30_001), waitsAt(30_100)], [true, false]);
+  });
 
 test("only the newest finished operations are kept", () => {
   const { driver } = replicated();
