@@ -15,6 +15,8 @@ export interface PoolOrders {
     readonly mountPoint: string;
     readonly name: string;
   }): null;
+  /** What the node is doing for its member of a pool, by its id. Nodes of 0.5.0 answer with a problem. */
+  activity(order: { readonly member: string }): MemberActivity | null;
   /** The image only names the pool and the settings. */
   cephUsage(order: ImageName): CephUsage;
   cephSnapshots(order: ImageName): readonly DiskSnapshotView[];
@@ -47,6 +49,13 @@ export interface InspectedDevice {
   readonly physicalVolume?: string;
   /** What would be erased, such as "ext4 0b5c…"; null = nothing. */
   readonly holds: string | null;
+}
+
+export interface MemberActivity {
+  /** How many steps have succeeded at their first attempt. */
+  readonly steps: number;
+  /** It has yet to try some steps. */
+  readonly isWorking: boolean;
 }
 
 export interface CephUsage {

@@ -1,6 +1,7 @@
 import { finishedErasures, nextMemberSteps, reportOf } from "../../core/index.ts";
 import type { MemberPlan } from "../../core/index.ts";
 import { FINDING_TEXT_MAX } from "../../model/findings.ts";
+import type { MemberActivity } from "../../model/pool-orders.ts";
 import type { MemberStep, MemberSurvey } from "../../model/pool-survey.ts";
 import { snapshotOfVolume } from "../../model/pools.ts";
 import type { MemberState } from "../../model/pools.ts";
@@ -42,6 +43,8 @@ export class PoolKeeper {
   #prepared = new Set<string>();
   readonly #failures = new Map<string, { readonly text: string; readonly count: number; readonly retryAtMs: number }>();
   #isHung = false;
+  #steps = 0;
+  #isWorking = false;
 
   constructor(options: PoolKeeperOptions) {
     this.#options = options;
@@ -50,6 +53,11 @@ export class PoolKeeper {
   /** The newest; null = there is none yet. */
   get survey(): MemberSurvey | null {
     return this.#survey;
+  }
+
+  /** For those who wait for a change. The log gets a report only after the last step. */
+  get activity(): MemberActivity {
+    return { steps: this.#steps, isWorking: this.#isWorking };
   }
 
   /** Whether the volume is as it should be, or cannot be made so. Until then DRBD is not attached to it. */
@@ -67,6 +75,7 @@ export class PoolKeeper {
     if (this.#work !== null) return this.#watch(recorded, nowMs);
     const planText = JSON.stringify(plan);
     if (nowMs < this.#dueAtMs && planText === this.#planText) return;
+    this.#isWorking ||= planText !== this.#planText;
     this.#planText = planText;
     this.#work = this.#pass(plan, recorded).finally(() => ([this.#work, this.#isHung] = [null, false]));
   }
@@ -124,6 +133,7 @@ export class PoolKeeper {
     const key = JSON.stringify(step);
     const error = await changeMember(poolName, member.id, survey, step).catch((thrown: Error) => thrown);
     const before = this.#failures.get(key);
+    if (error === undefined && before === undefined) this.#steps++;
     // A step that succeeds without any effect must not be repeated at once either.
     const text = error?.message ?? `the step ${step.kind} has had no effect`;
     this.#failures.set(key, { text, count: (before?.count ?? 0) + 1, retryAtMs: monotonicMs() + RETRY_MS });
@@ -136,6 +146,7 @@ export class PoolKeeper {
     recorded: MemberState | undefined,
     erased: readonly string[],
   ): Promise<void> {
+    this.#isWorking = false;
     this.#prepared = new Set(plan.volumes.map(({ name, sizeBytes }) => `${name} ${sizeBytes}`));
     const report = seen && { ...seen, problem: seen.problem?.slice(0, FINDING_TEXT_MAX) ?? null };
     const isChanging =

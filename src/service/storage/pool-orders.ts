@@ -14,6 +14,7 @@ const handlers: Handlers = {
   label: labelDevice,
   snapshot: (order, pools) =>
     pools.withSurvey(volumeOfDevice(order.copy ?? "")?.memberId ?? "", (survey) => takeSnapshot(order, survey)),
+  activity: async ({ member }, pools) => pools.activityOf(member),
   cephUsage,
   cephSnapshots,
   cephRemove,

@@ -14,6 +14,7 @@ import { mountPointOf } from "../../model/disks.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { Command } from "../../model/inputs.ts";
 import { copyOn } from "../../model/ledger.ts";
+import type { MemberActivity } from "../../model/pool-orders.ts";
 import type { MemberSurvey } from "../../model/pool-survey.ts";
 import type { PoolMember, PoolRecord } from "../../model/pools.ts";
 import { propertyOf } from "../../model/properties.ts";
@@ -80,6 +81,11 @@ export class Pools {
     return (
       member === undefined || this.#keepers.get(member.id)?.isPrepared(volumeOfCopy(copy), entry.sizeBytes) === true
     );
+  }
+
+  /** null = this node does not keep that member. */
+  activityOf(memberId: string): MemberActivity | null {
+    return this.#keepers.get(memberId)?.activity ?? null;
   }
 
   /** Runs a change that is not a keeper's, and has the keeper report it. */

@@ -11,17 +11,19 @@ import {
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
 import { COPY_REPORTS_LEVEL, COPY_STARTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopyChange, CopyReport } from "../../model/disk-ledger.ts";
+import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import { copyOn, nodeOfCopy } from "../../model/ledger.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import type { Secrets } from "../../security/secrets.ts";
 import { endpointOf, ownResources, takeDown } from "../../storage/drivers/drbd/device.ts";
-import { hasAbandonedRequests, namesOf, readProcDrbd, statusOf } from "../../storage/drivers/drbd/status.ts";
+import { hasAbandonedRequests, namesOf, statusOf } from "../../storage/drivers/drbd/status.ts";
 import { CopyKeeper } from "./copy-keeper.ts";
 import type { CopyPlan } from "./copy-keeper.ts";
 import { CopyReporter } from "./copy-reporter.ts";
 import { commitToLedger } from "./ledger.ts";
+import { LeftoverDevices } from "./leftover-devices.ts";
 import type { Pools } from "./pools.ts";
 
 export interface ReplicasOptions {
@@ -44,7 +46,6 @@ interface OwnCopy {
 const POLL_MS = 100;
 /** Without replicated disks, the resources are searched for one this often. */
 const IDLE_MS = 1_000;
-const CLEAN_AGAIN_MS = 10_000;
 /** DRBD takes 63 characters. */
 const SECRET_LENGTH = 48;
 
@@ -52,9 +53,8 @@ const SECRET_LENGTH = 48;
 export class Replicas {
   readonly #options: ReplicasOptions;
   readonly #keepers = new Map<string, OwnCopy>();
+  readonly #leftovers = new LeftoverDevices({ list: ownResources, takeDown });
   #checkAtMs = 0;
-  #cleanAtMs = 0;
-  #isCleaning = false;
 
   constructor(options: ReplicasOptions) {
     this.#options = options;
@@ -67,10 +67,14 @@ export class Replicas {
     const { state } = node.stateMachine;
     const own = replicatedDisks(state).filter(({ copies }) => copyOn(copies, nodeName) !== undefined);
     this.#checkAtMs = nowMs + (own.length === 0 ? IDLE_MS : POLL_MS);
-    for (const key of this.#keepers.keys())
-      if (!own.some((disk) => keyOf(disk) === key) && this.#keepers.delete(key)) this.#cleanAtMs = 0;
-    if (nowMs >= this.#cleanAtMs) this.#clean(own, nowMs);
-    for (const disk of own) {
+    for (const [key, { keeper, disk }] of this.#keepers)
+      if (!own.some((one) => keyOf(one) === key) && this.#keepers.delete(key))
+        this.#leftovers.add(namesOf(disk.disk), keeper.settled());
+    this.#leftovers.tick(
+      own.map(({ disk }) => namesOf(disk)),
+      nowMs,
+    );
+    for (const disk of own.filter((one) => !this.#leftovers.blocks(namesOf(one.disk)))) {
       const known = this.#keepers.get(keyOf(disk)) ?? this.#open(disk);
       this.#keepers.set(keyOf(disk), { ...known, disk });
       const plan = this.#planOf(state, disk);
@@ -111,7 +115,9 @@ export class Replicas {
       const text = `The copy of disk '${name}' on ${nodeName} does not work: ${keeper.problem.text}.`;
       return [{ code: "diskCopies", text, command }];
     }
-    return [];
+    const { problem } = this.#leftovers;
+    const text = problem && `${nodeName} cannot remove the DRBD device of a former copy: ${problem}.`;
+    return finding("diskCopies", text, `muster why ${nodeName}`);
   }
 
   #open(replicated: ReplicatedDisk): OwnCopy {
@@ -149,24 +155,6 @@ export class Replicas {
       pool: { isPrepared: pools.isPrepared(pooled), rebuildRate: pooled.pool.settings.rebuildRate },
     };
     return { ledger, lineage: node.replica.lineage, own, peer, mark: disk.id.slice(-8), endpoints, secret, ...pool };
-  }
-
-  /** Takes down what is left of disks that were removed, or whose copy is elsewhere now. Their data stay. */
-  #clean(own: readonly ReplicatedDisk[], nowMs: number): void {
-    if (this.#isCleaning) return;
-    this.#cleanAtMs = Number.POSITIVE_INFINITY;
-    if (readProcDrbd() === null) return;
-    this.#isCleaning = true;
-    const kept = own.map(keyOf);
-    const clean = async (): Promise<void> => {
-      for (const names of await ownResources()) {
-        const key = `${names.resource} ${names.minor}`;
-        if (!kept.includes(key) && !this.#keepers.has(key)) await takeDown(names);
-      }
-    };
-    void clean()
-      .catch(() => (this.#cleanAtMs = nowMs + CLEAN_AGAIN_MS))
-      .finally(() => (this.#isCleaning = false));
   }
 }
 

@@ -25,6 +25,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/pool/rebuild": "pool-rebuild.ts",
   "stories/pool/interruptions": "pool-interruptions.ts",
   "stories/pool/slow-start": "pool-slow-start.ts",
+  "stories/pool/slow-creation": "pool-slow-creation.ts",
   "stories/pool/ceph": "pool-ceph.ts",
   "stories/backup/disaster": "backup-disaster.ts",
   "stories/upgrade/drbd": "upgrade-drbd.ts",

@@ -73,7 +73,8 @@ function simulateNodes({ answers }: FacadeOfCore, calls: string[]): void {
 /** Each node has the empty devices /dev/sdd and /dev/sde, and all share /dev/sdc. */
 function simulatePools({ answers }: FacadeOfCore, pools: PoolNodes, calls: string[]): void {
   const labels = new Map<string, string>();
-  answers.poolQuery = (node, { order }) => {
+  answers.poolQuery = (node, { name, order }) => {
+    if (name === "activity") return { result: null };
     const { device: path } = order as PoolOrder<"inspect">;
     const [id, holds] = [path === "/dev/sdc" ? "wwn:shared" : null, path === "/dev/used" ? "ext4 1234" : null];
     return { result: { path, sizeBytes: DEVICE_BYTES, id, holds, physicalVolume: labels.get(node + path) } };

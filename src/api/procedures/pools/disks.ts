@@ -1,7 +1,8 @@
 import { choosePool, contentsOf, describeDisks, describePool, placeCopies, pooledDisk } from "../../../core/index.ts";
-import { diskSpecNamed, poolOfDisk, replicatedDisks, userOfDisk } from "../../../core/index.ts";
+import { diskSpecNamed, incarnationOf, poolOfDisk, replicatedDisks, userOfDisk } from "../../../core/index.ts";
 import type { PooledDisk } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
+import { recordOfCopy } from "../../../model/disk-ledger.ts";
 import type { DiskView, FileSystem } from "../../../model/disks.ts";
 import { invalid, notNow } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
@@ -80,17 +81,31 @@ export async function planDisk(work: Work, wanted: WantedDisk): Promise<PlannedD
     work.undo(async () => {
       await work.command({ verb: "resource.offline", resource: name });
       await work.command({ verb: "disk.erase", resource: name });
+      return untilErased(work, pool.name, `Disk '${name}' is not erased yet`).catch(
+        () => `The nodes erase disk '${name}' as soon as they can. See: muster pool show ${pool.name}`,
+      );
     }, remainder(name));
     const isReady = (): boolean => findPooled(work, name)?.ledger.complete.length === 2;
-    await untilDone(
-      work,
-      pool.name,
-      nodes,
-      `The copies of disk '${name}' have not connected. They use a TCP port from 7800 on`,
-      isReady,
-    );
+    await untilDone(work, pool.name, nodes, `Disk '${name}' is not ready`, isReady, {
+      stage: () => stageOfCreation(work, name),
+    });
   };
   return { command, canBeExamined: true, create };
+}
+
+/** What a new disk lacks, as sentences. */
+function stageOfCreation(work: Work, name: string): string {
+  const disk = findPooled(work, name);
+  if (disk === null) return "It was deleted.";
+  const { copies, ledger } = disk;
+  const lacks = copies.flatMap((copy) => {
+    const [node, { fault, start }] = [nodeOfCopy(copy), recordOfCopy(ledger, copy)];
+    if (incarnationOf(work.state, node) === null) return `${node} is down.`;
+    if (fault === "failed") return `${node} cannot use its volume: 'muster events --node ${node}' has the reason.`;
+    if (ledger.fresh.some((one) => one.copy === copy)) return `${node} is still preparing its copy.`;
+    return start?.awaits === "device" ? `${node} is still attaching its copy.` : [];
+  });
+  return lacks.join(" ") || `Its copies have not connected. They use TCP port ${disk.disk.settings["port"]}.`;
 }
 
 function remainder(name: string): string {
@@ -168,7 +183,7 @@ export async function growPooled(
       copies.map(nodeOfCopy),
       `Disk '${name}' has not grown yet`,
       () => findPooled(work, name)?.entry.isGrowing !== true,
-      "growth",
+      { findingCode: "growth" },
     );
   return sizeBytes;
 }

@@ -1,15 +1,18 @@
 import { findPool } from "../../../core/index.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import type { FindingCode } from "../../../model/findings.ts";
-import type { PoolAnswer, PoolOrder, PoolOrderName, PoolResult } from "../../../model/pool-orders.ts";
-import type { PoolRecord } from "../../../model/pools.ts";
-import { pollUntil } from "../../../platform/clock.ts";
+import type { MemberActivity, PoolAnswer, PoolOrder, PoolOrderName, PoolResult } from "../../../model/pool-orders.ts";
+import type { PoolMember, PoolRecord } from "../../../model/pools.ts";
+import { monotonicMs, PollLimit, sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 
 /** How the procedures of pools call nodes, and wait for them. All of these throw MusterError. */
 
 const CHANGES: readonly PoolOrderName[] = ["label", "snapshot", "cephRemove"];
 const POLL_MS = 100;
+const ACTIVITY_MS = 1_000;
+/** Steps for other changes count too, so they extend a wait only this often. */
+const EXTENSIONS_MAX = 100;
 /** A node repeats a failed step twice in this time. */
 const PROBLEM_LASTS_MS = 15_000;
 
@@ -33,12 +36,20 @@ export function poolNow(work: Work, { name }: PoolRecord): PoolRecord | undefine
   return work.state.tables.pools.get(name);
 }
 
+/** What else shows how a change is going. */
+interface Signs {
+  /** It also gives up early if a node keeps reporting such a finding. */
+  readonly findingCode?: FindingCode;
+  /** What is missing once LVM has done its part, as sentences. A new text counts as progress. */
+  readonly stage?: () => string;
+}
+
 /**
- * Waits until the nodes have carried out a change. They continue with it if this gives up.
+ * Waits until the nodes have carried out a change. The timeout counts from their last step that has succeeded. They
+ * continue with the change if this gives up.
  *
  * @param what is waited for, as a clause: "disk 'data' is not ready"
  * @param nodes it gives up early if one of these keeps reporting a problem
- * @param findingCode or if a node keeps reporting such a finding
  */
 export async function untilDone(
   work: Work,
@@ -46,13 +57,12 @@ export async function untilDone(
   nodes: readonly string[],
   what: string,
   isDone: () => boolean,
-  findingCode?: FindingCode,
+  { findingCode, stage = () => "Its nodes have not done that in time." }: Signs = {},
 ): Promise<void> {
   if (work.dryRun) return;
+  const members = () => findPool(work.state, pool).members.filter(({ node }) => nodes.includes(node));
   const problem = (): string | undefined => {
-    const member = findPool(work.state, pool).members.find(
-      ({ node, report }) => nodes.includes(node) && report?.problem,
-    );
+    const member = members().find(({ report }) => report?.problem);
     if (member !== undefined) return `On ${member.node}, ${member.report!.problem}.`;
     const { findings } = work.state.tables;
     return findings
@@ -60,11 +70,55 @@ export async function untilDone(
       .flatMap((key) => findings.get(key)!.findings)
       .find(({ code }) => code === findingCode)?.text;
   };
-  let polls = 0;
-  const isOver = (): boolean =>
-    isDone() || (polls = problem() === undefined ? 0 : polls + 1) * POLL_MS > PROBLEM_LASTS_MS;
-  await pollUntil(isOver, { everyMs: POLL_MS, limitMs: work.limitMs });
-  if (isDone()) return;
-  const why = problem() ?? "Its nodes have not done that in time.";
-  throw new MusterError("MUSTER_NOT_AS_ASKED", { what: `${what}. ${why}`, command: `muster pool show ${pool}` });
+  const activities = new Activities(work);
+  const seen = new Set<string>();
+  for (let [limit, polls] = [new PollLimit(work.limitMs), 0]; !isDone(); await sleepMs(POLL_MS)) {
+    work.throwIfCancelled();
+    activities.refresh(members());
+    const progress = `${activities.steps} ${stage()}`;
+    if (!seen.has(progress) && seen.size < EXTENSIONS_MAX) {
+      seen.add(progress);
+      limit = new PollLimit(work.limitMs);
+    }
+    polls = problem() === undefined ? 0 : polls + 1;
+    if (!limit.isOver && polls * POLL_MS <= PROBLEM_LASTS_MS) continue;
+    const cause =
+      activities.working.length === 0 ? stage() : `LVM is still working on ${activities.working.join(" and ")}.`;
+    const why =
+      problem() ?? `${cause} No step has finished for ${work.limitMs / 1_000} s. To wait longer, raise --timeout.`;
+    throw new MusterError("MUSTER_NOT_AS_ASKED", { what: `${what}. ${why}`, command: `muster pool show ${pool}` });
+  }
+}
+
+/** The newest answers of nodes about their work for a pool. */
+class Activities {
+  readonly #work: Work;
+  readonly #byNode = new Map<string, MemberActivity>();
+  readonly #askAtMs = new Map<string, number>();
+
+  constructor(work: Work) {
+    this.#work = work;
+  }
+
+  get steps(): number {
+    return [...this.#byNode.values()].reduce((sum, { steps }) => sum + steps, 0);
+  }
+
+  /** The names of nodes. */
+  get working(): string[] {
+    return [...this.#byNode].flatMap(([node, { isWorking }]) => (isWorking ? node : [])).sort();
+  }
+
+  /** Does not wait for the answers. A node that gives none shows no progress. */
+  refresh(members: readonly PoolMember[]): void {
+    for (const { id, node } of members.filter((one) => monotonicMs() >= (this.#askAtMs.get(one.node) ?? 0))) {
+      this.#askAtMs.set(node, Number.POSITIVE_INFINITY);
+      void askNode(this.#work, "pool", node, "activity", { member: id })
+        .catch(() => null)
+        .then((activity) => {
+          this.#byNode.set(node, activity ?? { steps: this.#byNode.get(node)?.steps ?? 0, isWorking: false });
+          this.#askAtMs.set(node, monotonicMs() + ACTIVITY_MS);
+        });
+    }
+  }
 }
