@@ -13,6 +13,9 @@ import { OUTSIDE } from "./image.ts";
 /** Their work would take the single processor at a random moment. */
 const TIMERS = ["apt-daily", "apt-daily-upgrade", "apt-listchanges", "man-db"];
 
+/** They have nothing to do here, and would slow down each of the many reloads of systemd during an installation. */
+const GENERATORS = ["getty", "gpt-auto", "hibernate-resume", "run", "ssh", "system-update", "tpm2"];
+
 /** The script that the image's first process runs. */
 export function wholeInitScript(record: LabRecord, host: HostPlan): string {
   const { kit, image } = record.kernel!;
@@ -65,6 +68,10 @@ echo 'deb [trusted=yes] file:/var/local/debian ./' > /etc/apt/sources.list
 tr -d - < /proc/sys/kernel/random/uuid > /etc/machine-id
 ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
 for timer in ${TIMERS.join(" ")}; do ln -sf /dev/null /etc/systemd/system/$timer.timer; done
+mkdir -p /etc/systemd/system-generators
+for name in ${GENERATORS.join(" ")}; do ln -sf /dev/null /etc/systemd/system-generators/systemd-$name-generator; done
+# No boot loader would read it, and it takes a minute.
+echo update_initramfs=no > /etc/initramfs-tools/update-initramfs.conf
 echo ${name} > /etc/hostname
 sync`;
 }
