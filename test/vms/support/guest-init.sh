@@ -2,6 +2,7 @@
 # The first process of the test guest. Its settings are words of the kernel's command line:
 #   addr=IP/24     the address of eth0
 #   lines=SECONDS  it appends a numbered, synced line to /data/own-lines at this interval
+#   data=DEVICE    it makes ext4 on this device unless that has it, and uses it in place of /dev/vda
 # /dev/vda, if it has ext4, is mounted at /data.
 /bin/busybox --install -s /bin
 ln -s bin /sbin
@@ -12,7 +13,10 @@ mount -t devtmpfs d /dev
 for module in /modules/*; do insmod "$module" 2>/dev/null; done
 ip link set lo up
 [ -n "$addr" ] && ip addr add "$addr" dev eth0 && ip link set eth0 up
-[ -b /dev/vda ] && mount -t ext4 /dev/vda /data
+if [ -n "$data" ] && [ "$(od -An -tx2 -j1080 -N2 "$data")" != ' ef53' ]; then
+  /bin/mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 "$data"
+fi
+[ -b "${data:=/dev/vda}" ] && mount -t ext4 "$data" /data
 [ -d /sys/firmware/efi ] && mount -t efivarfs e /sys/firmware/efi/efivars
 # This keeps the disk busy, so the shutdown makes it read-only. Once unmounted, /data would accept lines into memory.
 cd /data
