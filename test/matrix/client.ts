@@ -21,6 +21,8 @@ export interface Endpoint {
     | "iscsi";
   /** Several are separated by commas. For iSCSI: ADDRESS/IQN. */
   readonly address: string;
+  /** It writes once a second and keeps its connection. Logins would otherwise take much of a slow host's processor. */
+  readonly isPatient?: boolean;
 }
 
 /** Writes numbers to one role from outside the cluster, until its host is powered off. */
@@ -70,6 +72,7 @@ export class Client {
   }
 
   #command(verb: "read" | "write"): string[] {
-    return ["/usr/bin/python3", PROGRAM, verb, this.#endpoint.protocol, this.#endpoint.address, PASSWORD];
+    const { protocol, address, isPatient = false } = this.#endpoint;
+    return ["/usr/bin/python3", PROGRAM, verb, protocol, address, PASSWORD, ...(isPatient ? ["patient"] : [])];
   }
 }

@@ -1,4 +1,4 @@
-"""A client of one role: client.py write|read PROTOCOL ADDRESS[,ADDRESS...] PASSWORD. See ../client.ts.
+"""A client of one role: client.py write|read PROTOCOL ADDRESS[,ADDRESS...] PASSWORD [patient]. See ../client.ts.
 
 `write` stores one number after the other, and prints the number, the time and the server of each acknowledgement.
 `read` prints all stored numbers.
@@ -15,12 +15,14 @@ import tempfile
 import threading
 import time
 
-command, protocol, addresses, password = sys.argv[1:]
+command, protocol, addresses, password, *is_patient = sys.argv[1:]
 PAUSE_S = 0.25
 CONNECT_LIMIT_S = 0.5
 SILENCE_LIMIT_S = 3 if command == "write" else 30
 # A server that keeps its old clients but accepts no new one does not serve.
 CONNECTION_S = 3
+if is_patient:
+    PAUSE_S, CONNECT_LIMIT_S, SILENCE_LIMIT_S, CONNECTION_S = 1, 3, 30, 120
 # Replication can lose only the commits that are under way at a fault.
 SESSIONS, WRITE_PAUSE_S = (4, 0.025) if protocol == "postgresql-busy" else (1, PAUSE_S)
 # Addresses are used in turn, but one that has failed is avoided for this long.

@@ -8,6 +8,7 @@ import { signingKey, writeRepository } from "../../../scripts/apt-repository.ts"
 import { musterPackage } from "../../../scripts/cached-packages.ts";
 import { install } from "../../../scripts/testing/packages.ts";
 import { WHOLE_PROGRAMS } from "../../../scripts/testing/suites.ts";
+import type { KernelHost } from "../../../src/lab/kernel/host.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import { standardNetworks } from "../../../src/lab/plan.ts";
 import type { DebianRelease } from "../../../src/lab/whole/image.ts";
@@ -50,7 +51,8 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/\beno1\b/, "eth0"],
   [/\/dev\/sdb/g, "/dev/ubdb"],
   [/(?<=--image \S+ --size )20G/, "1G"],
-  [/^muster (role create|vm create|backup run|backup restore)/, "$& --timeout 10m"],
+  [/--memory 1G/, "--memory 160M"],
+  [/^muster (role create|vm create|backup (target add|run|restore))/, "$& --timeout 10m"],
 ];
 
 function shellOf(lab: Lab): Shell {
@@ -120,8 +122,7 @@ async function checkData({ files, rows }: Workloads): Promise<string> {
 /** A guest whose disk fails is restarted for a long time, so the first failure stops the wait. */
 async function untilGuestServes(node: LabHost, { guest }: GuestFiles): Promise<void> {
   await until("the guest serves", async () => {
-    const failure = await sh(node, "grep -h \"'web machine' failed\" /var/lib/muster/nodes/*/service.log || :");
-    assert.equal(failure, "");
+    assert.equal(/'web machine' failed.*/.exec((node as KernelHost).console)?.[0], undefined);
     return (await guest.attempt("echo ready", 5_000)) === "ready";
   });
 }
@@ -138,14 +139,16 @@ async function followTutorial(lab: Lab, shell: Shell): Promise<Workloads> {
   await files.write();
   await files.trim();
   await createTable(lab, "n1", "/srv/db/postgresql");
-  const rows = new Client(lab.client, { protocol: "postgresql", address: ADDRESS });
-  await checkData({ files, rows });
+  const rows = new Client(lab.client, { protocol: "postgresql", address: ADDRESS, isPatient: true });
+  const firstBoot = await checkData({ files, rows });
+  // An emulated guest overloads its node. It must still be on n1 when that loses power.
+  await sh(lab.host("n1"), "muster cluster set AutoBalancerMode=0");
 
   const backedUp = { files: files.acknowledged, rows: rows.writes.length };
   await follow("Back up every night");
   await files.write();
   await files.writeDuring(() => follow("Pull the plug"));
-  await checkData({ files, rows });
+  assert.notEqual(await checkData({ files, rows }), firstBoot, "the guest has not lost power");
 
   await follow("Restore");
   await files.untilBooted();

@@ -90,9 +90,10 @@ export async function checkWrites(role: string, client: Client): Promise<void> {
     () => client.writes.length > count,
     { everyMs: 200 },
   );
+  const checked = client.writes.length;
   const lost = await client.lostWrites();
   checkSafety("lost write", () => assert.deepEqual(lost, [], `${role} has lost acknowledged writes`));
-  report(`${role} has all ${count} acknowledged writes.`);
+  report(`${role} has all ${checked} acknowledged writes.`);
 }
 
 /** Installs version 1 of a package, and offers version 2 to apt. That asks for a reboot, as a kernel's package does. */

@@ -89,7 +89,7 @@ await withLab({ hosts: ["n1", "n2", "witness"], kernel }, async (lab) => {
   await balance(nodes);
   const clients = Object.entries(ENDPOINTS).map(([role, endpoint]) => ({
     role,
-    client: new Client(lab.client, endpoint),
+    client: new Client(lab.client, { ...endpoint, isPatient: true }),
   }));
   const check = async (): Promise<void> => {
     await untilRecovered(nodes);
