@@ -127,8 +127,8 @@ export async function withStage<Result>(work: (stage: string) => Promise<Result>
  * @param id of the user and its group
  */
 export function unprivileged(command: readonly string[], input: string, output = "/dev/null", id = NOBODY): string[] {
-  const script =
-    'exec 3<"$1" 4<>"$2"; shift 2; ' + `exec setpriv --reuid=${id} --regid=${id} --clear-groups --no-new-privs "$@"`;
+  const setpriv = `setpriv --reuid=${id} --regid=${id} --clear-groups --no-new-privs`;
+  const script = `exec 3<"$1" 4<>"$2"; shift 2; exec ${setpriv} "$@"`;
   return ["sh", "-ec", script, "sh", input, output, ...command];
 }
 
