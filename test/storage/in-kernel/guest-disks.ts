@@ -51,7 +51,7 @@ test("a guest writes and trims in its own directory, and its id can open nothing
   });
 });
 
-test("a guest writes to files that it cannot own: in an open directory, with a link, and with root_squash", async () => {
+test("a guest writes to files that it cannot own: in an open directory, with a link, or with root_squash", async () => {
   const paths = ["nas/open/d.qcow2", "nas/open/e.raw", "nas/own/f.qcow2", "squashed/own/g.qcow2", "squashed/own/h.raw"];
   const disks = await Promise.all(paths.map((path) => emptyDisk(`/mnt/${path}`)));
   await shHere("cd /mnt/nas; ln own/f.qcow2 open/link; chown 2100000001 open/e.raw");
