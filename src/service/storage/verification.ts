@@ -33,6 +33,7 @@ interface Stretch {
   readonly fraction: number;
 }
 
+const NOT_BEGUN: { readonly fraction: number | null; readonly readKib: number } = { fraction: null, readKib: 0 };
 const UNPACED: Pace = { mustWait: () => false, progress: () => undefined };
 
 /**
@@ -44,12 +45,12 @@ const UNPACED: Pace = { mustWait: () => false, progress: () => undefined };
 export async function verifyCopies(names: DrbdNames, signal: AbortSignal, pace = UNPACED): Promise<Verdict> {
   // What an earlier service had begun cannot be judged.
   await stop(names, signal);
-  let done: Pick<Stretch, "fraction" | "readKib"> | null = null;
+  let done = NOT_BEGUN;
   for (let attempts = 0; attempts < ATTEMPTS_MAX;) {
     while (!signal.aborted && (pace.mustWait() || !isIdle(statusOf(names)))) await sleepMs(POLL_MS);
-    const stretch: Stretch | null = signal.aborted ? null : await compare(names, signal, pace, done?.fraction ?? null);
+    const stretch = signal.aborted ? null : await compare(names, signal, pace, done.fraction);
     if (stretch === null || signal.aborted) return { status: "cancelled", result: "" };
-    const { outcome, differingKib, fraction }: Stretch = stretch;
+    const { outcome, differingKib, fraction } = stretch;
     // This cannot wait for the rest: DRBD overwrites a difference when the copies next connect.
     if (differingKib > 0) {
       const size = `${outcome === "finished" ? "" : "at least "}${differingKib} KiB`;
@@ -58,11 +59,11 @@ export async function verifyCopies(names: DrbdNames, signal: AbortSignal, pace =
         result: `The copies differ in ${size}. To rebuild one, see: muster disk replace --help`,
       };
     }
-    const readKib: number = (done?.readKib ?? 0) + stretch.readKib;
+    const readKib = done.readKib + stretch.readKib;
     const sizeKib = Number(attributeOf(`drbd${names.minor}`, "size")) / SECTORS_PER_KIB;
     if (outcome === "finished" && readKib >= sizeKib) return { status: "succeeded", result: "The copies are equal." };
-    done = outcome === "suspended" ? { fraction, readKib } : null;
-    if (done === null) attempts++;
+    done = outcome === "suspended" ? { fraction, readKib } : NOT_BEGUN;
+    if (done === NOT_BEGUN) attempts++;
   }
   const result = `It was interrupted ${ATTEMPTS_MAX} times, because the copies lost their connection. See: dmesg`;
   return { status: "failed", result };

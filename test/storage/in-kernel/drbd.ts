@@ -333,6 +333,10 @@ describe("drbd: administration", () => {
     await heal();
     assert.equal((await interrupted).status, "succeeded");
   });
+});
+
+describe("drbd: changes of a copy", () => {
+  afterEach(() => rig.reset());
 
   test("the owner keeps its disk while its own copy is rebuilt", async () => {
     const claimant = nextClaimant(a);
