@@ -25,7 +25,7 @@ import { MonitorWithFiles } from "./checkpoints/monitor-with-files.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import { createResourceFiles, incarnationFiles } from "./checkpoints/setup.ts";
 import { GREETING_MARK } from "./checks/peer-watch.ts";
-import { whyNoTransfer } from "./checks/transfer-watch.ts";
+import { transferAdvice, whyNoTransfer } from "./checks/transfer-watch.ts";
 import { carriedCore } from "./directory/carried-core.ts";
 import { clusterPaths, initialWeights } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
@@ -354,7 +354,7 @@ function leave(
 /** As a clause. */
 function whyNotCaughtUp({ node }: Beginning, { ports }: EngineSource, from: Member, error: unknown): string {
   const peer = node.stateMachine.state.tables.nodes.get(String(from.node))?.name ?? `node ${from.node}`;
-  const advice = ports === undefined ? "" : `. Check that TCP port ${ports.datagrams} is open between them`;
+  const advice = ports === undefined ? "" : `. ${transferAdvice(error, ports.datagrams)}`;
   return `it cannot join, because it cannot fetch the cluster's state from ${peer} (${whyNoTransfer(error)})${advice}`;
 }
 

@@ -106,7 +106,8 @@ export class Transfer {
   /**
    * Asks another member, at one of its addresses after the other.
    *
-   * @throws MusterError MUSTER_LIMIT, MUSTER_NOT_REACHABLE, MUSTER_TIMEOUT, MUSTER_BUSY, MUSTER_VERSION_MISMATCH
+   * @throws MusterError MUSTER_LIMIT, MUSTER_NOT_REACHABLE, MUSTER_TIMEOUT, MUSTER_BUSY, MUSTER_VERSION_MISMATCH. The
+   *   detail `tcp` is "open" if the member has accepted a TCP connection
    */
   async fetch(from: Member, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     const until = performance.now() + timeoutMs;
@@ -134,6 +135,8 @@ export class Transfer {
       });
     const problems: string[] = [];
     const order = this.#orderOf(from.node, peer);
+    const last = order.addresses.at(-1);
+    let tcp = "closed";
     for (const address of order.addresses) {
       const leftMs = until - performance.now();
       if (this.#isOver)
@@ -141,16 +144,20 @@ export class Transfer {
           address: `node ${from.node}`,
           problem: "this node is stopping",
         });
-      if (leftMs <= 0) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
-      const attempt = await this.#connect(address, peer, leftMs);
+      if (leftMs <= 0) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs, tcp });
+      const attempt = await this.#connect(address, peer, leftMs, address === last, () => (tcp = "open"));
       if (typeof attempt !== "string") return this.#ask(attempt, from, request, until - performance.now(), timeoutMs);
       order.addresses = [...order.addresses.filter((one) => one !== address), address];
       problems.push(`${address}: ${attempt}`);
     }
-    if (performance.now() >= until) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs });
+    if (performance.now() >= until) throw new MusterError("MUSTER_TIMEOUT", { timeoutMs, tcp });
     // A finding quotes this, and would be reported again for each new order.
     problems.sort();
-    throw new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem: problems.join("; ") });
+    throw new MusterError("MUSTER_NOT_REACHABLE", {
+      address: `node ${from.node}`,
+      problem: problems.join("; "),
+      tcp,
+    });
   }
 
   async close(): Promise<void> {
@@ -285,8 +292,17 @@ export class Transfer {
     }
   }
 
-  /** @returns the connection, or why there is none */
-  #connect(address: string, peer: TransferPeer, timeoutMs: number): Promise<TLSSocket | string> {
+  /**
+   * @param isLast no other address is left, so a peer that has accepted the connection gets all the time of a handshake
+   * @returns the connection, or why there is none
+   */
+  #connect(
+    address: string,
+    peer: TransferPeer,
+    timeoutMs: number,
+    isLast: boolean,
+    onAccepted: () => void,
+  ): Promise<TLSSocket | string> {
     const { certificate, key, authority, port } = this.#options;
     return new Promise((resolve) => {
       const socket = connect({
@@ -304,7 +320,15 @@ export class Transfer {
         resolve(result);
       };
       const cancel = (problem: string): void => finish(problem);
-      const timer = setTimeout(() => finish("no answer"), Math.min(CONNECT_MS, timeoutMs));
+      const onLate = (): void => finish(socket.connecting ? "no answer" : "the TLS handshake takes too long");
+      const until = performance.now() + timeoutMs;
+      let timer = setTimeout(onLate, Math.min(CONNECT_MS, timeoutMs));
+      socket.once("connect", () => {
+        onAccepted();
+        if (!isLast) return;
+        clearTimeout(timer);
+        timer = setTimeout(onLate, Math.max(0, Math.min(HANDSHAKE_MS, until - performance.now())));
+      });
       this.#fetches.add(cancel);
       socket.once("error", (error) => finish(error.message));
       socket.once("secureConnect", () => finish(peerProblem(socket, peer, authority) ?? socket));
@@ -314,7 +338,7 @@ export class Transfer {
   #ask(socket: TLSSocket, from: Member, request: Uint8Array, leftMs: number, timeoutMs: number): Promise<Uint8Array> {
     const { clusterId, self, protocolVersion, lowestVersion } = this.#options;
     const notReachable = (problem: string): MusterError =>
-      new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem });
+      new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem, tcp: "open" });
     return new Promise((resolve, reject) => {
       socket.removeAllListeners("error");
       const channel = new Channel(socket, FETCH_BYTES_MAX);
@@ -327,7 +351,10 @@ export class Transfer {
       };
       const fail = (error: MusterError): void => finish(() => reject(error));
       const cancel = (problem: string): void => fail(notReachable(problem));
-      const timer = setTimeout(() => fail(new MusterError("MUSTER_TIMEOUT", { timeoutMs })), Math.max(0, leftMs));
+      const timer = setTimeout(
+        () => fail(new MusterError("MUSTER_TIMEOUT", { timeoutMs, tcp: "open" })),
+        Math.max(0, leftMs),
+      );
       this.#fetches.add(cancel);
       channel.onClose = (problem) => fail(notReachable(problem));
       channel.onFrame = (type, body) => {

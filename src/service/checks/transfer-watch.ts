@@ -27,7 +27,7 @@ const PEERS_MAX = 4;
  */
 export class TransferWatch {
   readonly #options: TransferWatchOptions;
-  readonly #failures = new Map<NodeId, { readonly count: number; readonly problem: string }>();
+  readonly #failures = new Map<NodeId, { readonly count: number; readonly error: unknown }>();
   #lastMs: number | null = null;
   #intervalMs = RETRY_MS;
   #isRunning = false;
@@ -60,9 +60,10 @@ export class TransferWatch {
       .filter(([node, { count }]) => count >= FAILURES_REPORTED && present.has(node))
       .sort(([left], [right]) => left - right);
     if (failed.length === 0) return [];
+    const { error } = failed[0]![1];
     const text =
       `${nameOf(self)} cannot connect to ${failed.map(([node]) => nameOf(node)).join(", ")} ` +
-      `(${failed[0]![1].problem}). Open TCP port ${port} between them. ` +
+      `(${whyNoTransfer(error)}). ${transferAdvice(error, port)}. ` +
       "Until then, the loss or restart of a node may stop the cluster.";
     return finding("transfers", text, "muster interface list");
   }
@@ -80,8 +81,7 @@ export class TransferWatch {
       this.#failures.delete(peer.node);
     } catch (error) {
       const count = (this.#failures.get(peer.node)?.count ?? 0) + 1;
-      if (MusterError.from(error).code !== "MUSTER_BUSY")
-        this.#failures.set(peer.node, { count, problem: whyNoTransfer(error) });
+      if (MusterError.from(error).code !== "MUSTER_BUSY") this.#failures.set(peer.node, { count, error });
     }
   }
 }
@@ -90,4 +90,11 @@ export class TransferWatch {
 export function whyNoTransfer(error: unknown): string {
   const { details, message } = MusterError.from(error).toBody();
   return String(details["problem"] ?? message).replace(/\.$/, "");
+}
+
+/** What helps against that error, without the last full stop. */
+export function transferAdvice(error: unknown, port: number): string {
+  return MusterError.from(error).details["tcp"] === "open"
+    ? `TCP port ${port} is open. Check the load of the nodes, and the MTU between them`
+    : `Open TCP port ${port} between them`;
 }

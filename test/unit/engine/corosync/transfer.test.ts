@@ -6,6 +6,7 @@ import { Transfer } from "../../../../src/engine/corosync/transfer.ts";
 import type { TransferPeer } from "../../../../src/engine/corosync/transfer.ts";
 import type { Member, NodeId } from "../../../../src/model/identifiers.ts";
 import { fingerprintOfKey } from "../../../../src/security/certificates.ts";
+import { transferAdvice } from "../../../../src/service/checks/transfer-watch.ts";
 import { TestAuthority } from "./certificates.ts";
 import type { Credentials } from "./certificates.ts";
 import { whyNot } from "./network.ts";
@@ -160,6 +161,20 @@ test(
     );
   },
 );
+
+test("a handshake that takes too long is not blamed on a firewall, and a closed port is", { skip }, async () => {
+  const one = transfer(ONE, authority!.issue("one"));
+  const advice = () => one.fetch(TWO, Buffer.of(1), 20_000).then(String, (error) => transferAdvice(error, PORT));
+  const silent = createServer((socket) => socket.on("error", () => undefined).resume());
+  try {
+    assert.match(await advice(), /^Open TCP port/);
+    await new Promise<void>((resolve) => silent.listen(PORT, "127.8.0.2", resolve));
+    assert.match(await advice(), /is open\. Check the load/);
+  } finally {
+    silent.close();
+    await endAll();
+  }
+});
 
 test("no peer answers: every address is named", { skip }, async () => {
   const one = transfer(ONE, authority!.issue("one"));
