@@ -5,9 +5,12 @@ export interface Metapackage {
   readonly purpose: string;
   /** They have these names in Debian 12 and 13. */
   readonly packages: readonly string[];
-  /** Units that these packages may enable, and that take the ports or devices of roles. */
+  /** Units that these packages may enable, and that take the ports or devices of roles, or listen needlessly. */
   readonly conflictingUnits: readonly string[];
 }
+
+/** The NFS packages bring these, which listen on all addresses. Muster uses only NFS 4, which needs none of them. */
+const NFS_3_UNITS = ["rpc-statd.service", "rpcbind.service", "rpcbind.socket"];
 
 export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
   "muster-storage": {
@@ -22,7 +25,7 @@ export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
       "thin-provisioning-tools",
       "xfsprogs",
     ],
-    conflictingUnits: ["drbd.service", "nfs-server.service"],
+    conflictingUnits: ["drbd.service", "nfs-server.service", ...NFS_3_UNITS],
   },
   "muster-file-server": {
     purpose: "SMB and NFS shares",
@@ -32,6 +35,7 @@ export const METAPACKAGES: Readonly<Record<string, Metapackage>> = {
       "nfs-ganesha.service",
       "nfs-ganesha-lock.service",
       "nmbd.service",
+      ...NFS_3_UNITS,
       "samba-ad-dc.service",
       "smbd.service",
     ],

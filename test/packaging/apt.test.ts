@@ -21,7 +21,8 @@ const INSTALL = "docs/how-to/install.md";
 const URL_OF_PAGES = "https://apt.example.org/muster";
 const SOURCES = "/etc/apt/sources.list.d/muster.sources";
 /** Not taken from the declaration, which this checks. */
-const CONFLICTING = /^(corosync|ctdb|drbd|nfs-ganesha|nfs-(kernel-)?server|nmbd?|postgresql|samba|smbd?)\b.*\.service$/;
+const CONFLICTING =
+  /^(corosync|ctdb|drbd|nfs-ganesha|nfs-(kernel-)?server|nmbd?|postgresql|rpcbind|samba|smbd?)\b.*\.(service|socket)$/;
 
 const base = mkdtempSync(join(tmpdir(), "muster-apt-test-"));
 const served = join(base, "www");
@@ -163,7 +164,7 @@ function testOn(codename: string): void {
       // PostgreSQL's servers stop after the unit that they are part of.
       await until(
         "no port is taken",
-        async () => !/:(445|2049|4379|5432) /.test(await succeedOn(shell, "n1", "ss -Hltn")),
+        async () => !/:(111|445|2049|4379|5432) /.test(await succeedOn(shell, "n1", "ss -Hltn")),
       );
       assert.deepEqual(await running("n1"), []);
       // It runs with the configuration that it came with, and is not even enabled.
