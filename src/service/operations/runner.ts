@@ -124,5 +124,7 @@ export function progressOf(samples: readonly Sample[]): OperationProgress {
   const [first, last] = [samples[0]!, samples.at(-1)!];
   const perMs = (last.fraction - first.fraction) / (last.atMs - first.atMs);
   const isKnown = perMs > 0 && last.fraction >= ESTIMATE_FROM;
-  return { fraction: last.fraction, leftMs: isKnown ? Math.round((1 - last.fraction) / perMs) : null };
+  // Sizes can be estimates, and a sample can arrive after its step has finished.
+  const fraction = Math.min(1, last.fraction);
+  return { fraction, leftMs: isKnown ? Math.round((1 - fraction) / perMs) : null };
 }

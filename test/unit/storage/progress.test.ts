@@ -26,6 +26,7 @@ test(
 test("the time left follows the speed, and is unknown without any", () => {
   const first = { atMs: 1_000, fraction: 0.25 };
   assert.deepEqual(progressOf([first, { atMs: 3_000, fraction: 0.5 }]), { fraction: 0.5, leftMs: 4_000 });
+  assert.deepEqual(progressOf([first, { atMs: 3_000, fraction: 4 / 3 }]), { fraction: 1, leftMs: 0 });
   assert.equal(progressOf([first]).leftMs, null);
   assert.equal(progressOf([first, { ...first, atMs: 2_000 }]).leftMs, null);
   assert.equal(
