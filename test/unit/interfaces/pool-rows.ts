@@ -48,7 +48,7 @@ export const poolRows: Rows = {
   "pool create": [
     create(DEVICES),
     { ...create(["n1:/dev/sdd", "n2:/dev/used"]), error: /holds ext4 1234. To erase that, add --force/ },
-    { ...create(["n1:/dev/sdc", "n2:/dev/sdc"]), error: /is the same disk as/ },
+    { ...create(["n1:/dev/sdc", "n2:/dev/sdc"]), error: /has the same id as .* serial numbers.* vgcreate/ },
     { ...create(["n1:/dev/sdd", "n1:/dev/sde"]), error: /at least two nodes/ },
   ],
   "pool add-device": [

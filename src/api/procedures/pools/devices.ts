@@ -57,7 +57,15 @@ function checkDevice(
   const overlaps = (one: string | null): boolean =>
     id !== null && one !== null && (one === id || id.startsWith(`${one}#`));
   const twin = all.find((one) => one !== device && (overlaps(one.id) || (one.node === node && one.path === path)));
-  if (twin !== undefined) throw invalid(FIELD, `${where} is the same disk as ${twin.path} on ${twin.node}`);
+  if (twin?.node === node) throw invalid(FIELD, `${where} is the same disk as ${twin.path}. Name it only once`);
+  // If the nodes do share the disk, the second vgcreate refuses it.
+  if (twin !== undefined)
+    throw invalid(
+      FIELD,
+      `${where} has the same id as ${twin.path} on ${twin.node} (${twin.id}), and each node needs a disk of its own. ` +
+        "If these are two virtual disks, give them different serial numbers. Or create a volume group on each, and " +
+        `name that, as in --device ${node}:pool-${node}. On ${node}: vgcreate pool-${node} ${path}`,
+    );
   const disk = describeDisks(work.state).find((one) =>
     [one, ...one.copies.filter((copy) => copy.node === node).map((copy) => ({ id: copy.device }))].some(
       (known) => overlaps(known.id) || known.id === path,
