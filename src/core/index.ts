@@ -137,7 +137,7 @@ export { idOfInstance, originalId } from "./state/instances.ts";
 export { describeDisks, offlineProviders } from "./answers/disks.ts";
 export { describeOperation, describeOperations } from "./answers/operations.ts";
 export { busyNodes, whyComparisonYields } from "./operations/busy-nodes.ts";
-export { incarnationOf } from "./operations/procedures.ts";
+export { incarnationOf } from "./state/incarnations.ts";
 export { operationDuties, runningDiskOperations, runningOperations } from "./operations/steps.ts";
 export { nodesOfRun, runningUpdate, updateSettings } from "./state/updates.ts";
 export { describeLatestUpdate, describeUpdateRun, describeUpdateRuns } from "./updating/describe.ts";

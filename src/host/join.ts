@@ -148,7 +148,7 @@ async function diagnose(address: string, error: MusterError): Promise<{ problem:
   const isLate = isAborted || error.code === "MUSTER_TIMEOUT" || problem.includes("did not answer within");
   if (isLate && (await probeTcp({ host, port: Number(port), limitMs: PROBE_LIMIT_MS })) === null)
     return {
-      problem: `${address} accepts the connection, but no answer arrives. Its service is busy or hangs, or an MTU is wrong`,
+      problem: `${address} accepts the connection, but no answer arrives. It is busy or hangs, or an MTU is wrong`,
       next: `Test the path with a large packet: ping -c 3 -s 9000 ${host}`,
     };
   return {

@@ -31,6 +31,7 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
       "GroupNotOnline",
       "FailoverThresholdExceeded",
       "GroupBlocked",
+      "GroupAwaitsDisk",
       "GroupHasNoNode",
       "GroupStartsByHand",
       "StopStuck",

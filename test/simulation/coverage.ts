@@ -176,6 +176,7 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "ClusterStopping",
   "ConditionBegan",
   "ConditionStopsWork",
+  "GroupAwaitsDisk",
   "GuestDiskMoved",
   "GuestDiskNotMoved",
   "ConditionEnded",

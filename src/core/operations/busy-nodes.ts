@@ -3,7 +3,7 @@ import type { ReplicatedDisk } from "../state/disk-copies.ts";
 import { isClusterStopped } from "../state/shutdown.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** A comparison of copies takes the disks, the link and a processor of two nodes. It yields to more urgent work there. */
+/** A comparison of copies takes the disks, the link and a processor of two nodes. It yields to urgent work there. */
 
 /** The urgent work of each node that has some, as a clause, by the node's name. */
 export function busyNodes(state: ClusterState): Map<string, string> {

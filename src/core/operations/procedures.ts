@@ -1,19 +1,13 @@
 import type { HealthLine } from "../../model/health.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { OperationRecord } from "../../model/operations.ts";
-import { ONLY } from "../state/state.ts";
+import { incarnationOf } from "../state/incarnations.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /**
  * The operations of procedures. A procedure lives only in the memory of its node, so no other node can continue or
  * undo it. The cluster reports that it was interrupted, until its work is repeated, deleted or dismissed.
  */
-
-/** The incarnation with which a node is in the view; null = it is not. */
-export function incarnationOf({ tables }: ClusterState, nodeName: string | null): number | null {
-  const members = tables.view.get(ONLY)?.members ?? [];
-  return members.find(({ node }) => tables.nodes.get(String(node))?.name === nodeName)?.incarnation ?? null;
-}
 
 function mayBeHalfDone(state: ClusterState, { procedure }: OperationRecord): boolean {
   const { subject, creates, withValue } = procedure!;

@@ -35,8 +35,8 @@ await withPoolSite(["n1", "n2"], { disks: [GIB] }, async (site) => {
   await site.muster("role start app --no-wait");
   await sleepMs(SLOW_MS);
   assert.deepEqual(await copies(), ["n1 true", "n2 true"]);
-  for (const words of [["status"], ["why", "app"]]) {
-    const { stdout } = await site.cluster.try("n1", ...words);
+  for (const args of [["status"], ["why", "app"]]) {
+    const { stdout } = await site.cluster.try("n1", ...args);
     report(stdout);
     assert.match(stdout.replace(/\s+/g, " "), /pool 'main' has not yet provided the copy of disk 'data' on n2/);
   }

@@ -50,6 +50,7 @@ const roleStates: Partial<Record<EventName, string>> = {
   GroupNotOnline: "Failed",
   GroupWaiting: "Failed",
   GroupBlocked: "Failed",
+  GroupAwaitsDisk: "Failed",
   GroupHasNoNode: "Failed",
   FailoverThresholdExceeded: "Failed",
 };
