@@ -2,32 +2,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { vmSpecOf, rbdDiskOf } from "../../src/model/vms.ts";
 import { sh } from "../../test/storage/rounds/commands.ts";
+import { START_LIBVIRT } from "../../test/vms/support/libvirt.ts";
 import type { VmSite, TestVm } from "../../test/vms/support/site.ts";
 import { pairs, PacemakerCluster } from "../support/pacemaker.ts";
 
 /** A second QMP socket, for the benchmark alone. */
 export const PEER_SOCKET = "/run/bench.qmp";
-
-/** A lab host has neither systemd nor a security module. Without them libvirt starts a guest sooner. */
-const START_LIBVIRT = `
-mkdir -p /etc/libvirt /var/lib/libvirt /var/cache/libvirt /var/log/libvirt
-# libvirtd looks up its default user before it reads the configuration.
-getent passwd libvirt-qemu > /dev/null || echo libvirt-qemu:x:64055:64055::/:/bin/false >> /etc/passwd
-getent group libvirt-qemu > /dev/null || echo libvirt-qemu:x:64055: >> /etc/group
-cat > /etc/libvirt/qemu.conf <<END
-user = "root"
-group = "root"
-security_driver = "none"
-stdio_handler = "file"
-dynamic_ownership = 0
-remember_owner = 0
-cgroup_controllers = []
-namespaces = []
-END
-setsid --fork libvirtd < /dev/null > /var/log/libvirt/daemon.log 2>&1
-for attempt in $(seq 100); do ! virsh version > /dev/null 2>&1 || break; sleep 0.2; done
-# The first question probes QEMU, which must not happen during a failover.
-virsh capabilities > /dev/null; virsh domcapabilities --virttype qemu > /dev/null`;
 
 /** Pacemaker with VirtualDomain and fence_dummy, for the guest that Muster has left. */
 export async function startPacemaker(

@@ -8,6 +8,7 @@ import {
   REPLICATED_PROGRAMS,
   SUITES,
   UPDATING,
+  VM_PROGRAMS,
   WIRE,
 } from "./suites.ts";
 import type { Suite } from "./suites.ts";
@@ -68,7 +69,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     ],
   },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
-  machines: { files: ["confinement", "hostile-guests", "nfs", "opened-files", "vms"] },
+  machines: { files: ["confinement", "hostile-guests", "nfs", "opened-files", "vms"], needs: VM_PROGRAMS },
   "replicated PostgreSQL": { files: ["failover", "traps"], needs: REPLICATED_PROGRAMS },
   backups: { files: ["files"], needs: BACKUP_PROGRAMS },
   metrics: null,

@@ -136,6 +136,11 @@ const MATRIX_SAMPLE = [
   ...["owner/power-off", "coordinator/pause", "bridge/recreate", "uplink/unplug"].map((cell) => `ceph/${cell}`),
   "postgresql2/owner/power-off",
 ];
+export const VM_PROGRAMS = [
+  ...HOST_PROGRAMS,
+  ...QEMU_PROGRAMS,
+  ..."chromium genisoimage modprobe mkfs.ext4 curl ceph-mon ceph-osd ceph-mds ceph-fuse".split(" "),
+];
 const SIMULATION = "test/simulation";
 
 /** @returns a command that runs so many seeds of each simulator */
@@ -501,17 +506,8 @@ export const SUITES: readonly Suite[] = [
     covers: "virtual machines on real QEMU and Ceph: migration, fencing, saving, the health of guests",
     command: nodeTest(1, "test/vms/*.test.ts"),
     needs: [
-      "chromium",
-      ...HOST_PROGRAMS,
-      ...QEMU_PROGRAMS,
-      "genisoimage",
-      "modprobe",
-      "mkfs.ext4",
-      "curl",
-      "ceph-mon",
-      "ceph-osd",
-      "ceph-mds",
-      "ceph-fuse",
+      ...VM_PROGRAMS,
+      ..."mmdebstrap systemctl busybox ssh sshd restic nbdcopy libvirtd virsh swtpm_setup fence_virsh".split(" "),
     ],
     isBuilt: true,
     isSecondLane: true,

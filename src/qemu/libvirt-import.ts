@@ -22,7 +22,7 @@ export interface ImportedDomain {
   readonly name: string;
   /** Its `machineType` may be q35 or pc, and its `cpuModel` is "" unless the domain names one. */
   readonly spec: VmSpec;
-  /** The file with its UEFI variables; null = it names none. */
+  /** The file with its UEFI variables; null = it has none. */
   readonly variables: string | null;
   /** The file with the state of its TPM; null = there is none that Muster could use. */
   readonly tpmState: string | null;
@@ -81,10 +81,8 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
   const { spec, bootOrder } = readDevices(reader, domain, bare, choices);
   readFixedDevices(reader, devices);
   const { hasTpm, tpmState } = readTpm(reader, childOf(devices, "tpm"), spec.uuid);
-  const nvram = bare.firmware === "uefi" ? childOf(os, "nvram") : undefined;
-  reader.whole(nvram);
-  const variables = nvram && (childOf(nvram, "source")?.attributes.get("file") ?? nvram.text.trim());
-  const hasSecureBoot = readSecureBoot(reader, os, spec, Boolean(variables));
+  const variables = bare.firmware === "uefi" ? readVariables(reader, os, name) : null;
+  const hasSecureBoot = readSecureBoot(reader, os, spec, variables !== null);
   const features = { hasTpm, hasSecureBoot, ...readClockAndHyperV(reader, domain) };
   const order = bootOrderLoss(os, devices);
   if (order !== null) reader.losses.push(order);
@@ -97,7 +95,7 @@ export function readDomain(xml: string, choices: ImportChoices): ImportedDomain 
   return {
     name,
     spec: withFeatures(spec, features),
-    variables: variables || null,
+    variables,
     tpmState,
     bootOrder,
     losses: reader.losses.map(({ kind, text }) => ({ kind, text: printable(text, NOTE_LENGTH_MAX) })),
@@ -147,6 +145,15 @@ function readBoot(reader: Reader, os: XmlElement | undefined): Pick<VmSpec, "mac
   return { machineType, firmware: isUefi ? "uefi" : "bios", kernel };
 }
 
+/** libvirt 9.0 names its default file only while the domain runs. */
+function readVariables(reader: Reader, os: XmlElement | undefined, name: string): string | null {
+  if (childOf(os, "loader")?.attributes.get("stateless") === "yes") return null;
+  const nvram = childOf(os, "nvram");
+  reader.whole(nvram);
+  const named = childOf(nvram, "source")?.attributes.get("file") ?? nvram?.text.trim();
+  return named || `/var/lib/libvirt/qemu/nvram/${name}_VARS.fd`;
+}
+
 /** @param hasVariables they decide which keys the firmware has */
 function readSecureBoot(reader: Reader, os: XmlElement | undefined, spec: VmSpec, hasVariables: boolean): boolean {
   const [firmware, loader] = [childOf(os, "firmware"), childOf(os, "loader")];
@@ -154,7 +161,10 @@ function readSecureBoot(reader: Reader, os: XmlElement | undefined, spec: VmSpec
   const setting = (name: string): string | undefined =>
     firmware?.children.find(({ attributes }) => attributes.get("name") === name)?.attributes.get("enabled");
   const isAsked = [setting("secure-boot"), loader?.attributes.get("secure")].includes("yes");
-  if (!isAsked && !/\.(secboot|ms)\./.test(loader?.text ?? "")) return false;
+  // libvirt 9.0 chooses the firmware at each start, and takes Debian's with Secure Boot unless the domain excludes it.
+  const isPossible = hasVariables && spec.machineType.includes("q35") && setting("secure-boot") !== "no";
+  const isDefault = isPossible && !loader?.text.trim();
+  if (!isAsked && !isDefault && !/\.(secboot|ms)\./.test(loader?.text ?? "")) return false;
   if (spec.firmware !== "uefi" || !spec.machineType.includes("q35")) {
     reader.lose("keys", "Secure Boot is dropped, because it needs q35: the firmware no longer checks what it boots.");
     return false;

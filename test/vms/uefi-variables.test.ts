@@ -26,7 +26,7 @@ test("an import copies UEFI variables and the state of a TPM, or is refused unti
   const copied = await importing("fits", WITH_KEYS);
   assert.equal(copied.exitCode, 0, copied.stderr);
   assert.match(copied.stderr, /with little effect: <title>\./);
-  const variables = `${parent}/fits.state/${STATE_FILES.variables}`;
+  const variables = `${parent}/fits.state/${STATE_FILES.secureBootVariables}`;
   assert.ok(readFileSync(variables).equals(readFileSync(WITH_KEYS)));
   assert.equal(statSync(variables).mode & 0o777, 0o600);
 

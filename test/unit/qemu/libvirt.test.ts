@@ -111,6 +111,23 @@ test("the file with the UEFI variables is found in both spellings", () => {
     assert.equal(small("", `<loader type='pflash'>/code</loader>${nvram}`).variables, "/v.fd");
 });
 
+test("firmware that libvirt chooses at each start has its default variables, and Secure Boot where that works", () => {
+  const read = (type: string, os = "") => {
+    const boot = `<os firmware='efi'><type machine='${type}'/>${os}</os>`;
+    const { variables, spec, losses } = readDomain(`<domain type='kvm'><name>a</name>${boot}</domain>`, CHOICES);
+    return [variables, spec.hasSecureBoot === true, losses];
+  };
+  const file = "/var/lib/libvirt/qemu/nvram/a_VARS.fd";
+  assert.deepEqual(read("q35"), [file, true, []]);
+  for (const plain of [
+    read("pc"),
+    read("q35", "<firmware><feature name='secure-boot' enabled='no'/></firmware>"),
+    read("q35", "<loader type='pflash'>/code</loader>"),
+  ])
+    assert.deepEqual(plain, [file, false, []]);
+  assert.deepEqual(read("q35", "<loader stateless='yes'/>"), [null, false, []]);
+});
+
 test("a domain keeps its identity, and its disks in their order", () => {
   const { name, spec, bootOrder } = readDomain(XML, { ...CHOICES, uuid: "" });
   const values = hardwareValues({ ...spec, machineType: "pc-q35-7.2", stateDirectory: "/srv" });

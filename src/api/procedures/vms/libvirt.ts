@@ -21,6 +21,9 @@ import { build, directoryIn } from "./create.ts";
 import { hasRecords, requireRecords } from "./files.ts";
 import { findVm, newMac, orderOn } from "./nodes.ts";
 
+/** A daemon that runs remembers a managed save that was renamed. It refuses a domain with one, or with snapshots. */
+const UNDEFINE = "virsh undefine --managed-save --snapshots-metadata --keep-nvram --keep-tpm";
+
 /**
  * Makes a VM of a libvirt domain. Its disks stay where they are, and it stays off. Every node must answer: one
  * that is down would start the domain at its next boot.
@@ -61,9 +64,7 @@ export async function importVm(work: Work, input: InputOf<"vm import">): Promise
     for (const node of work.nodes) for (const step of await leave(node, work.dryRun)) work.step(`${step} on ${node}`);
   });
   if (bootOrder.length > 0) await setBootOrder(work, name, bootOrder);
-  work.warn(
-    `Do not start it with libvirt again. On each node that has it: virsh undefine --keep-nvram ${quoteWord(domain)}`,
-  );
+  work.warn(`Do not start it with libvirt again. On each node that has it: ${UNDEFINE} ${quoteWord(domain)}`);
   return work.outcome(name, { next: work.dryRun ? [] : [`To start it: muster vm start ${name}`] });
 }
 
