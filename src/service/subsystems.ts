@@ -353,7 +353,7 @@ function createFencing({ engines, secrets, log }: SubsystemOptions, incarnation:
     self: incarnation.member.node,
     state: () => incarnation.node.stateMachine.state,
     status: () => incarnation.node.replica.status,
-    hears: (node) => engines.hears?.(node) ?? false,
+    hears: (node, withinMs) => engines.hears?.(node, withinMs) ?? false,
     onOff: (member) => {
       if (!incarnation.over) incarnation.node.onReleased(member);
     },

@@ -191,8 +191,8 @@ export class Heartbeat {
   }
 
   /** Whether the node itself sends heartbeats, in a view or not. */
-  hears(node: NodeId): boolean {
-    return this.#options.nowMs() - this.#pace.heartbeatAtMs(node) < HEARD_MS;
+  hears(node: NodeId, withinMs = HEARD_MS): boolean {
+    return this.#options.nowMs() - this.#pace.heartbeatAtMs(node) < withinMs;
   }
 
   /** Whether this node and others that it hears are a majority of the nodes, and none of them has a view. */

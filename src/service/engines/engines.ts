@@ -39,7 +39,7 @@ export interface EngineSource {
   /** Nodes that the engine hears through the adapter with these addresses; null = it does not use it. */
   heardThrough?(addresses: readonly string[]): readonly NodeId[] | null;
   /** Whether a node sends messages, in a view or not; absent = only those in the view do. */
-  hears?(node: NodeId): boolean;
+  hears?(node: NodeId, withinMs?: number): boolean;
   /** Sends a packet of this size to the heartbeat port of a node. A later probe of the address replaces it. */
   probe?(address: string, bytes: number, onAnswer: () => void): void;
   /** Whether this node has lately had no engine, and hears a node that is not one of these. */

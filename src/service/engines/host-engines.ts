@@ -317,8 +317,8 @@ export class HostEngines implements EngineSource {
     return connected === null ? null : [...new Set([...connected, ...fresh])];
   }
 
-  hears(node: NodeId): boolean {
-    return this.#heartbeat.hears(node);
+  hears(node: NodeId, withinMs?: number): boolean {
+    return this.#heartbeat.hears(node, withinMs);
   }
 
   probe(address: string, bytes: number, onAnswer: () => void): void {

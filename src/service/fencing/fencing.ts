@@ -16,7 +16,7 @@ export interface FencingOptions {
   readonly state: () => ClusterState;
   readonly status: () => LogStatus;
   /** Whether the node sends messages, in a view or not. */
-  readonly hears: (node: NodeId) => boolean;
+  readonly hears: (node: NodeId, withinMs?: number) => boolean;
   /** The machine is off, and with it everything that ran in this incarnation. */
   readonly onOff: (member: Member) => void;
   /** Decrypts a value; other text is returned as it is. */
@@ -37,12 +37,18 @@ interface Watched {
   resetMs: number;
   problem: string | null;
   member: Member | null;
-  lost: { readonly member: Member; readonly sinceMs: number } | null;
+  /** `disputedMs`: since when the agent reports "off" although the node is heard. */
+  lost: { readonly member: Member; readonly sinceMs: number; disputedMs?: number } | null;
 }
 
 const CHECK_FIRST_MS = 60_000;
 /** Not all nodes ask the same management board in one moment. */
 const APART_MS = 1_000;
+/** A node outside of the view sends at least two heartbeats in this time. */
+const SILENT_MS = 1_000;
+/** After this time, a heartbeat is not a late one from before the power was cut. */
+const DISPUTE_MS = 3_000;
+const RUNS = "it reports that the node is off, but the node runs. Check its FenceParameters";
 
 /**
  * Asks the fence agents of the other nodes (docs/how-to/fence-agents.md): while a node is here, whether its agent
@@ -191,19 +197,27 @@ export class Fencing {
     if (isOn && !known.isTrusted)
       this.#options.log(`fence agent of ${known.name}: ${known.agent.name} reports that it is on`);
     known.isTrusted = isOn;
-    if (!isOn) known.problem = "it reports that the node is off, but the node runs. Check its FenceParameters";
+    if (!isOn) known.problem = RUNS;
   }
 
   async #end(known: Watched, mayReset: boolean): Promise<void> {
     const { agent, lost, name, id } = known;
     if (lost === null) return;
-    const { log, onOff, hears } = this.#options;
+    const { log, onOff, hears, nowMs } = this.#options;
     if (!(await isHostOn(agent))) {
+      // A hypervisor also reports "off" for a machine that has migrated away since the last check.
+      if (hears(id, SILENT_MS)) {
+        lost.disputedMs ??= nowMs();
+        if (nowMs() - lost.disputedMs < DISPUTE_MS) return;
+        known.isTrusted = false;
+        throw new Error(RUNS);
+      }
       // It stays off: an administrator may have wanted it.
       known.lost = null;
       log(`${name} is off, as ${agent.name} reports: nothing waits for it`);
       return onOff(lost.member);
     }
+    delete lost.disputedMs;
     if (!mayReset || this.#isMember(id) || hears(id)) return;
     log(`${name} is unreachable: ${agent.name} switches it off and on`);
     await switchHost(agent, "off");

@@ -170,6 +170,23 @@ describe("a real agent", { skip: SKIP }, () => {
     assert.deepEqual(bench.ended, []);
   });
 
+  test("is not believed while the node sends heartbeats, and loses its trust if that continues", async () => {
+    for (const heardMs of [0, 5_000]) {
+      writeFileSync(file, "on");
+      const bench = new Bench();
+      await bench.pass(2_000);
+      writeFileSync(file, "off");
+      bench.isHeard = true;
+      bench.view([1, 2], [hold]);
+      await bench.pass(1_000);
+      await bench.pass(heardMs);
+      assert.deepEqual(bench.ended, []);
+      bench.isHeard = false;
+      await bench.pass(1_000);
+      assert.deepEqual([bench.ended.length, bench.fencing.problems().length], heardMs === 0 ? [1, 0] : [0, 1]);
+    }
+  });
+
   test("loses its trust when the machine of its node is replaced", async () => {
     writeFileSync(file, "on");
     const bench = new Bench(true);
