@@ -232,7 +232,9 @@ function seedFiles(
   uuid: string,
 ): Record<string, string> {
   if (sshKeys.some((key) => key.includes("PRIVATE KEY"))) throw invalid("sshKeys", "give the public key (.pub)");
-  const metaData = { "instance-id": uuid, "local-hostname": name, "public-keys": sshKeys };
+  // A script may pass a whole file. cloud-init reads each entry as one line, and drops one that begins with a comment.
+  const keys = sshKeys.flatMap((text) => text.match(/\S.*/g) ?? []).filter((line) => !line.startsWith("#"));
+  const metaData = { "instance-id": uuid, "local-hostname": name, "public-keys": keys };
   return {
     "meta-data": `${JSON.stringify(metaData, null, 2)}\n`,
     "user-data": userData ?? "#cloud-config\n{}\n",

@@ -46,6 +46,12 @@ test("a cloud image becomes a disk and a seed, and the properties give the same 
   assert.deepEqual(JSON.parse(seed.files["meta-data"]!)["public-keys"], ["ssh-ed25519 AAAA a: #b"]);
 });
 
+test("each key of a file is an entry of the seed", () => {
+  const seed = plan({ image: "/a", sshKeys: ["# The team\nssh-rsa A a\r\n\nssh-rsa B\n"] }).images[1]!.content;
+  assert.ok(seed.kind === "seed");
+  assert.deepEqual(JSON.parse(seed.files["meta-data"]!)["public-keys"], ["ssh-rsa A a", "ssh-rsa B"]);
+});
+
 test("devices keep their slots through changes, and a new medium keeps its drive", () => {
   let { spec } = plan({ sizeBytes: 2 ** 30, disks: ["/srv/old.qcow2"], iso: "/srv/a.iso", bridges: ["br0"] });
   assert.equal(slots(spec), "disk0:8 disk1:9 iso:10 net0:11");
