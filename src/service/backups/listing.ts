@@ -15,20 +15,20 @@ const LIST_LIMIT_MS = 28_000;
 /** The list that is being read, so that any number of readers start one restic for each target. */
 const pending = new Map<string, Promise<BackupList>>();
 
-/** @param isFresh a list that was begun earlier is not used */
+/** @param procedure it gets a fresh list, and waits for a slow one as long as its `--timeout` allows */
 export async function listBackups(
   access: RepositoryAccess,
   targets: readonly BackupTarget[],
-  isFresh = false,
+  procedure?: { readonly limitMs: number },
 ): Promise<BackupList> {
   const lists = await Promise.all(
     targets.map((target) => {
-      if (isFresh) return listTarget(access, target);
+      if (procedure !== undefined) return listTarget(access, target, Math.max(procedure.limitMs, LIST_LIMIT_MS));
       const { name } = target;
       if (!pending.has(name))
         pending.set(
           name,
-          listTarget(access, target).finally(() => pending.delete(name)),
+          listTarget(access, target, LIST_LIMIT_MS).finally(() => pending.delete(name)),
         );
       return pending.get(name)!;
     }),
@@ -43,9 +43,9 @@ export function listAllBackups(service: RepositoryAccess & { state(): ClusterSta
   return listBackups(service, backupTargets(service.state()));
 }
 
-async function listTarget(access: RepositoryAccess, target: BackupTarget): Promise<BackupList> {
+async function listTarget(access: RepositoryAccess, target: BackupTarget, limitMs: number): Promise<BackupList> {
   const { openRepository } = await import("./orders.ts");
-  const limit = hangSignal(LIST_LIMIT_MS);
+  const limit = hangSignal(limitMs);
   try {
     const catalogue = await openRepository(access, target, limit).catalogue();
     return { backups: catalogue.flatMap(({ backup }) => backup ?? []), problems: [] };

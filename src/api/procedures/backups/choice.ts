@@ -19,7 +19,7 @@ export interface OpenBackup {
 export async function storedBackups(work: Work, target: string | undefined): Promise<readonly StoredBackup[]> {
   const targets = target === undefined ? backupTargets(work.state) : [findBackupTarget(work.state, target)];
   if (targets.length === 0) throw invalid("--target", "there is none yet. See: muster backup target add --help");
-  const { backups, problems } = await listBackups(work.facade, targets, true);
+  const { backups, problems } = await listBackups(work.facade, targets, work);
   if (problems.length === 0) return backups;
   throw failed(problems.join(" "), targets.length > 1 ? "Fix that, or choose another with --target." : undefined);
 }

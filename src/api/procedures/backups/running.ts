@@ -105,7 +105,7 @@ export async function cancelBackups(work: Work, { job }: InputOf<"backup cancel"
 }
 
 export async function deleteBackup(work: Work, { id }: InputOf<"backup delete">): Promise<ProcedureOutcome> {
-  const { backups, problems } = await listBackups(work.facade, backupTargets(work.state), true);
+  const { backups, problems } = await listBackups(work.facade, backupTargets(work.state), work);
   const backup = backups.find((one) => one.id === id);
   if (backup === undefined)
     throw failed([`There is no backup ${id}.`, ...problems].join(" "), "See: muster backup list");
