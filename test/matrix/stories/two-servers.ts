@@ -24,6 +24,7 @@ import { GIB, report } from "./pool-site.ts";
 import {
   acceptAptPrompts,
   checkWrites,
+  DETECTION_TIME,
   LIMIT_MS,
   ownerOf,
   reboot,
@@ -133,7 +134,10 @@ async function followTutorial(lab: Lab, shell: Shell): Promise<Workloads> {
     followed.push(...headings);
     return runExamples(TWO_SERVERS, shell, headings, { limitMs: LIMIT_MS, everyMs: 10_000 });
   };
-  await follow("Prepare the witness", "Form the cluster", "Create the database and the guest");
+  await follow("Prepare the witness", "Form the cluster");
+  // An emulated guest overloads its node, and must still be on n1 when that loses power.
+  await sh(lab.host("n1"), `muster cluster set DetectionTime=${DETECTION_TIME} AutoBalancerMode=0`);
+  await follow("Create the database and the guest");
   const files = new GuestFiles(lab.client, GUEST);
   await untilGuestServes(lab.host("n1"), files);
   await files.write();
@@ -141,8 +145,6 @@ async function followTutorial(lab: Lab, shell: Shell): Promise<Workloads> {
   await createTable(lab, "n1", "/srv/db/postgresql");
   const rows = new Client(lab.client, { protocol: "postgresql", address: ADDRESS, isPatient: true });
   const firstBoot = await checkData({ files, rows });
-  // An emulated guest overloads its node. It must still be on n1 when that loses power.
-  await sh(lab.host("n1"), "muster cluster set AutoBalancerMode=0");
 
   const backedUp = { files: files.acknowledged, rows: rows.writes.length };
   await follow("Back up every night");

@@ -15,6 +15,8 @@ import { report } from "./pool-site.ts";
 
 /** Of the test, not of Muster. apt needs several minutes in user-mode Linux. */
 export const LIMIT_MS = 900_000;
+/** A service that starts needs all of its host's one processor for longer than the 5.5 s of the profile `slow`. */
+export const DETECTION_TIME = "16s";
 export const sh = shWith({ limitMs: LIMIT_MS, stopsAtError: true });
 /** Each probe takes from the only processor of a host. */
 export const until = untilWith({ limitMs: LIMIT_MS, everyMs: 4_000 });

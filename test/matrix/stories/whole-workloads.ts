@@ -9,7 +9,7 @@ import { Client } from "../client.ts";
 import { witnessCredentials } from "../deployments/witness.ts";
 import { PROFILE } from "../site.ts";
 import { GIB, report } from "./pool-site.ts";
-import { aptInstall, checkWrites, reboot, sh, until, untilRecovered } from "./whole-site.ts";
+import { aptInstall, checkWrites, DETECTION_TIME, reboot, sh, until, untilRecovered } from "./whole-site.ts";
 
 /**
  * What the tutorial lacks, on whole machines and with the commands of the how-to pages: a replicated database, a share,
@@ -45,6 +45,7 @@ async function createRoles(lab: Lab, [n1, n2]: readonly [LabHost, LabHost]): Pro
   const muster = async (line: string, input?: string): Promise<void> =>
     report(`muster ${line}\n${await sh(n1, `muster ${line} --timeout 10m 2>&1`, { input })}`);
   const { orders, files, app } = ENDPOINTS;
+  await muster(`cluster set DetectionTime=${DETECTION_TIME}`);
   // It has no gateway, by which Muster would recognize the clients' network.
   await muster("network set 'Network 1' Role=both");
   await muster(`witness set daemon Address=10.77.0.3:3345 ${await witnessCredentials(lab.host("witness"))}`);
