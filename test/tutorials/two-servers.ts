@@ -1,6 +1,6 @@
 import type { Shell } from "./examples.ts";
 
-/** What the two tests of this page share: the story with DRBD, and the installation on fresh Debian. */
+/** What the two tests of this page share: the story on whole machines, and the installation on fresh Debian. */
 
 export const TWO_SERVERS = "docs/tutorials/two-servers.md";
 export const HOSTS = ["n1", "n2", "witness"];
