@@ -30,7 +30,7 @@ const READS = ["1 0 4k", "0 4k 4k", "1 8k 56k", "0 64k 64k", "1 128k 896k", "2 8
 /** A file that uses as much has not lost the discarded part. */
 const WRITTEN_BYTES = 2_000_000;
 
-/** Creates an empty image as Muster does. @param source ends with `/NAME.FORMAT` */
+/** Creates an empty image as Muster does. @param source as in `/DIRECTORY/NAME.FORMAT` */
 export async function emptyDisk(source: string): Promise<VmDisk> {
   const [name, format] = source.split("/").at(-1)!.split(".") as [string, VmDisk["format"]];
   await run(["sh", "-ec", `umask 077; qemu-img create -q -f ${format} "$0" 16M`, source]);
