@@ -1,15 +1,19 @@
 import type { DrbdStatus } from "../../model/drbd.ts";
 import type { OperationOutcome } from "../../model/operations.ts";
-import { sleepMs } from "../../platform/clock.ts";
+import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { attributeOf } from "../../storage/devices.ts";
 import { drbdsetup } from "../../storage/drivers/drbd/device.ts";
 import { statusOf } from "../../storage/drivers/drbd/status.ts";
 import type { DrbdNames } from "../../storage/drivers/drbd/status.ts";
 
-const POLL_MS = 250;
-/** A comparison may itself be what breaks the connection. */
+const POLL_MS = 100;
+/** For one part. A comparison may itself be what breaks the connection. */
 const ATTEMPTS_MAX = 3;
 const SECTORS_PER_KIB = 2;
+/** A part is to take between half of this time and all of it. */
+const PART_MS = 5_000;
+const PART_KIB = { min: 4 * 1_024, first: 32 * 1_024, max: 1_024 * 1_024 } as const;
+const RETRY_MS = 2_000;
 
 export interface Verdict {
   readonly status: OperationOutcome;
@@ -18,83 +22,74 @@ export interface Verdict {
 
 /** Suspends a verification, and follows it. */
 export interface Pace {
-  /** Asked several times a second. */
+  /** Asked before each part, and while it waits. */
   mustWait(): boolean;
   /** @param fraction of the whole disk, from 0 to 1 */
   progress(fraction: number): void;
 }
 
-/** What DRBD has compared without a pause. */
-interface Stretch {
-  readonly outcome: "finished" | "suspended" | "disconnected";
-  readonly readKib: number;
-  readonly differingKib: number;
-  /** Of the whole disk. */
-  readonly fraction: number;
-}
-
-const NOT_BEGUN: { readonly fraction: number | null; readonly readKib: number } = { fraction: null, readKib: 0 };
 const UNPACED: Pace = { mustWait: () => false, progress: () => undefined };
 
 /**
- * Has DRBD compare both copies from their beginning. A suspended verification continues where it was, one that has
- * lost the connection begins again, and an aborted one is stopped.
- *
- * @throws Error if it cannot be started
+ * Has DRBD compare both copies from their beginning, in parts of a few seconds. So it can be suspended or aborted
+ * without stopping DRBD, which is slow to give up the requests that it has under way.
  */
 export async function verifyCopies(names: DrbdNames, signal: AbortSignal, pace = UNPACED): Promise<Verdict> {
-  // What an earlier service had begun cannot be judged.
-  await stop(names, signal);
-  let done = NOT_BEGUN;
-  for (let attempts = 0; attempts < ATTEMPTS_MAX;) {
-    while (!signal.aborted && (pace.mustWait() || !isIdle(statusOf(names)))) await sleepMs(POLL_MS);
-    const stretch = signal.aborted ? null : await compare(names, signal, pace, done.fraction);
-    if (stretch === null || signal.aborted) return { status: "cancelled", result: "" };
-    const { outcome, differingKib, fraction } = stretch;
+  let [doneKib, partKib, differingKib, failures] = [0, Number(PART_KIB.first), 0, 0];
+  for (; !signal.aborted; await sleepMs(failures === 0 ? POLL_MS : RETRY_MS)) {
+    const mustWait = pace.mustWait() || !isIdle(statusOf(names));
     // This cannot wait for the rest: DRBD overwrites a difference when the copies next connect.
-    if (differingKib > 0) {
-      const size = `${outcome === "finished" ? "" : "at least "}${differingKib} KiB`;
-      return {
-        status: "failed",
-        result: `The copies differ in ${size}. To rebuild one, see: muster disk replace --help`,
-      };
-    }
-    const readKib = done.readKib + stretch.readKib;
+    if (differingKib > 0 && (mustWait || failures > 0)) return differing(`at least ${differingKib}`);
+    if (mustWait) continue;
     const sizeKib = Number(attributeOf(`drbd${names.minor}`, "size")) / SECTORS_PER_KIB;
-    if (outcome === "finished" && readKib >= sizeKib) return { status: "succeeded", result: "The copies are equal." };
-    done = outcome === "suspended" ? { fraction, readKib } : NOT_BEGUN;
-    if (done === NOT_BEGUN) attempts++;
+    const [toKib, fraction, beganAtMs] = [Math.min(sizeKib, doneKib + partKib), doneKib / sizeKib, monotonicMs()];
+    const part = await comparePart(names, [doneKib, toKib], signal, () => pace.progress(fraction)).catch(
+      (error: Error) => error,
+    );
+    if (signal.aborted) break;
+    if (part instanceof Error) {
+      if (++failures < ATTEMPTS_MAX) continue;
+      return { status: "failed", result: `It was interrupted ${failures} times: ${part.message}. See: dmesg` };
+    }
+    [doneKib, differingKib, failures] = [toKib, Math.max(differingKib, part), 0];
+    if (doneKib === sizeKib)
+      return differingKib > 0
+        ? differing(String(differingKib))
+        : { status: "succeeded", result: "The copies are equal." };
+    partKib = nextPartKib(partKib, monotonicMs() - beganAtMs);
   }
-  const result = `It was interrupted ${ATTEMPTS_MAX} times, because the copies lost their connection. See: dmesg`;
-  return { status: "failed", result };
+  return { status: "cancelled", result: "" };
 }
 
-/** @param from the fraction at which it was suspended; null = it begins */
-async function compare(names: DrbdNames, signal: AbortSignal, pace: Pace, from: number | null): Promise<Stretch> {
-  const [readBeforeKib, begun] = [statusOf(names)?.readKib ?? 0, from ?? 0];
-  // Without --start, DRBD continues at the sector that it had reached. Its progress then refers to the rest.
-  await drbdsetup("verify", names.minor, ...(from === null ? ["--start=0"] : []));
-  let [fraction, differingKib, status] = [begun, 0, statusOf(names)];
-  for (; isVerifying(status) && !signal.aborted && !pace.mustWait(); status = statusOf(names)) {
-    [fraction, differingKib] = [begun + (1 - begun) * (status!.fraction ?? 0), status!.outOfSyncKib];
-    pace.progress(fraction);
+function differing(kib: string): Verdict {
+  return {
+    status: "failed",
+    result: `The copies differ in ${kib} KiB. To rebuild one, see: muster disk replace --help`,
+  };
+}
+
+function nextPartKib(lastKib: number, tookMs: number): number {
+  if (tookMs > PART_MS) return Math.max(PART_KIB.min, lastKib / 2);
+  return 2 * tookMs < PART_MS ? Math.min(PART_KIB.max, 2 * lastKib) : lastKib;
+}
+
+/** @returns the KiB that are known to differ on the whole disk @throws Error, as a clause, unless all was compared */
+async function comparePart(
+  names: DrbdNames,
+  [fromKib, toKib]: readonly [number, number],
+  signal: AbortSignal,
+  onPoll: () => void,
+): Promise<number> {
+  const before = statusOf(names);
+  await drbdsetup("verify", names.minor, `--start=${fromKib * SECTORS_PER_KIB}`, `--stop=${toKib * SECTORS_PER_KIB}`);
+  do {
+    onPoll();
     await sleepMs(POLL_MS);
-  }
-  await stop(names, signal);
+  } while (statusOf(names)?.connection.startsWith("Verify") === true && !signal.aborted);
   const after = statusOf(names);
-  if (after === null || !isIdle(after)) return { outcome: "disconnected", readKib: 0, differingKib, fraction };
-  const outcome = isVerifying(status) ? "suspended" : "finished";
-  return { outcome, readKib: after.readKib - readBeforeKib, differingKib: after.outOfSyncKib, fraction };
-}
-
-async function stop(names: DrbdNames, signal: AbortSignal): Promise<void> {
-  // DRBD stops when it has passed the given sector. It also reports an error, because it cannot start a second one.
-  if (isVerifying(statusOf(names))) await drbdsetup("verify", names.minor, "--stop=0").catch(() => undefined);
-  while (isVerifying(statusOf(names)) && !signal.aborted) await sleepMs(POLL_MS);
-}
-
-function isVerifying(status: DrbdStatus | null): boolean {
-  return status?.connection.startsWith("Verify") === true;
+  if (before === null || after === null || !isIdle(after) || after.readKib - before.readKib < toKib - fromKib)
+    throw new Error("the copies lost their connection");
+  return after.outOfSyncKib;
 }
 
 /** Whether a comparison could begin. */

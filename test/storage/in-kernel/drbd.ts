@@ -313,14 +313,16 @@ describe("drbd: administration", () => {
     assert.ok(a.status!.readKib - readKib < SECTORS / 4);
   });
 
-  test("a verification that is suspended continues where it was, and begins again after a cut", async () => {
-    let waitsFrom = 0.3;
+  test("a verification that is suspended or cut continues where it was", async () => {
+    let waitsFrom = 0.1;
     let reached = 0;
     const pace = { mustWait: () => reached >= waitsFrom, progress: (fraction: number) => (reached = fraction) };
     const before = a.status!.readKib;
     const share = (): number => (a.status!.readKib - before) / (SECTORS / 2);
     const suspended = verifyCopies(a.names, new AbortController().signal, pace);
     await until("it is suspended", () => pace.mustWait() && a.status!.connection === "Connected");
+    await sleepMs(2_000);
+    assert.equal(a.status!.connection, "Connected");
     assert.ok(share() < 0.95, `it has read ${share()} of the disk`);
     waitsFrom = Number.POSITIVE_INFINITY;
     assert.equal((await suspended).status, "succeeded");
