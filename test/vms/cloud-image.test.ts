@@ -22,7 +22,6 @@ const ADDRESS = "10.79.0.100";
 const DHCP = `start ${ADDRESS}
 end ${ADDRESS}
 max_leases 1
-interface eth2
 lease_file /run/leases
 option subnet 255.255.255.0
 `;
@@ -49,7 +48,7 @@ async function create(site: OneNode, image: readonly string[]): Promise<void> {
     `cat > /run/dhcp; touch /run/leases; busybox udhcpd /run/dhcp; cd ${shared}
     for key in first second third; do ssh-keygen -q -t ed25519 -N '' -f $key; done
     { echo '# The team'; cat second.pub third.pub; } > team`,
-    { input: DHCP },
+    { input: `${DHCP}interface ${cluster.lab.client.addresses.at(-1)!.device}\n` },
   );
   const keys = `--ssh-key ${shared}/first.pub --ssh-key ${shared}/team`;
   await muster(`vm create web --path ${shared} --size 2G --memory 512M --bridge br0 ${keys} --timeout 5m`, ...image);
