@@ -15,6 +15,8 @@ const EXTENSION_MS = 60_000;
 const EXTENSION_EVERY_MS = 10_000;
 /** systemd counts a stall of the machine against the service. The lease thread still finds a main loop that hangs. */
 const WATCHDOG_ON_HOLD_MS = 3_600_000;
+/** systemd counts from the last ping. With the usual two, it could kill the service for a stall of half its limit. */
+const PINGS_PER_LIMIT = 10;
 const STATUS_LENGTH_MAX = 500;
 
 export interface SupervisorAddress {
@@ -99,7 +101,7 @@ function createNotifier(datagram: Pick<Datagram, "send">, watchdogMs: number | n
       reported = oneLine(status);
       datagram.send(`READY=1\nSTATUS=${reported}`);
       // Only from the main loop: one that hangs must be detected.
-      if (watchdogMs !== null) setInterval(() => datagram.send("WATCHDOG=1"), watchdogMs / 2);
+      if (watchdogMs !== null) setInterval(() => datagram.send("WATCHDOG=1"), watchdogMs / PINGS_PER_LIMIT);
     },
     setStatus(status) {
       if (oneLine(status) === reported) return;

@@ -88,7 +88,7 @@ describe("notifying systemd", () => {
   test("reports that it is ready, each phase once, and that it stops", async (t) => {
     t.mock.timers.enable({ apis: ["setInterval"] });
     const sent: string[] = [];
-    const observer = createObserver({ send: (text) => sent.push(text) }, 30_000);
+    const observer = createObserver({ send: (text) => sent.push(text) }, 150_000);
     let status: ServiceStatus = { phase: "forming", reason: "the service starts" };
     let changed = (): void => undefined;
     observer.ready({
@@ -113,6 +113,15 @@ describe("notifying systemd", () => {
       "EXTEND_TIMEOUT_USEC=60000000",
       "EXTEND_TIMEOUT_USEC=60000000",
     ]);
+  });
+
+  test("pings so often that systemd allows a stall of nine tenths of its limit", (t) => {
+    t.mock.timers.enable({ apis: ["setInterval"] });
+    const sent: string[] = [];
+    const service = { status: { phase: "starting", reason: "x" } as const, isOnHold: false, onChange: () => () => {} };
+    createObserver({ send: (text) => sent.push(text) }, 30_000).ready(service);
+    t.mock.timers.tick(3_000);
+    assert.equal(sent.at(-1), "WATCHDOG=1");
   });
 
   test("lengthens the watchdog's limit on hold, also between two incarnations", (t) => {
