@@ -56,7 +56,7 @@ export async function testGuest(): Promise<{ readonly kernel: string; readonly i
 }
 
 /** In sectors. The boot files are in the first. The second is empty. */
-const PARTITIONS = { boot: { start: 2_048, count: 129_024 }, data: { start: 131_072, count: 524_288 } } as const;
+const PARTITIONS = { boot: { start: 2_048, count: 96_256 }, data: { start: 98_304, count: 131_072 } } as const;
 
 const IMAGE_SCRIPT = String.raw`
 mkdir work; cd work
@@ -75,7 +75,7 @@ qemu-img convert -f raw -O qcow2 disk ../guest.qcow2
 cd ..; rm -r work; chmod -R a+rX .`;
 
 /**
- * Builds a qcow2 image of 320 MiB from which a BIOS boots the guest, unless it is cached. At its first boot the guest
+ * Builds a qcow2 image of 112 MiB from which a BIOS boots the guest, unless it is cached. At its first boot the guest
  * makes /data in clusters that the image has not allocated. Every lab host that sees the repository sees the file.
  *
  * @param address of the guest, in a network of /24: "10.77.0.80"
