@@ -14,6 +14,7 @@ const LIMIT_MS = 180_000;
 const POLL_MS = 200;
 /** One cluster of qcow2. */
 const BLOCK_BYTES = 64 * 1024;
+const PAGE_BYTES = 4 * 1024;
 /** One L2 table of qcow2 maps this much. */
 const TABLE_SPAN_BYTES = 512 * 1024 ** 2;
 const DEVICE = "/machine/peripheral/disk.disk0/virtio-backend";
@@ -65,8 +66,16 @@ export class Patterns {
   async write(copy: Copy, table: number, block: number): Promise<void> {
     // Block 0 stays empty, so that the firmware finds nothing to boot.
     const [offset, byte] = [table * TABLE_SPAN_BYTES + (block + 1) * BLOCK_BYTES, (this.#writes++ % 255) + 1];
-    const line = `qemu-io -d ${DEVICE} "write -q -P ${byte} ${offset} ${BLOCK_BYTES}"`;
-    assert.equal(await copy.execute("human-monitor-command", { "command-line": line }), "");
+    // As from a file system: a discard, zeros, and writes that fill only a part of a new cluster.
+    for (const command of [
+      `discard -q ${offset} ${BLOCK_BYTES}`,
+      `write -q -z ${offset} ${PAGE_BYTES}`,
+      `write -q -P ${byte} ${offset} ${PAGE_BYTES}`,
+      `write -q -P ${byte} ${offset + PAGE_BYTES} ${BLOCK_BYTES - PAGE_BYTES}`,
+    ]) {
+      const line = `qemu-io -d ${DEVICE} "${command}"`;
+      assert.equal(await copy.execute("human-monitor-command", { "command-line": line }), "");
+    }
     this.#byOffset.set(offset, byte);
   }
 
