@@ -15,11 +15,11 @@ export class SharedDisk {
   readonly id: string;
   readonly #devices = new Map<string, { readonly path: string; readonly descriptor: number }>();
 
-  constructor(file: string) {
+  constructor(file: string, sizeBytes = SIZE_BYTES) {
     this.file = file;
     this.id = `file:${file}`;
     writeFileSync(file, "");
-    truncateSync(file, SIZE_BYTES);
+    truncateSync(file, sizeBytes);
   }
 
   /** Makes the disk appear on the host, also after a boot. @returns the path of its device */

@@ -3,6 +3,7 @@ import type { Lab, LabHost } from "../../../src/lab/lab.ts";
 import type { GroupView } from "../../../src/model/views.ts";
 import { withLab } from "../../lab/support/with-lab.ts";
 import { ask, sh, until } from "../../storage/rounds/commands.ts";
+import { mount, PATH, SERVERS, startServer } from "./file-servers.ts";
 import { formCluster, migrateOften, muster, report, VM } from "./migration-rounds.ts";
 
 /**
@@ -12,37 +13,13 @@ import { formCluster, migrateOften, muster, report, VM } from "./migration-round
  */
 
 const MIGRATIONS = 5;
-const PATH = "/mnt/nas";
 const DIRECTORY = `${PATH}/${VM}`;
 const UNFIT = /mounted without 'hard'/;
-
-const SERVERS = {
-  nfs: {
-    start: `modprobe nfsd; mkdir -p /var/lib/nfs; touch /var/lib/nfs/etab; mount -t nfsd nfsd /proc/fs/nfsd
-      exportfs -i -o rw,sync,no_root_squash,no_subtree_check,fsid=0 '*:/srv/nas'
-      rpc.mountd -N 3; rpc.nfsd -N 3 -G 10 -L 10 4`,
-    mount: (address: string) => `-t nfs4 ${address}:/ ${PATH} -o vers=4.2,nocto,actimeo=600`,
-    options: { fit: "hard", unfit: "soft" },
-  },
-  smb: {
-    start: `mkdir -p /run/samba /var/log/samba /var/lib/samba/private
-      printf '%s\\n' '[global]' 'map to guest = Bad User' 'load printers = no' \\
-        '[vms]' 'path = /srv/nas' 'read only = no' 'guest ok = yes' 'force user = root' > /tmp/smb.conf
-      smbd --daemon --configfile=/tmp/smb.conf`,
-    mount: (address: string) => `-i -t cifs //${address}/vms ${PATH} -o username=guest,password=,actimeo=600`,
-    options: { fit: "hard,nobrl", unfit: "soft,nobrl" },
-  },
-} as const;
 
 const server = SERVERS[process.argv[2] as keyof typeof SERVERS];
 if (server === undefined) {
   console.log("Usage: migration-file-server.ts nfs|smb");
   process.exit(2);
-}
-
-async function mount(lab: Lab, host: LabHost, options: string): Promise<void> {
-  const command = `mount ${server.mount(lab.host("nas").addresses[0]!.ipv4)},${options}`;
-  await sh(host, `mkdir -p ${PATH}; ! mountpoint -q ${PATH} || umount ${PATH}; ${command}`);
 }
 
 async function ownerOf(host: LabHost): Promise<string | null> {
@@ -62,7 +39,7 @@ async function refuseOption(lab: Lab, first: LabHost, second: LabHost): Promise<
   await muster(first, ...move);
   await muster(first, "role", "move", VM, "--to", first.name);
   report(`with '${server.options.unfit}' on ${second.name}, it moves by quick migration`);
-  await mount(lab, second, server.options.fit);
+  await mount(lab, server, second, server.options.fit);
   await muster(first, "node", "check");
   assert.match(await muster(first, ...move, "--dry-run"), /migrates live/);
 }
@@ -93,11 +70,10 @@ const kernel = { disks: [1024 ** 3], memoryMb: 2_048, needsGate: true };
 const logs = ["/var/lib/muster/nodes/*/service.log"];
 await withLab({ hosts: ["n1", "n2", "nas"], kernel, logs }, async (lab) => {
   const [first, second] = [lab.host("n1"), lab.host("n2")];
-  const format = "mkfs.ext4 -q /dev/ubdb; mkdir -p /srv/nas; mount /dev/ubdb /srv/nas";
-  await sh(lab.host("nas"), `set -e; ${format}; { ${server.start}; } > /tmp/server.log 2>&1 < /dev/null`);
+  await startServer(lab, server);
   await formCluster(lab);
-  await mount(lab, first, server.options.fit);
-  await mount(lab, second, server.options.unfit);
+  await mount(lab, server, first, server.options.fit);
+  await mount(lab, server, second, server.options.unfit);
   await refuseOption(lab, first, second);
   await refuseCopy(lab, first, second);
   await migrateOften(lab, MIGRATIONS);

@@ -188,6 +188,11 @@ export class VmSite {
 /** After each power-on. */
 export async function prepareHypervisor(host: LabHost): Promise<void> {
   await prepareHost(host);
+  await connectBridge(host);
+}
+
+/** Puts the host's interface in the guests' network into {@link BRIDGE}. */
+export async function connectBridge(host: LabHost): Promise<void> {
   await sh(
     host,
     `# A host with systemd has a /dev of its own.
