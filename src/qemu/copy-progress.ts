@@ -28,10 +28,13 @@ export class CopyProgress {
    */
   async pass(sizeBytes: number, run: (options: RunOptions) => Promise<unknown>): Promise<void> {
     const { signal, progress } = this.#control;
+    const done = this.#done;
     let timer: NodeJS.Timeout | undefined;
     const sample = async (processId: number): Promise<void> => {
       const readBytes = /^rchar: (\d+)/.exec(await readFile(`/proc/${processId}/io`, "utf8").catch(() => ""))?.[1];
-      if (readBytes !== undefined) progress((this.#done + Math.min(1, Number(readBytes) / sizeBytes)) / this.#passes);
+      // The pass may have finished during the read.
+      if (readBytes === undefined || this.#done !== done) return;
+      progress((done + Math.min(1, Number(readBytes) / sizeBytes)) / this.#passes);
     };
     signal.throwIfAborted();
     try {

@@ -96,6 +96,7 @@ await withLab({ hosts: ["n1", "n2", "witness"], kernel }, async (lab) => {
     await untilRecovered(nodes);
     for (const { role, client } of clients) await checkWrites(role, client);
     await checkBalanced(lab);
+    for (const node of nodes) assert.equal(await sh(node, "ss -Hlntu sport = :111"), "", "rpcbind listens");
   };
   await check();
   for (const hosts of [[nodes[0]], nodes]) {
