@@ -15,7 +15,7 @@ export const GUEST_PORTS = { echo: 7, shell: 8, lines: 9 } as const;
 const CACHE = fileURLToPath(new URL("../../../.lab-cache", import.meta.url));
 const INIT = fileURLToPath(new URL("guest-init.sh", import.meta.url));
 const KERNEL_ARGUMENTS = "console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check";
-const BUILD_LIMIT_MS = 300_000;
+const BUILD_LIMIT_MS = 1_200_000;
 
 /** Debian's ordinary kernel takes five times as long to boot as the cloud kernel. */
 const BUILD_SCRIPT = String.raw`
