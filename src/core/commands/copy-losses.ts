@@ -16,6 +16,14 @@ export function whyUnusable({ ledger }: ReplicatedDisk, copy: string): string | 
   return `the copy on ${nodeOfCopy(copy)} ${past} (${percent} % copied), so it has no usable file system`;
 }
 
+/** Whether the other copy can take its place. One whose device has not returned after a boot is still on the list. */
+export function isDispensable({ ledger, copies }: ReplicatedDisk, copy: string): boolean {
+  const other = copies.find((one) => one !== copy)!;
+  const { fault, start } = recordOfCopy(ledger, other);
+  const isAttached = fault !== "failed" && start?.awaits !== "device";
+  return ledger.complete.includes(other) && (isAttached || !ledger.complete.includes(copy));
+}
+
 /** @returns what the choice of the copy loses, in whole sentences @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function checkChoice(disk: ReplicatedDisk, copy: string, force: boolean): string {
   const { ledger, copies } = disk;
@@ -51,6 +59,7 @@ export function checkReplacement(disk: ReplicatedDisk, old: string, isInPlace: b
   if (!ledger.complete.includes(kept)) throw needed("is not known to be complete");
   if (isPartlyCopied(ledger, kept)) throw needed("is partly copied");
   if (recordOfCopy(ledger, kept).fault === "failed") throw needed("is not attached, because its device has failed");
+  if (!isDispensable(disk, old)) throw needed("is not attached yet");
   if (!isInPlace || whyUnusable(disk, old) !== null) return;
   const risk =
     `DRBD refuses to connect the copies, so the one on ${nodeOfCopy(old)} may have data that the other lacks. ` +

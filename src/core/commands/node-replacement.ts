@@ -14,7 +14,7 @@ import { ONLY } from "../state/state.ts";
 import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode } from "../state/unmanaged-copies.ts";
 import { awaitedNodes, isAwaited } from "../storage/lost-claims.ts";
-import { whyUnusable } from "./copy-losses.ts";
+import { isDispensable, whyUnusable } from "./copy-losses.ts";
 import { strikeCopy } from "./disk-copies.ts";
 import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
@@ -101,7 +101,7 @@ function giveUpHost(state: ClusterState, node: NodeRecord): Reaction {
     const own = copyOn(disk.copies, node.name);
     if (own === undefined) return [];
     const other = disk.copies.find((copy) => copy !== own)!;
-    if (disk.ledger.complete.includes(other)) return strikeCopy(state, disk, own);
+    if (isDispensable(disk, own)) return strikeCopy(state, disk, own);
     const { name } = disk.resource;
     const unusable = whyUnusable(disk, other);
     throw refusal(

@@ -10,6 +10,7 @@ import { allPools, contentsOf, copiesOnMember, findPool, promisedOn, unusedVolum
 import { volumeOfCopy } from "../state/pools.ts";
 import { findNode, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { isDispensable } from "./copy-losses.ts";
 import { strikeCopy } from "./disk-copies.ts";
 import { logChanged, NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
@@ -102,7 +103,7 @@ function setPool({ state }: Configuring, command: CommandOf<"pool.set">): Reacti
 function giveUpMember(state: ClusterState, pool: PoolRecord, member: PoolMember): Reaction[] {
   return copiesOnMember(contentsOf(state, pool), member).map(({ disk, copy }) => {
     const other = disk.copies.find((one) => one !== copy)!;
-    if (disk.ledger.complete.includes(other)) return strikeCopy(state, disk, copy);
+    if (isDispensable(disk, copy)) return strikeCopy(state, disk, copy);
     const name = quote(disk.resource.name);
     throw invalid(
       "device",

@@ -412,7 +412,7 @@ test("a device that disappears and returns causes one event each", () => {
 
 /** Both nodes of the role `db` have rebooted, and have not reported their copies yet. */
 function rebooted(): Rig {
-  const rig = new Rig(3, Driver.started(5));
+  const rig = new Rig(3, Driver.started(5, true));
   rig.add("db", 100);
   for (const node of [1, 2]) rig.report(node, null);
   rig.driver.down(1, 2);
@@ -460,6 +460,41 @@ test("a role that waits for the other copy starts when an administrator chooses 
   rig.driver.do({ verb: "disk.choose", resource: "db-data", node: "node2" });
   assert.equal(rig.role, "Online node2");
 });
+
+for (const awaits of ["peer", "device"] as const)
+  test(`a late copy is not rebuilt from one that waits for its ${awaits}`, () => {
+    const rig = rebooted();
+    rig.report(1, "device");
+    rig.report(2, awaits);
+    const { id: member, report } = rig.contents.pool.members[0]!;
+    rig.driver.do({ verb: "pool.report", pool: "main", member, report: { ...report!, fault: "failed" } });
+    for (const waitMs of [0, 30 * MINUTE_MS]) {
+      rig.driver.wait(waitMs);
+      for (const duty of core.poolDuties(rig.driver.state, rig.driver.now, 0)) rig.driver.do(duty);
+    }
+    assert.match(rig.copies(), /^node1:NotAttached/);
+    for (const node of [1, 2]) rig.report(node, null);
+    assert.equal(rig.role, "Online node1");
+  });
+
+for (const [fault, command] of [
+  ["failed", { verb: "node.replace", node: "node2" }],
+  ["failed", { verb: "pool.extend", pool: "main", member: memberOn(2, 9) }],
+  ["disconnected", { verb: "disk.relocate", resource: "db-data", from: "node2", to: "node3" }],
+] as const)
+  test(`${command.verb} keeps a complete copy while the other one is not attached, unless that is chosen`, () => {
+    const rig = rebooted();
+    for (const node of rig.driver.up)
+      rig.driver.do({ verb: "keys.record", step: { kind: "identify", node, machine: "1".repeat(64) } });
+    rig.report(1, "device", fault);
+    const { id: member, report } = rig.contents.pool.members[1]!;
+    rig.driver.do({ verb: "pool.report", pool: "main", member, report: { ...report!, fault: "missing" } });
+    rig.driver.down(2);
+    rig.driver.wait(10 * MINUTE_MS);
+    assert.match(rig.refusal(command), /only complete copy|this one is needed/);
+    rig.driver.do({ verb: "disk.choose", resource: "db-data", node: "node1" });
+    assert.equal(rig.refusal(command), "accepted");
+  });
 
 test("a copy whose device is late after a boot does not strike itself", () => {
   const { ledger, copies } = rebooted().contents.disks[0]!;
