@@ -43,12 +43,14 @@ export async function verifyCopies(names: DrbdNames, signal: AbortSignal, pace =
     if (mustWait) continue;
     const sizeKib = Number(attributeOf(`drbd${names.minor}`, "size")) / SECTORS_PER_KIB;
     const [toKib, fraction, beganAtMs] = [Math.min(sizeKib, doneKib + partKib), doneKib / sizeKib, monotonicMs()];
-    const part = await comparePart(names, [doneKib, toKib], signal, () => pace.progress(fraction)).catch(
-      (error: Error) => error,
-    );
+    const onPoll = (foundKib: number): void => {
+      differingKib = Math.max(differingKib, foundKib);
+      pace.progress(fraction);
+    };
+    const part = await comparePart(names, [doneKib, toKib], signal, onPoll).catch((error: Error) => error);
     if (signal.aborted) break;
     if (part instanceof Error) {
-      if (++failures < ATTEMPTS_MAX) continue;
+      if (++failures < ATTEMPTS_MAX || differingKib > 0) continue;
       return { status: "failed", result: `It was interrupted ${failures} times: ${part.message}. See: dmesg` };
     }
     [doneKib, differingKib, failures] = [toKib, Math.max(differingKib, part), 0];
@@ -78,15 +80,17 @@ async function comparePart(
   names: DrbdNames,
   [fromKib, toKib]: readonly [number, number],
   signal: AbortSignal,
-  onPoll: () => void,
+  onPoll: (differingKib: number) => void,
 ): Promise<number> {
   const before = statusOf(names);
   await drbdsetup("verify", names.minor, `--start=${fromKib * SECTORS_PER_KIB}`, `--stop=${toKib * SECTORS_PER_KIB}`);
+  let after = before;
   do {
-    onPoll();
+    // After a cut, DRBD's count also includes new writes.
+    onPoll(after?.disk === "UpToDate" && after.peerDisk === "UpToDate" ? after.outOfSyncKib : 0);
     await sleepMs(POLL_MS);
-  } while (statusOf(names)?.connection.startsWith("Verify") === true && !signal.aborted);
-  const after = statusOf(names);
+    after = statusOf(names);
+  } while (after?.connection.startsWith("Verify") === true && !signal.aborted);
   if (before === null || after === null || !isIdle(after) || after.readKib - before.readKib < toKib - fromKib)
     throw new Error("the copies lost their connection");
   return after.outOfSyncKib;
