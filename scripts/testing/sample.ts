@@ -69,7 +69,10 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     ],
   },
   agents: { needs: ["ocf-tester", "ip", ...chosenCases(true).flatMap(({ needs }) => needs)] },
-  machines: { files: ["confinement", "hostile-guests", "nfs", "opened-files", "vms"], needs: VM_PROGRAMS },
+  machines: {
+    files: ["confinement", "disk-owners", "hostile-guests", "nfs", "opened-files", "vms"],
+    needs: VM_PROGRAMS,
+  },
   "replicated PostgreSQL": { files: ["failover", "traps"], needs: REPLICATED_PROGRAMS },
   backups: { files: ["files"], needs: BACKUP_PROGRAMS },
   metrics: null,

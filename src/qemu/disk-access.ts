@@ -19,8 +19,8 @@ const SEARCHABLE = 0o011;
 /** The QEMU that is about to open a disk. */
 export interface Opener {
   readonly userId: number;
-  /** It is the target of a migration, so another QEMU is using the file. */
-  readonly isTarget: boolean;
+  /** It locks the file when it opens it. Otherwise another QEMU may be using the file. */
+  readonly locksAtOnce: boolean;
 }
 
 export interface DiskAccess {
@@ -51,7 +51,7 @@ export async function prepareAccess(pins: Pins, disk: VmDisk, file: Pinned, open
   });
   const isLent = owner >= VM_USER_IDS.first && owner < VM_USER_IDS.first + VM_USER_IDS.count;
   // A change to the present owner shows whether the server allows any.
-  const mayTake = async (): Promise<boolean> => isLent && !opener.isTarget && succeeds(pins, chown(owner));
+  const mayTake = async (): Promise<boolean> => isLent && opener.locksAtOnce && succeeds(pins, chown(owner));
   const exposure = await whyExposed(pins, disk.source, status);
   if (exposure !== null) return outcome(exposure, (await mayTake()) ? ROOT : undefined);
   if (isLent && owner !== opener.userId)

@@ -47,7 +47,8 @@ export async function closeNode(qmp: Qmp, node: string): Promise<void> {
 function withFile(qemu: RunningQemu, disk: VmDisk, node: string, add: (storage: object) => Promise<unknown>) {
   const { qmp, user } = qemu;
   return withPins(async (pins) => {
-    const opener = { userId: user.userId, isTarget: false };
+    // A raw image is locked only when a device or a job uses it.
+    const opener = { userId: user.userId, locksAtOnce: disk.format === "qcow2" };
     const { file, limitation, complete } = await prepareAccess(pins, disk, await pinDisk(pins, disk), opener);
     const access = disk.media === "cdrom" ? constants.O_RDONLY : constants.O_RDWR;
     const opened = await open(file.path, access | (file.isDirect ? constants.O_DIRECT : 0));

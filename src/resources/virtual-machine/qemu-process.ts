@@ -74,7 +74,7 @@ export class QemuProcess {
       vmUser(spec.uuid),
       pinFiles(pins, spec),
     ]);
-    const opener = { userId: user.userId, isTarget: incoming === "defer" };
+    const opener = { userId: user.userId, locksAtOnce: incoming === null };
     const accesses = new Map<string, DiskAccess>();
     for (const disk of spec.disks.filter(({ kind }) => kind === "file"))
       accesses.set(disk.source, await prepareAccess(pins, disk, files.get(disk.source)!, opener));

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, mock, test } from "node:test";
+import { openDisk } from "../../src/qemu/hot-plug.ts";
+import { Pins } from "../../src/qemu/pins.ts";
+import type { PinRequest } from "../../src/qemu/pins.ts";
+import { BareQemu, emptyDisk } from "./support/bare-qemu.ts";
+
+/** Who gets a disk. Local files are treated as those on NFS 4.2, which nfs.test.ts uses. */
+
+const directory = mkdtempSync(join(tmpdir(), "muster-owners-"));
+after(() => rmSync(directory, { recursive: true, force: true }));
+
+const { find } = Pins.prototype;
+mock.method(Pins.prototype, "find", async function (this: Pins, request: PinRequest) {
+  const found = await find.call(this, request);
+  return found && { ...found, checksCaller: true };
+});
+
+for (const format of ["raw", "qcow2"]) {
+  test(`a hot plug does not take a ${format} disk from a running guest`, async () => {
+    const disk = await emptyDisk(`${directory}/plugged.${format}`);
+    await BareQemu.with([disk], null, async ({ qemu }) => {
+      await BareQemu.with([], null, (other) =>
+        openDisk(other.qemu, disk).catch(({ message }: Error) => assert.match(message, /lock/)),
+      );
+      assert.equal(statSync(disk.source).uid, qemu.user.userId);
+    });
+  });
+}
+
+test("a machine that resumes from a saved state does not take a disk from a running guest", async () => {
+  const disk = await emptyDisk(`${directory}/resumed.qcow2`);
+  await BareQemu.with([disk], null, async ({ qemu }) => {
+    await BareQemu.with([disk], `unix:${directory}/memory`, async () => undefined);
+    assert.equal(statSync(disk.source).uid, qemu.user.userId);
+  });
+});
