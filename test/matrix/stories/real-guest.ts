@@ -110,12 +110,12 @@ function onCeph(options: string): Promise<void> {
   return VmSite.with({ profile: "slow" }, (site) => runGuest(site, { options, migration: "live" }));
 }
 
-/** @param prepare gets a block device that all nodes have */
-function onDevice(prepare: (site: VmSite, device: string, id: string) => Promise<Storage>): Promise<void> {
-  return VmSite.with({ hasCeph: false, profile: "slow" }, async (site) => {
+/** @param hasSystemd each host then has its own /dev, so that its mount does not keep the others' devices busy */
+function onDevice(hasSystemd: boolean, prepare: (site: VmSite, disk: SharedDisk) => Promise<Storage>): Promise<void> {
+  return VmSite.with({ hasCeph: false, hasSystemd, profile: "slow" }, async (site) => {
     const disk = new SharedDisk(`${site.shared}/disk`, 1024 ** 3);
     try {
-      await runGuest(site, await prepare(site, await disk.attach(site.lab.host("n1")), disk.id));
+      await runGuest(site, await prepare(site, disk));
     } finally {
       disk.close();
     }
@@ -136,8 +136,9 @@ const CASES: Readonly<Record<string, () => Promise<void>>> = {
     onFileServer({ ...SERVERS.nfs, start: `chown nobody /srv/nas; ${SERVERS.nfs.start.replace("no_root", "root")}` }),
   "own-smb": () => onFileServer(SERVERS.smb),
   "cluster-disk": () =>
-    onDevice(async (site, _, id) => {
-      await site.muster("disk", "add", "store", id);
+    onDevice(true, async (site, disk) => {
+      for (const host of site.lab.hosts) await disk.attach(host);
+      await site.muster("disk", "add", "store", disk.id);
       return { options: "--cluster-disk store", migration: "quick" };
     }),
   path: () =>
@@ -145,7 +146,8 @@ const CASES: Readonly<Record<string, () => Promise<void>>> = {
       runGuest(site, { options: `--path ${site.shared}`, migration: "quick" }),
     ),
   device: () =>
-    onDevice(async (site, device) => {
+    onDevice(false, async (site, disk) => {
+      const device = await disk.attach(site.lab.host("n1"));
       await sh(site.lab.host("n1"), `qemu-img convert -O qcow2 ${await bootableGuest(ADDRESS)} ${device}`);
       return { options: `--path ${site.shared} --disk ${device},format=qcow2`, migration: "quick", isDevice: true };
     }),
@@ -156,5 +158,9 @@ if (run === undefined) {
   console.log(`Usage: real-guest.ts ${Object.keys(CASES).join("|")}`);
   process.exit(2);
 }
-install([...HOST_PROGRAMS, ...QEMU_PROGRAMS, ..."restic nbdcopy modprobe mkfs.ext4 curl smbd".split(" ")]);
+install([
+  ...HOST_PROGRAMS,
+  ...QEMU_PROGRAMS,
+  ..."restic nbdcopy modprobe mkfs.ext4 curl smbd systemctl dbus-daemon".split(" "),
+]);
 await run();
