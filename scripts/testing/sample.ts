@@ -102,6 +102,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "next-morning",
       "node-faults",
       "ports",
+      "register-state",
       "sabotage",
       "shutdown",
       "standby",

@@ -186,7 +186,7 @@ exec 3>&- >/dev/null 2>&1
 exec env --ignore-signal=CHLD sleep infinity
 `;
 
-/** The first process around a kernel (kernel/boot.ts). It gets SIGTERM when the kernel exits, or SIGHUP for a reboot. */
+/** The first process around a kernel (kernel/boot.ts). It gets SIGTERM when that exits, or SIGHUP for a reboot. */
 export const CHASSIS_INIT_SCRIPT = `
 ${INIT_PRELUDE}
 trap 'exit 0' TERM

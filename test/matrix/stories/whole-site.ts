@@ -69,7 +69,8 @@ export async function untilRecovered(nodes: readonly LabHost[]): Promise<void> {
     const unexpected = lines.filter((text) => !text.startsWith("The nodes reach each other only through"));
     if (unexpected.length > 0) return unexpected.join(" ");
     const roles = await askAny<GroupView[]>(nodes, "/v1/groups");
-    if (roles?.every(({ state, resources }) => state === "Online" || resources.length === 0) !== true) return "a role is not online.";
+    if (roles?.every(({ state, resources }) => state === "Online" || resources.length === 0) !== true)
+      return "a role is not online.";
     return isChecked ? "" : "the risks are not checked.";
   };
   let why = "";
