@@ -46,7 +46,8 @@ test("every tutorial is tested", () => {
 test(`${TWO_SERVERS} sets everything up with at most ten commands`, () => {
   const [setUp = "", rest] = blocksOf(TWO_SERVERS, "console").join("").split("n1# poweroff");
   assert.ok(rest !== undefined);
-  const commands = [setUp, ...blocksOf(TWO_SERVERS, "sh")].join("").match(/(?:^|[#;&|(] *)muster /gm)!;
+  // The list of disks sets nothing up.
+  const commands = [setUp, ...blocksOf(TWO_SERVERS, "sh")].join("").match(/(?:^|[#;&|(] *)muster (?!disk list)/gm)!;
   assert.ok(commands.length <= 10, `it takes ${commands.length}`);
 });
 
