@@ -81,6 +81,7 @@ export function brokenThings(
   const roles = brokenRoles(groups);
   return [
     ...brokenNodes(nodes),
+    ...quarantinedNodes(nodes),
     ...roles,
     ...conditionLines(state),
     ...guestsWithoutNetwork(state),
@@ -137,6 +138,16 @@ function brokenNodes(nodes: readonly NodeView[]): HealthLine[] {
     const what = state === "Up" ? "about to stop" : state;
     return [{ text: `Node ${name} is ${what}: ${reason.text}`, command: reason.command ?? `muster why ${name}` }];
   });
+}
+
+/** One that is down or paused has a line already. */
+function quarantinedNodes(nodes: readonly NodeView[]): HealthLine[] {
+  return nodes
+    .filter(({ state, quarantinedUntil }) => state === "Up" && quarantinedUntil !== null)
+    .map(({ name }) => ({
+      text: `Node ${name} is quarantined: it has dropped out too often, and takes no roles.`,
+      command: `muster node resume ${name}`,
+    }));
 }
 
 function brokenRoles(groups: readonly GroupView[]): HealthLine[] {

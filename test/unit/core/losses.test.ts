@@ -111,3 +111,20 @@ test("on one machine nothing is advised that it cannot have: no further node, no
   assert.deepEqual(commandsOf(cluster(1, false)), [null]);
   assert.deepEqual(commandsOf(cluster(2, false)), ["muster quorum show"]);
 });
+
+test("a quarantined node is a problem also when it is up, and does not count as a standby", () => {
+  const driver = cluster(3);
+  driver.do({ verb: "cluster.set", properties: { QuarantineThreshold: 1 } });
+  driver.down(2);
+  driver.up.add(2);
+  driver.view();
+  driver.followVotes();
+  const broken = () => core.describeHealth(driver.state, risks(driver)).broken;
+  const text = "Node node2 is quarantined: it has dropped out too often, and takes no roles.";
+  assert.deepEqual(broken(), [{ text, command: "muster node resume node2" }]);
+  driver.role("db", { possible: ["node1", "node2"] });
+  assert.match(textOf(driver), /^If node1 is lost, 'db' has no other node \(node2: quarantined/);
+  assert.match(core.explainRole(driver.state, "db").whatWouldChangeIt.join(), /no other node can run it now/);
+  driver.do({ verb: "node.clearQuarantine", node: "node2" });
+  assert.deepEqual(broken(), []);
+});
