@@ -376,7 +376,9 @@ export class Rehearsal {
 
   #newIncarnation(node: NodeId): Member {
     this.#lives += 1;
-    return { node, incarnation: (nodeRow(this.#state, node).incarnation ?? 0) + this.#lives };
+    // A service takes the time of day too. The row of a node that is down no longer has its last incarnation.
+    const last = Math.max(nodeRow(this.#state, node).incarnation ?? 0, Math.round(this.#wall));
+    return { node, incarnation: last + this.#lives };
   }
 
   #names(members: readonly Member[]): string {

@@ -94,7 +94,9 @@ export function expectedCopyReports(state: ClusterState, returned: string): Comm
       const incarnation = incarnationOf(state, node);
       const isResolved = awaitedByCopy(state, disk, copy) === (node === returned ? "device" : "peer");
       if (incarnation === null || !isResolved) return [];
-      const start = { incarnation, awaits: null };
+      // After a boot, DRBD trusts a copy only when it has met the other complete one.
+      const isAlone = disk.ledger.complete.some((one) => !isNodeUp(state, nodeOfCopy(one)));
+      const start = { incarnation, awaits: isAlone ? "peer" : null } as const;
       const change = { kind: "report", version, content: "whole", percent: null, fault: null, start } as const;
       return [{ verb: "disk.ledger", id: disk.disk.id, node, lineage: lineage ?? 0, change }];
     }),

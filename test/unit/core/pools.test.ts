@@ -410,16 +410,37 @@ test("a device that disappears and returns causes one event each", () => {
   }
 });
 
-/** Both nodes of the role `db` have rebooted, and have not reported their copies yet. */
-function rebooted(): Rig {
+/** Both nodes of the role `db` were lost at once. */
+function poweredOff(): Rig {
   const rig = new Rig(3, Driver.started(5, true));
   rig.add("db", 100);
   for (const node of [1, 2]) rig.report(node, null);
   rig.driver.down(1, 2);
-  assert.equal(core.whatIf(rig.driver.state, [{ what: "nodeUp", node: "node1" }]).groups[0]!.after, "Online");
+  return rig;
+}
+
+/** They have rebooted, and have not reported their copies yet. */
+function rebooted(): Rig {
+  const rig = poweredOff();
   for (const node of [1, 2]) rig.up(node);
   return rig;
 }
+
+test("what-if expects a role to wait until the nodes of all complete copies are back", () => {
+  const stateWith = ({ driver }: Rig, ...nodes: string[]) => {
+    const steps = nodes.map((node) => ({ what: "nodeUp", node }) as const);
+    return core.whatIf(driver.state, steps).groups[0]!.after;
+  };
+  assert.equal(stateWith(poweredOff(), "node1"), "Pending");
+  assert.equal(stateWith(poweredOff(), "node1", "node2"), "Online");
+
+  const alone = rebooted();
+  for (const node of [1, 2]) alone.report(node, null);
+  alone.driver.down(2);
+  alone.pass(0);
+  alone.driver.down(1);
+  assert.equal(stateWith(alone, "node1"), "Online");
+});
 
 test("after a boot, a role waits for the pools of both nodes, and calls a person if that lasts", () => {
   const rig = rebooted();
