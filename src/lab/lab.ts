@@ -223,7 +223,7 @@ export class Lab {
   }
 
   /** False when the switch is gone: then the lab can only be taken down. */
-  get isWhole(): boolean {
+  get hasSwitch(): boolean {
     return readProcess(labPaths.switchProcess(this.name)) !== null;
   }
 

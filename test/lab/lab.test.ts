@@ -519,7 +519,7 @@ describe("lab", { skip: process.getuid?.() === 0 ? false : "needs root" }, () =>
       readonly processId: number;
     };
     process.kill(processId, "SIGKILL");
-    await until("the switch is gone", () => !lab.isWhole);
+    await until("the switch is gone", () => !lab.hasSwitch);
     await assert.rejects(
       lab.cut("n1"),
       (error) => error instanceof MusterError && error.next.includes("muster lab down"),

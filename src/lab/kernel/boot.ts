@@ -137,6 +137,10 @@ processor=$(taskset -cp $$ | sed 's/.*: //' | tr , '\\n' |
 `;
 }
 
+/** A line of a boot script. User-mode Linux 6.12 is not stable with io_uring, which Node uses if it can. */
+export const DISABLE_IO_URING =
+  "[ ! -e /proc/sys/kernel/io_uring_disabled ] || echo 2 > /proc/sys/kernel/io_uring_disabled";
+
 /** The first process of the host. Its root is that of the chassis, with the tools and the system disk on top. */
 export function initScript(record: LabRecord, host: HostPlan): string {
   const shared = ["/var/lib/muster", "/etc/muster", ...record.visible].map(quoteWord);
@@ -147,8 +151,7 @@ for directory in ${shared.join(" ")}; do
   mkdir -p "$directory"
   ${mountOfHost(record.kernel!.kit, '"$directory"', '"$directory"', "/.chassis/mnt/live")}
 done
-# User-mode Linux 6.12 is not stable with io_uring, which Node uses if it can.
-[ ! -e /proc/sys/kernel/io_uring_disabled ] || echo 2 > /proc/sys/kernel/io_uring_disabled
+${DISABLE_IO_URING}
 hostname ${host.name}
 modprobe -a ipv6 veth bridge
 ip link set lo up

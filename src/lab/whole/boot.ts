@@ -1,5 +1,6 @@
 import { quoteWord } from "../../model/quote.ts";
 import { programPath } from "../../platform/programs.ts";
+import { DISABLE_IO_URING } from "../kernel/boot.ts";
 import { AGENT, WIRING } from "../kernel/wire.ts";
 import type { HostPlan } from "../plan.ts";
 import type { LabRecord } from "../record.ts";
@@ -83,8 +84,7 @@ mount -n --bind ${quoteWord(OUTSIDE + modules)} /usr/lib/modules
 modprobe ipv6
 # Unlike Debian's other kernels, this one has RT_GROUP_SCHED, which denies real-time priority to the groups of units.
 echo -1 > /proc/sys/kernel/sched_rt_runtime_us
-# User-mode Linux 6.12 is not stable with io_uring, which Node uses if it can.
-[ ! -e /proc/sys/kernel/io_uring_disabled ] || echo 2 > /proc/sys/kernel/io_uring_disabled`;
+${DISABLE_IO_URING}`;
 }
 
 /** The disks also get the names that they have in user-mode Linux. */

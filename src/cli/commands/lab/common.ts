@@ -13,6 +13,7 @@ export interface LabCommandOptions {
 
 export interface StatusView {
   readonly name: string;
+  /** False when the switch is gone. It has nothing to do with `--whole`. */
   readonly whole: boolean;
   readonly hasSystemd: boolean;
   readonly hasKernels: boolean;
@@ -50,16 +51,16 @@ export async function change(
 }
 
 export async function viewOf(lab: Lab): Promise<StatusView> {
-  const { name, isWhole, hasSystemd, hasKernels } = lab;
+  const { name, hasSwitch, hasSystemd, hasKernels } = lab;
   const hosts = lab.everyHost.map((host) => ({
     name: host.name,
     state: host.isPaused ? ("paused" as const) : host.isOn ? ("on" as const) : ("off" as const),
     processes: host.processes().length,
     addresses: host.addresses,
-    stateDirectory: isWhole && !host.isWhole ? host.stateDirectory : null,
+    stateDirectory: hasSwitch && !host.isWhole ? host.stateDirectory : null,
   }));
-  const damage = isWhole ? await lab.damage() : { cuts: [], cables: [] };
-  return { name, whole: isWhole, hasSystemd, hasKernels, hosts, disks: lab.storage?.disks ?? [], ...damage };
+  const damage = hasSwitch ? await lab.damage() : { cuts: [], cables: [] };
+  return { name, whole: hasSwitch, hasSystemd, hasKernels, hosts, disks: lab.storage?.disks ?? [], ...damage };
 }
 
 export function statusText(view: StatusView): string {

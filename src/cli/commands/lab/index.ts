@@ -137,7 +137,7 @@ function listCommand(lab: Program): void {
       const { Lab } = await import("../../../lab/lab.ts");
       const labs = (await Lab.list()).map((found) => ({
         name: found.name,
-        whole: found.isWhole,
+        whole: found.hasSwitch,
         hosts: found.hosts.length,
         on: found.hosts.filter((host) => host.isOn).length,
         createdAtMs: found.createdAtMs,
