@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { CutSelection } from "../../src/lab/lab.ts";
 import { expectExit, SERVICE_PATTERN } from "../lab/support/exits.ts";
 import { sh } from "../storage/rounds/commands.ts";
-import { WITHOUT_UDEV } from "../support/lvm.ts";
+import { holdThinCheck, WITHOUT_UDEV } from "../support/lvm.ts";
 import { GuestClient } from "../vms/support/guest-client.ts";
 import { holdDisk } from "./member-disk.ts";
 import type { Hosts, Site } from "./site.ts";
@@ -50,6 +50,7 @@ export const FAULTS: readonly Fault[] = [
       },
     },
   },
+  { name: "late", words: "is slow to start after a reboot", lastsMs: MINUTE_MS, on: { pool: holdPool } },
   { name: "pause", words: "is paused", isPause: true, on: { host: pause } },
   {
     name: "unplug",
@@ -232,8 +233,15 @@ async function reboot({ site, host }: Target): Promise<Repair> {
   return NOTHING;
 }
 
-/** `WatchdogSec=30s`, of which up to half has passed since the last keep-alive. */
-const WATCHDOG_EXPIRES_MS = 15_000;
+async function holdPool(target: Target): Promise<Repair> {
+  const held = "/var/lib/muster/pool-held";
+  const repair = await script(target, `touch ${held}; ${holdThinCheck(held)}`, `rm -f ${held}`);
+  await reboot(target);
+  return repair;
+}
+
+/** `WatchdogSec=30s`, of which up to a tenth has passed since the last keep-alive. */
+const WATCHDOG_EXPIRES_MS = 27_000;
 
 async function pause({ site, host }: Target): Promise<Repair> {
   const sinceMs = Date.now();

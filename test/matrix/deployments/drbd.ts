@@ -28,7 +28,7 @@ function disk(at: Position): Victim {
 }
 
 function pool(at: Position): Victim {
-  const states = { full: /Pool 'main' on \S+ is full/ };
+  const states = { full: /Pool 'main' on \S+ is full/, late: /The copy on \S+ is .*not attached/ };
   const part = { kind: "pool", disk: "data" } as const;
   return { ...localStorage("data"), name: `${at}-pool`, title: `The ${at}'s part of the pool`, at, part, states };
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { OperationView } from "../../../src/model/operations.ts";
 import { sleepMs } from "../../../src/platform/clock.ts";
 import { ASK_MS, sh, until } from "../../storage/rounds/commands.ts";
+import { holdThinCheck } from "../../support/lvm.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { createPool, diskNamed, GIB, isRedundant, report, untilPool, withPoolSite } from "./pool-site.ts";
 
@@ -20,12 +21,7 @@ await withPoolSite(["n1", "n2"], { disks: [GIB] }, async (site) => {
   await createPool(site);
   await site.muster("disk create data --size 100M");
   await site.muster("role create app --disk data --preferred-owners n2 -- sleep infinity");
-  await sh(
-    site.lab.host("n2"),
-    `cd /usr/local/sbin; cat > slow_check; chmod +x slow_check; mkdir -p /etc/lvm
-    echo 'global { thin_check_executable = "/usr/local/sbin/slow_check" }' > /etc/lvm/lvmlocal.conf; sync`,
-    { input: `#!/bin/sh\nwhile cat ${held} > ${reached}; do sleep 1; done\nexec /usr/sbin/thin_check "$@"\n` },
-  );
+  await sh(site.lab.host("n2"), holdThinCheck(held, reached));
 
   writeFileSync(held, "");
   await site.muster("role stop app");
