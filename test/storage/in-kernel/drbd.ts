@@ -100,6 +100,16 @@ describe("drbd: the fence", () => {
     assert.equal(await readWord((await take(b)).device), "only on a");
   });
 
+  test("a check does not report writes that wait only until the verdict arrives", async () => {
+    const owner = await take(a);
+    await a.stopService();
+    await cut();
+    await until("it is frozen", () => a.status!.isSuspended);
+    const checking = owner.check();
+    a.restartService();
+    assert.equal(await checking, null);
+  });
+
   test("rule 4: the writes that the loser holds fail, and it rejoins without a split brain", async () => {
     await shHere("dmesg --clear");
     const claimant = nextClaimant(a, { format: "force" });

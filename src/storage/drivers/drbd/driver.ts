@@ -44,13 +44,16 @@ export const drbdDriver: DiskDriver = {
   },
 
   async check(disk) {
-    const status = statusOf(namesOf(disk));
-    if (status?.role !== "Primary") return { text: "its DRBD device was demoted or removed by hand", isLost: true };
-    if (!hasData(status) && !awaitsResync(status))
-      return { text: "the other node has taken it, or neither of its copies can be used", isLost: true };
-    return status.isSuspended
-      ? { text: "its writes wait until the cluster has decided which copy continues", isLost: false }
-      : null;
+    // Each reboot of the other node suspends the writes for a moment, which is no reason for an alert.
+    for (const limit = new PollLimit(PATIENCE_MS); ; await sleepMs(POLL_MS)) {
+      const status = statusOf(namesOf(disk));
+      if (status?.role !== "Primary") return { text: "its DRBD device was demoted or removed by hand", isLost: true };
+      if (!hasData(status) && !awaitsResync(status))
+        return { text: "the other node has taken it, or neither of its copies can be used", isLost: true };
+      if (!status.isSuspended) return null;
+      if (limit.isOver)
+        return { text: "its writes wait until the cluster has decided which copy continues", isLost: false };
+    }
   },
 
   async unblock(disk, claimant, waitedMs = 0) {
