@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
+import { printable } from "../model/untrusted.ts";
 import { hasSystemd } from "../monitor/processes/role-units.ts";
 import { SYSTEM_PATH } from "../platform/executables.ts";
 import { becomeOrdinary } from "../platform/priority.ts";
@@ -12,6 +13,8 @@ import type { TaskFiles } from "./task-files.ts";
 /** System operations of an update: start a worker, restart the service, reboot. */
 
 const CALL_LIMIT_MS = 30_000;
+const INHIBITORS_MAX = 3;
+const INHIBITOR_NAME_MAX = 40;
 
 /** Starts a worker that outlasts this process. Of several workers for one task, only the first does anything. */
 export async function startWorker(files: TaskFiles): Promise<void> {
@@ -56,7 +59,34 @@ export async function whyNoRestart(kind: "service" | "reboot"): Promise<string |
 export async function requestRestart(kind: "service" | "reboot"): Promise<void> {
   const obstacle = await whyNoRestart(kind);
   if (obstacle !== null) throw new Error(obstacle);
-  await call("systemctl", ["--no-block", ...(kind === "service" ? ["restart", SERVICE_UNIT] : ["reboot"])]);
+  await (kind === "service" ? call("systemctl", ["--no-block", "restart", SERVICE_UNIT]) : requestReboot());
+}
+
+/** @throws Error, as whole sentences, if systemd refuses */
+export async function requestReboot(): Promise<void> {
+  try {
+    await call("systemctl", ["--no-block", "reboot"]);
+  } catch (error) {
+    // From systemd 257 on, a lock also stops root, and systemctl reports only "Access denied".
+    const holders = await shutdownInhibitors().catch(() => []);
+    if (holders.length === 0) throw error;
+    const advice = "See on that node: systemd-inhibit --list";
+    throw new Error(`The reboot is blocked by ${holders.join(" and ")}. ${advice}`, { cause: error });
+  }
+}
+
+/** An entry of ListInhibitors in org.freedesktop.login1(5). */
+type Inhibitor = [what: string, who: string, why: string, mode: string, userId: number, processId: number];
+
+/** The programs that block a shutdown, each as "'APT' (process 812)". */
+async function shutdownInhibitors(): Promise<string[]> {
+  const manager = ["org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.login1.Manager"];
+  const args = ["--json=short", "call", ...manager, "ListInhibitors"];
+  const { output } = await runProgram("busctl", args, CALL_LIMIT_MS, { environment: { PATH: SYSTEM_PATH } });
+  return (JSON.parse(output) as { data: [Inhibitor[]] }).data[0]
+    .filter(([what, , , mode]) => what.split(":").includes("shutdown") && mode === "block")
+    .slice(0, INHIBITORS_MAX)
+    .map(([, who, , , , processId]) => `'${printable(who, INHIBITOR_NAME_MAX)}' (process ${processId})`);
 }
 
 /** Whether systemd has a job that restarts the service. @throws Error if it does not answer */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { Lab } from "../../src/lab/lab.ts";
+import { OUTSIDE } from "../../src/lab/whole/image.ts";
 import { sleepMs } from "../../src/platform/clock.ts";
 import { reboot } from "../matrix/stories/whole-site.ts";
 import { PATIENCE_MS } from "../support/patience.ts";
@@ -94,10 +95,20 @@ async function completeDebian(lab: Lab): Promise<void> {
   await lab.powerOn("n1");
 }
 
+/** Only a whole machine has the systemd of Debian 13. */
+async function inhibitedReboot(lab: Lab): Promise<void> {
+  const launch = import.meta.resolve("../../src/updating/launch.ts");
+  const script = `import("${launch}").then((it) => it.requestReboot()).catch((error) => console.log(error.message))`;
+  const locks = "systemd-inhibit --what=sleep --who=Player systemd-inhibit --what=shutdown:sleep --who=Backup";
+  const refusal = await sh(lab.host("n1"), `${locks} ${OUTSIDE}${process.execPath}`, { input: script });
+  assert.match(refusal, /^The reboot is blocked by 'Backup' \(process \d+\)\. .*systemd-inhibit --list$/);
+}
+
 for (const whole of [undefined, {}])
   test(whole === undefined ? "hosts with their own kernel" : "whole machines", (t) =>
     withLab({ hosts: 1, kernel: { storage: "iscsi", disks: [64 * 1024 ** 2], whole } }, async (lab) => {
       if (whole !== undefined) await t.test("run Debian and the package, and reboot", () => completeDebian(lab));
+      if (whole !== undefined) await t.test("name what blocks the reboot of an update", () => inhibitedReboot(lab));
       await t.test("run programs", () => programs(lab));
       await t.test("are cut, unplugged and paused", () => network(lab));
       await t.test("have a disk that hangs, fails and loses a path", () => disks(lab));
