@@ -182,7 +182,8 @@ export class Lab {
       createDisks(record);
       if (hasOwnClocks) await buildClockLibrary(labPaths.clockLibrary(name));
       writeJson(labPaths.switchProcess(name), await startSwitch(record));
-      options.kernel?.progress?.("Booting the hosts ...");
+      const installs = (record.kernel?.musterPackages ?? []).length > 0;
+      options.kernel?.progress?.(`Booting the hosts${installs ? ", and installing Muster (a few minutes)" : ""}…`);
       await lab.powerOnAll();
       if (ownRoot !== undefined) await settleAll(lab.hosts.map((host) => installMuster(host, ownRoot)));
       return lab;

@@ -45,7 +45,7 @@ export async function part({ name, what, script, variables }: Part, progress?: P
   const cache = cacheDirectory();
   const directory = join(cache, name);
   if (existsSync(directory)) return directory;
-  progress?.(`${what} ...`);
+  progress?.(`${what}…`);
   mkdirSync(cache, { recursive: true });
   const whole = `
     set -euo pipefail

@@ -40,7 +40,7 @@ async function buildPackages(progress?: Progress): Promise<string> {
   const script = fileURLToPath(packageUrl("scripts/cached-packages.ts"));
   if (!existsSync(script))
     throw invalid("--package", "outside of a clone, --whole needs the file of Muster's Debian package");
-  progress?.("Building the packages of this clone, unless they are up to date ...");
+  progress?.("Building the packages of this clone, unless they are up to date…");
   const child = spawn(process.execPath, [script], { detached: true });
   return checkResult("The build of the packages", await collect(child, { timeoutMs: BUILD_LIMIT_MS })).trim();
 }
