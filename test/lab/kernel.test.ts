@@ -66,10 +66,15 @@ async function disks(lab: Lab): Promise<void> {
   assert.match((await n1.run(["sh", "-c", readDisk(lab)], { timeoutMs: PATIENCE_MS })).stderr, /Remote I.O error/);
   await lab.heal("storage");
   await assert.rejects(lab.breakDisk("disk2", "error"), /no disk 'disk2'/);
-  await lab.cut("n1", { from: "storage", network: "net0" });
-  await until("one path fails", async () => /failed[^]*active ready/.test(await sh(n1, "multipath -ll")));
-  assert.match(await sh(n1, readDisk(lab)), /^hello/);
-  await lab.heal();
+  // The paths are listed in the order in which their logins have finished.
+  const paths = async () => String((await sh(n1, "multipath -ll")).match(/failed|active ready/g)?.sort());
+  for (const network of ["net0", "net1"]) {
+    await lab.cut("n1", { from: "storage", network });
+    await until("one path fails", async () => (await paths()) === "active ready,failed");
+    assert.match(await sh(n1, readDisk(lab)), /^hello/);
+    await lab.heal();
+    await until("both paths work", async () => (await paths()) === "active ready,active ready");
+  }
 }
 
 async function power(lab: Lab): Promise<void> {
