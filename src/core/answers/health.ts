@@ -140,10 +140,10 @@ function brokenNodes(nodes: readonly NodeView[]): HealthLine[] {
   });
 }
 
-/** One that is down or paused has a line already. */
+/** One that is down is a problem already. */
 function quarantinedNodes(nodes: readonly NodeView[]): HealthLine[] {
   return nodes
-    .filter(({ state, quarantinedUntil }) => state === "Up" && quarantinedUntil !== null)
+    .filter(({ state, quarantinedUntil }) => state !== "Down" && quarantinedUntil !== null)
     .map(({ name }) => ({
       text: `Node ${name} is quarantined: it has dropped out too often, and takes no roles.`,
       command: `muster node resume ${name}`,

@@ -22,7 +22,7 @@ import type { ClusterState } from "../state/state.ts";
 import { copiesOnNode, newestCopyCheck, uncheckedNodes } from "../state/unmanaged-copies.ts";
 import { sharedVolumes } from "../state/volumes.ts";
 import { step } from "../step.ts";
-import { expectedCopyReports } from "../storage/unready-copies.ts";
+import { expectedCopyReports, writtenCopies } from "../storage/unready-copies.ts";
 import { expectedVolumesReport, hasVolumesReport } from "../storage/volume-duties.ts";
 import { storeOf, whyMayForm } from "../votes/may-form.ts";
 import { configuredWitness, knownWeights, wantedWeights } from "../votes/votes.ts";
@@ -66,6 +66,8 @@ export class Rehearsal {
   #suffered: { readonly fault: Fault; readonly atMs: number; readonly startedMs: Map<GroupId, number> } | null = null;
   /** Started and online. What moves them later, such as a failback, is not part of the outage. */
   readonly #recovered = new Set<GroupId>();
+  /** The copies that each disk wrote to when it was last online between two steps. */
+  readonly #written = new Map<string, readonly string[]>();
 
   constructor(state: ClusterState) {
     // A plan starts from the last state that the answering node knew.
@@ -89,6 +91,7 @@ export class Rehearsal {
   assume(hypothesis: Hypothesis): ErrorBody | null {
     this.#suffered = null;
     this.#recovered.clear();
+    if (this.#steps > 0) for (const [disk, copies] of writtenCopies(this.#state)) this.#written.set(disk, copies);
     try {
       if (hypothesis.what === "command") return this.#commandAndChecks(hypothesis.command);
       if (hypothesis.what === "nodeUp") this.#rejoin(findNode(this.#state, hypothesis.node).id);
@@ -336,7 +339,8 @@ export class Rehearsal {
     });
     for (const member of this.#there.filter(({ node }) => known.get(node) !== true)) {
       this.#step({ kind: "inventory", from: member, resources: [] });
-      for (const report of expectedCopyReports(this.#state, nodeName(this.#state, member.node))) this.#command(report);
+      for (const report of expectedCopyReports(this.#state, nodeName(this.#state, member.node), this.#written))
+        this.#command(report);
     }
     this.#followVotes();
   }

@@ -85,8 +85,23 @@ export function diskWaitOf(state: ClusterState, group: GroupRecord): StartWait |
   return isWaiting ? waitForCopy(state, unready) : null;
 }
 
-/** For rehearsals: the reports that are expected when this node has returned, and all goes well. */
-export function expectedCopyReports(state: ClusterState, returned: string): Command[] {
+/** For rehearsals, which strike no copy of a lost node: the copies that each online disk writes to, by its id. */
+export function writtenCopies(state: ClusterState): [string, string[]][] {
+  return replicatedDisks(state)
+    .filter(({ resource }) => state.tables.resourceRuntime.get(resource.id)?.state === "Online")
+    .map(({ disk, ledger }) => [disk.id, ledger.complete.filter((copy) => isNodeUp(state, nodeOfCopy(copy)))]);
+}
+
+/**
+ * For rehearsals: the reports that are expected when this node has returned, and all goes well.
+ *
+ * @param written the last {@link writtenCopies} of each disk
+ */
+export function expectedCopyReports(
+  state: ClusterState,
+  returned: string,
+  written: ReadonlyMap<string, readonly string[]>,
+): Command[] {
   const own = replicatedDisks(state).filter(({ copies }) => copyOn(copies, returned) !== undefined);
   return own.flatMap((disk) =>
     disk.ledger.complete.flatMap((copy): Command[] => {
@@ -95,7 +110,8 @@ export function expectedCopyReports(state: ClusterState, returned: string): Comm
       const isResolved = awaitedByCopy(state, disk, copy) === (node === returned ? "device" : "peer");
       if (incarnation === null || !isResolved) return [];
       // After a boot, DRBD trusts a copy only when it has met the other complete one.
-      const isAlone = disk.ledger.complete.some((one) => !isNodeUp(state, nodeOfCopy(one)));
+      const complete = written.get(disk.disk.id) ?? disk.ledger.complete;
+      const isAlone = complete.some((one) => !isNodeUp(state, nodeOfCopy(one)));
       const start = { incarnation, awaits: isAlone ? "peer" : null } as const;
       const change = { kind: "report", version, content: "whole", percent: null, fault: null, start } as const;
       return [{ verb: "disk.ledger", id: disk.disk.id, node, lineage: lineage ?? 0, change }];

@@ -125,6 +125,8 @@ test("a quarantined node is a problem also when it is up, and does not count as 
   driver.role("db", { possible: ["node1", "node2"] });
   assert.match(textOf(driver), /^If node1 is lost, 'db' has no other node \(node2: quarantined/);
   assert.match(core.explainRole(driver.state, "db").whatWouldChangeIt.join(), /no other node can run it now/);
+  driver.do({ verb: "node.pause", node: "node2" });
+  assert.equal(broken()[0]?.text, text);
   driver.do({ verb: "node.clearQuarantine", node: "node2" });
   assert.deepEqual(broken(), []);
 });

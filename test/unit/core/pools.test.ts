@@ -5,6 +5,7 @@ import * as core from "../../../src/core/index.ts";
 import type { CopyFault, CopyWait } from "../../../src/model/disk-ledger.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { EventCatalogue } from "../../../src/model/events.ts";
+import type { Hypothesis } from "../../../src/model/explanations.ts";
 import type { Command } from "../../../src/model/inputs.ts";
 import { nodeOfCopy } from "../../../src/model/ledger.ts";
 import { labelOf } from "../../../src/model/pool-orders.ts";
@@ -440,6 +441,18 @@ test("what-if expects a role to wait until the nodes of all complete copies are 
   alone.pass(0);
   alone.driver.down(1);
   assert.equal(stateWith(alone, "node1"), "Online");
+});
+
+test("what-if knows which copy has continued alone in one of its own steps", () => {
+  const rig = rebooted();
+  for (const node of [1, 2]) rig.report(node, null);
+  const stateAfter = (...steps: Hypothesis[]) =>
+    core.whatIf(rig.driver.state, steps).groups.find(({ group }) => group === "db")?.after ?? "Online";
+  const down = (...nodes: string[]): Hypothesis => ({ what: "nodesDown", nodes });
+  const up = (node: string): Hypothesis => ({ what: "nodeUp", node });
+  assert.equal(stateAfter(down("node2"), down("node1"), up("node1")), "Online");
+  assert.notEqual(stateAfter(down("node2"), down("node1"), up("node2")), "Online");
+  assert.equal(stateAfter(down("node2"), up("node2"), down("node1", "node2"), up("node1")), "Pending");
 });
 
 test("after a boot, a role waits for the pools of both nodes, and calls a person if that lasts", () => {
