@@ -50,6 +50,16 @@ export interface Stored {
   readonly addedBytes: number;
 }
 
+/** A file, directory or link in a snapshot. */
+export interface SnapshotEntry {
+  /** It begins with a slash and the name of its part. */
+  readonly path: string;
+  /** As restic names it: "file", "dir", "symlink" and others. */
+  readonly type: string;
+  readonly sizeBytes: number;
+  readonly modifiedAtWallMs: number;
+}
+
 interface Call extends Pick<Program, "directory" | "onLine"> {
   readonly from?: Program;
   readonly to?: Program;
@@ -106,6 +116,19 @@ export class Repository {
     const manifest = JSON.parse(await this.#restic(["dump", "--no-lock", snapshots.at(-1)!, `/${MANIFEST_FILE}`]));
     if (manifest?.format !== MANIFEST_FORMAT) throw new Error(`backup ${id} was made by a newer release of Muster`);
     return manifest;
+  }
+
+  /** @param directory only it and its own entries are listed; default: everything, at any depth */
+  async list(snapshot: string, onEntry: (entry: SnapshotEntry) => void, directory?: string): Promise<void> {
+    const onLine = (line: string): boolean => {
+      if (!line.startsWith('{"name"') || !line.endsWith("}")) return false;
+      const { path, type, size = 0, mtime } = JSON.parse(line);
+      onEntry({ path, type, sizeBytes: size, modifiedAtWallMs: Date.parse(mtime) });
+      return true;
+    };
+    await this.#restic(["ls", "--json", "--no-lock", snapshot, ...(directory === undefined ? [] : [directory])], {
+      onLine,
+    });
   }
 
   /** Stores the output of a program as one file. */

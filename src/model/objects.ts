@@ -98,6 +98,8 @@ export interface GroupRecord {
   readonly instances?: number | "all";
   /** It is a further instance of a role, and is kept as that is; absent = it is the role itself. */
   readonly instance?: { readonly of: GroupId; readonly number: number };
+  /** It was restored: the lasting id of the role that it continues, and the backup that its data came from. */
+  readonly origin?: { readonly roleId: string; readonly backup?: string };
 }
 
 /** Groups that start together, before those that wait for the set (Windows: start order). */

@@ -1,10 +1,24 @@
 import type { BackupJobRecord, BackupTargetRecord, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import { taskKey } from "../../model/backups/records.ts";
 import { MusterError } from "../../model/errors.ts";
+import type { GroupRecord } from "../../model/objects.ts";
 import { requireText } from "./resolve.ts";
+import { ONLY } from "./state.ts";
 import type { ClusterState } from "./state.ts";
 
 /** Queries about the targets, jobs and tasks of backups. Lists are in the order of their keys. */
+
+/** What backups know a role by. It is unique among all clusters, and outlasts a rename and a restore. */
+export function lastingIdOf({ tables }: ClusterState, role: GroupRecord): string {
+  return role.origin?.roleId ?? `${tables.cluster.get(ONLY)!.id}/${role.id}`;
+}
+
+/** The roles by their {@link lastingIdOf}. */
+export function rolesByLastingId(state: ClusterState): Map<string, GroupRecord> {
+  const { groups } = state.tables;
+  const roles = groups.keys().flatMap((id) => (groups.get(id)!.instance === undefined ? groups.get(id)! : []));
+  return new Map(roles.map((role) => [lastingIdOf(state, role), role]));
+}
 
 export function backupTargets({ tables }: ClusterState): BackupTargetRecord[] {
   return tables.backupTargets.keys().map((name) => tables.backupTargets.get(name)!);

@@ -63,6 +63,15 @@ export interface BackupPart {
   /** Only for files: as in {@link FilesSource}. */
   readonly shownAt?: string;
   readonly excluded?: readonly string[];
+  /** Only for files; absent = nothing was left out. */
+  readonly omitted?: Omissions;
+}
+
+/** What a partial backup lacks. The paths are relative, and `unread` has only the first of `unreadCount`. */
+export interface Omissions {
+  readonly mounts: readonly string[];
+  readonly unread: readonly string[];
+  readonly unreadCount: number;
 }
 
 export const MANIFEST_FILE = "manifest.json";
@@ -106,6 +115,10 @@ export interface BackupReference {
   readonly target: BackupTarget;
   readonly id: string;
   readonly parts: readonly BackupPart[];
+  /** Ids of restic's snapshots, one for each part. Release 0.5 does not send them. */
+  readonly snapshots?: readonly string[];
+  /** Damaged files of a directory tree are left out, and do not fail the restore. */
+  readonly skipsDamage?: boolean;
 }
 
 /**

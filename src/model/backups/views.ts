@@ -59,11 +59,35 @@ export interface StoredBackup {
   readonly atWallMs: number;
   readonly consistency: Consistency;
   readonly sizeBytes: number;
+  /** The lasting id of its role. Backups of release 0.5 lack it, and also the next two fields. */
+  readonly roleId?: string;
+  /** The name of its cluster at that time. */
+  readonly clusterName?: string;
+  /** The same in all backups that one run of a job has requested. */
+  readonly run?: string;
+  /** When its manifest was stored; absent = not known. */
+  readonly finishedAtWallMs?: number;
+  /** It lacks files or mounts, which its manifest names. */
+  readonly isPartial?: true;
+}
+
+/** A backup, with what this cluster knows about it. Its `roleId` is also set if only the cluster knows that. */
+export interface ListedBackup extends StoredBackup {
+  /**
+   * _own_: this cluster has made or adopted it. _inherited_: another cluster has made it. _doubtful_: release 0.5 has
+   * made it in this cluster, and its role is not certain. _unrecorded_: it names this cluster, which has not made it.
+   */
+  readonly ownership: "own" | "inherited" | "doubtful" | "unrecorded";
+  readonly state: "whole" | "partial" | "damaged" | "missing";
+  /** The name that its role has now, or had last; null = the cluster's configuration. */
+  readonly roleNow: string | null;
+  /** A role of this cluster has its `roleId`. */
+  readonly hasRole: boolean;
 }
 
 export interface BackupList {
   /** Oldest first. */
-  readonly backups: readonly StoredBackup[];
+  readonly backups: readonly ListedBackup[];
   /** One sentence for each target that could not be read. */
   readonly problems: readonly string[];
 }

@@ -1,4 +1,4 @@
-import { backupTargets, describeBackupStatus } from "../../core/index.ts";
+import { backupTargets, describeBackups, describeBackupStatus } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { taskKey } from "../../model/backups/records.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
@@ -9,6 +9,8 @@ import type { RepositoryAccess } from "./orders.ts";
 
 /** Answers about backups that need more than the state. */
 
+type Access = RepositoryAccess & { state(): ClusterState };
+
 /** Below the time that clients wait for a query. */
 const LIST_LIMIT_MS = 28_000;
 
@@ -17,7 +19,7 @@ const pending = new Map<string, Promise<BackupList>>();
 
 /** @param procedure it gets a fresh list, and waits for a slow one as long as its `--timeout` allows */
 export async function listBackups(
-  access: RepositoryAccess,
+  access: Access,
   targets: readonly BackupTarget[],
   procedure?: { readonly limitMs: number },
 ): Promise<BackupList> {
@@ -39,16 +41,16 @@ export async function listBackups(
   };
 }
 
-export function listAllBackups(service: RepositoryAccess & { state(): ClusterState }): Promise<BackupList> {
+export function listAllBackups(service: Access): Promise<BackupList> {
   return listBackups(service, backupTargets(service.state()));
 }
 
-async function listTarget(access: RepositoryAccess, target: BackupTarget, limitMs: number): Promise<BackupList> {
+async function listTarget(access: Access, target: BackupTarget, limitMs: number): Promise<BackupList> {
   const { openRepository } = await import("./orders.ts");
   const limit = hangSignal(limitMs);
   try {
     const catalogue = await openRepository(access, target, limit).catalogue();
-    return { backups: catalogue.flatMap(({ backup }) => backup ?? []), problems: [] };
+    return { backups: describeBackups(access.state(), catalogue), problems: [] };
   } catch (error) {
     const problem = limit.aborted ? "it does not answer in time" : (error as Error).message;
     return { backups: [], problems: [`Target '${target.name}' cannot be read on ${access.nodeName}: ${problem}.`] };
