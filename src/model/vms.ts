@@ -187,6 +187,18 @@ export function kindOfSource(source: string): VmDisk["kind"] {
   return source.startsWith(RBD_PREFIX) ? "rbd" : source.startsWith(ISCSI_PREFIX) ? "iscsi" : "file";
 }
 
+/** Its disks and the target of a move, also if other values are invalid. Never throws. */
+export function diskSourcesOf(values: PropertyBag): Pick<VmDisk, "name" | "source">[] {
+  return [vmValue(values, "Disks"), vmValue(values, "DiskMove")].flat().flatMap((line) => {
+    try {
+      const entries = readEntries({ Disks: [String(line)] }, "Disks", [...DISK_KEYS, "id", "cancel"]);
+      return entries.map(({ name, values: entry }) => ({ name, source: entry["source"]! }));
+    } catch {
+      return [];
+    }
+  });
+}
+
 function readDisks(values: PropertyBag): VmDisk[] {
   return readEntries(values, "Disks", DISK_KEYS).map((entry) => readDisk("Disks", entry));
 }

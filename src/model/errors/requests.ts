@@ -196,6 +196,12 @@ export const requestsErrors = {
     message: "{field}: the name '{name}' is already in use.",
     next: "Choose another name.",
   },
+  MUSTER_DATA_IN_USE: {
+    httpStatus: 409,
+    exitCode: 1,
+    message: "{problem}, so this command must not replace or remove it.",
+    next: "See what uses it: {command}",
+  },
   MUSTER_DEPENDENCY_SYNTAX: {
     httpStatus: 400,
     exitCode: 2,

@@ -1,0 +1,152 @@
+import { AVAILABLE_STORAGE, diskOf, mountPointOf } from "../../model/disks.ts";
+import { MusterError } from "../../model/errors.ts";
+import { isFileServer, readShareConfiguration } from "../../model/file-servers.ts";
+import type { GroupId } from "../../model/identifiers.ts";
+import { diskFile, ISCSI_TARGET_SERVER, iscsiDirectory, readIscsiSettings } from "../../model/iscsi.ts";
+import type { ResourceRecord } from "../../model/objects.ts";
+import { isAtOrBelow, normalPlace } from "../../model/places.ts";
+import { POSTGRESQL_SERVER } from "../../model/postgresql.ts";
+import { quoteWord } from "../../model/quote.ts";
+import { DATA_DIRECTORY } from "../../model/references.ts";
+import { diskSourcesOf, isVm } from "../../model/vms.ts";
+import { isOnVolume } from "../../model/volumes.ts";
+import { backupTargets } from "../state/backups.ts";
+import { allProviders } from "../state/dependency.ts";
+import { roleOf } from "../state/instances.ts";
+import { groupOf } from "../state/resolve.ts";
+import { asRunning } from "../state/started-values.ts";
+import type { ClusterState } from "../state/state.ts";
+
+/**
+ * The check before everything that replaces or removes data (docs/safety.md, "Whose data"). Only the present
+ * configuration proves ownership: a path in a backup or in CreatedFiles does not.
+ */
+
+export interface OtherOwner {
+  /** The name of the role, or of the backup target. */
+  readonly role: string;
+  /** With its owner, such as "the disk disk1 of 'web'". */
+  readonly what: string;
+  /** The whole finding, as a clause that begins with the place. */
+  readonly problem: string;
+  /** It shows the owner. */
+  readonly command: string;
+}
+
+interface Use {
+  readonly place: string;
+  readonly what: string;
+  /** Other roles may keep their data below it. */
+  readonly isOpen?: true;
+}
+
+interface Claim extends Use {
+  /** null = a backup target. */
+  readonly owner: GroupId | null;
+  readonly name: string;
+}
+
+/**
+ * Who else has data at, below or around a place. Of the claims around it the innermost decides, so a disk that a guest
+ * has attached is its own, even in the directory of another guest.
+ *
+ * @param role the one that wants to change the place; undefined = it does not exist yet, or there is none
+ * @param place an absolute path of a file or a directory tree, or `rbd:POOL/IMAGE`
+ */
+export function otherOwnerOf(state: ClusterState, role: GroupId | undefined, place: string): OtherOwner | null {
+  return findOwner(claimsOf(state), role, place);
+}
+
+/** @throws MusterError MUSTER_DATA_IN_USE if one of the places has an {@link otherOwnerOf} */
+export function requireOwnership(state: ClusterState, role: GroupId | undefined, places: readonly string[]): void {
+  const claims = claimsOf(state);
+  for (const place of places) {
+    const other = findOwner(claims, role, place);
+    if (other !== null) throw new MusterError("MUSTER_DATA_IN_USE", { problem: other.problem, command: other.command });
+  }
+}
+
+function findOwner(claims: readonly Claim[], role: GroupId | undefined, given: string): OtherOwner | null {
+  const place = normalPlace(given);
+  const around = claims.filter((one) => one.isOpen !== true && isAtOrBelow(place, one.place));
+  const innermost = Math.max(...around.map((one) => one.place.length));
+  const found = [
+    ...claims.filter((one) => one.place === place),
+    ...claims.filter((one) => isAtOrBelow(one.place, place)),
+    ...around.filter((one) => one.place.length === innermost),
+  ].find(({ owner }) => owner !== role);
+  if (found === undefined) return null;
+  const relation = found.place === place ? "is" : `${around.includes(found) ? "is in" : "contains"} ${found.place},`;
+  return {
+    role: found.name,
+    what: found.what,
+    problem: `${given} ${relation} ${found.what}`,
+    command: found.owner === null ? "muster backup target list" : `muster role show ${quoteWord(found.name)}`,
+  };
+}
+
+function claimsOf(state: ClusterState): Claim[] {
+  const { groups, resources } = state.tables;
+  const ofRoles = resources.keys().flatMap((id) => {
+    const resource = resources.get(id)!;
+    const { id: owner, name } = groups.get(roleOf(groupOf(state, resource)))!;
+    const uses = [...new Set([resource, asRunning(state, resource)])].flatMap((one) => usesOf(state, one));
+    return uses.map((use) => ({ ...use, what: `${use.what} of '${name}'`, owner, name }));
+  });
+  const ofTargets = backupTargets(state).map(({ name, repository }) => ({
+    place: repository,
+    what: `the backup target '${name}'`,
+    owner: null,
+    name,
+  }));
+  return [...ofRoles, ...ofTargets]
+    .filter(({ place }) => /^(\/|rbd:)/.test(place))
+    .map((claim) => ({ ...claim, place: normalPlace(claim.place) }));
+}
+
+/** A place may be empty, or of a kind that is not checked. */
+function usesOf(state: ClusterState, resource: ResourceRecord): Use[] {
+  const { type, name, privateProperties: values } = resource;
+  const at = (property: string, what: string): Use => ({ place: String(values[property] ?? ""), what });
+  if (isVm(resource))
+    return [
+      ...diskSourcesOf(values).map((disk) => ({ place: disk.source, what: `the disk ${disk.name}` })),
+      at("StateDirectory", "the directory"),
+      at("Kernel", "the kernel"),
+      at("Initrd", "the initrd"),
+    ];
+  const disk = diskOf(resource);
+  if (disk !== null) {
+    // Every role may use a shared volume, and an unused disk is not mounted.
+    const isExclusive = !isOnVolume(mountPointOf(resource)) && groupOf(state, resource).name !== AVAILABLE_STORAGE;
+    const what = `the cluster disk '${name}'`;
+    return [{ place: disk.id, what }, ...(isExclusive ? [at("MountPoint", what)] : [])];
+  }
+  if (isFileServer(type))
+    return unlessInvalid(() => readShareConfiguration(values).shares).map((share) => ({
+      place: share.path,
+      what: `the share '${share.name}'`,
+      isOpen: true,
+    }));
+  if (type === ISCSI_TARGET_SERVER) return virtualDisksOf(state, resource);
+  return [at(type === POSTGRESQL_SERVER ? "Directory" : DATA_DIRECTORY, "the data directory")];
+}
+
+function virtualDisksOf(state: ClusterState, server: ResourceRecord): Use[] {
+  const mountPoint = allProviders(state, server).map(mountPointOf).find(Boolean);
+  if (mountPoint === undefined) return [];
+  return unlessInvalid(() => readIscsiSettings(server.privateProperties).disks).map(({ name }) => ({
+    place: diskFile(iscsiDirectory(mountPoint), name),
+    what: `the virtual disk '${name}'`,
+  }));
+}
+
+/** The mount point of such a server's disk still protects its files. */
+function unlessInvalid<Item>(read: () => readonly Item[]): readonly Item[] {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof MusterError) return [];
+    throw error;
+  }
+}
