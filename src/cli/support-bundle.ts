@@ -16,7 +16,7 @@ import { connect } from "./connect.ts";
 import { reasonOf } from "./files.ts";
 import { INTERRUPTED, withInterruption } from "./interruption.ts";
 import { table, printNote } from "./output.ts";
-import { parseTime } from "./times.ts";
+import { parseTime } from "../platform/times.ts";
 
 export interface BundleOptions extends ChangeOptions {
   readonly since?: string;

@@ -222,6 +222,8 @@ export { entriesToRemove } from "./backups/retention.ts";
 export { holdersOfData, rolesOfJob, rolesWithData, sourcesOf, whySnapshotMustWait } from "./backups/sources.ts";
 export { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget } from "./state/backups.ts";
 export { lastingIdOf, rolesByLastingId, targetOfWork, taskOf, titleOfWork } from "./state/backups.ts";
+export { chooseRoleBackup, clusterOfBackup, whyForeign } from "./backups/choice.ts";
+export type { BackupFilter } from "./backups/choice.ts";
 export { destinationAsBefore, destinationAsCopy, storageOf, withDisks } from "./backups/new-role.ts";
 export { destinationInPlace, isStorage, replacementsOf } from "./backups/replacements.ts";
 export type { Destination } from "./backups/replacements.ts";

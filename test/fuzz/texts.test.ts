@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { readYaml, writeYaml } from "../../src/cli/cluster-yaml.ts";
 import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
-import { parseTime } from "../../src/cli/times.ts";
+import { parseTime } from "../../src/platform/times.ts";
 import { parseDependency } from "../../src/core/state/dependency.ts";
 import { parseCommandLine, quoteCommandLine } from "../../src/model/command-line.ts";
 import { closest } from "../../src/model/commands/closest.ts";

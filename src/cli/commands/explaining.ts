@@ -6,7 +6,7 @@ import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { HYPOTHESES, parseHypotheses } from "../hypotheses.ts";
 import { data, json } from "../output.ts";
-import { parseTime } from "../times.ts";
+import { parseTime } from "../../platform/times.ts";
 import { partText, pastWhyText, whyText } from "../why-text.ts";
 import { pastOf } from "./history.ts";
 import { explanationText } from "./quorum.ts";

@@ -9,7 +9,8 @@ import { asking } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { data, json, list, moment, table, printNote, printMissing } from "../output.ts";
-import { countOption, parseTime, timeOption } from "../times.ts";
+import { parseTime } from "../../platform/times.ts";
+import { countOption, timeOption } from "../times.ts";
 import { failoversText, waterfallText } from "../waterfall-text.ts";
 import { pastWhyText } from "../why-text.ts";
 

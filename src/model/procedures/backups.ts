@@ -3,6 +3,7 @@ import { jobSettingFields, targetSettingFields } from "../commands/backups.ts";
 import { as, flag, name, names, optional, secret, text } from "../commands/field.ts";
 import { answer, procedure } from "./declaration.ts";
 import type { ProcedureOutcome } from "./declaration.ts";
+import { cephFields } from "./disks.ts";
 import { content, line, path, shownAs } from "./field.ts";
 
 export interface BackupPasswordOutcome extends ProcedureOutcome {
@@ -111,19 +112,28 @@ export const backupProcedures = {
     description: "Restore a role, a copy of it, some of its files, or a whole cluster",
     arguments: ["role"],
     fields: {
-      role: optional(shownAs("role", name("its name in the backup"))),
+      role: optional(shownAs("role", name("its name, or the last one if it was deleted"))),
       backup: optional(shownAs("id", name("the backup, as 'backup list' shows it; default: the newest"))),
+      before: optional(shownAs("time", line("the newest backup from before this time: 2026-05-04T02:00, 02:00 or 3d"))),
       target: optional(shownAs("target", name("look only in this target"))),
-      inPlace: optional(flag("replace the role's present data. It is stopped meanwhile")),
+      from: optional(shownAs("role", name("use the data of this other role"))),
+      fromCluster: optional(shownAs("cluster", name("use the backups of the cluster with this name or id"))),
+      inPlace: optional(flag("replace the role's present data, and keep them for 24 hours. It is stopped meanwhile")),
       as: optional(name("create a copy with this name, without addresses and network adapters")),
       path: optional(path("restore only this file or directory, and replace nothing")),
-      all: optional(flag("restore the configuration, and every role that this cluster lacks")),
-      pool: optional(shownAs("pool", name("where new disks are created; default: the only pool"))),
+      all: optional(flag("restore the configuration, and every role that this cluster lacks, from one run")),
+      pool: optional(shownAs("pool", name("create the disks of a new role or guest in this pool"))),
+      volume: optional(line("put a new guest on this shared volume")),
+      directory: optional(path("put a new guest, a new replicated database, or the file of --path below it")),
+      rbdPool: optional(as("rbd", shownAs("pool", line("create the disks of a new guest in this Ceph pool")))),
+      ...cephFields,
+      allowIncomplete: optional(flag("continue although the backup lacks files, or some of them are damaged")),
     },
     help: `A role that does not exist is created again. Examples:
   muster backup restore db --as db-test
   muster backup restore db --in-place --backup 4f1c09ab
   muster backup restore files --path /srv/files/hr/plan.ods
-  muster backup restore --all`,
+  muster backup restore web --volume fast
+  muster backup restore --all --before 2026-05-04T02:00`,
   }),
 };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseTime } from "../../../src/cli/times.ts";
+import { parseTime } from "../../../src/platform/times.ts";
 
 const NOON = new Date(2026, 4, 4, 12, 0, 0).getTime();
 
