@@ -9,14 +9,21 @@ import { captureMariadb, capturePostgresql } from "./databases.ts";
 import { captureFiles } from "./files.ts";
 import { captureGuest } from "./guests.ts";
 import { Hooks } from "./hooks.ts";
+import { noteOnOmissions, omissionsOf } from "./omissions.ts";
+import { shownPath } from "./path-lists.ts";
 import type { Capture, Reading } from "./reading.ts";
-import type { Repository, SnapshotOptions } from "./repository.ts";
+import type { Repository, SnapshotOptions, Stored } from "./repository.ts";
 
 /** One attempt to back up a role, or the cluster's configuration. */
 
 export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDisk"> {
   readonly repository: Repository;
-  readonly backup: Pick<StoredBackup, "id" | "clusterId" | "job" | "role" | "atWallMs">;
+  readonly backup: Pick<
+    StoredBackup,
+    "id" | "clusterId" | "job" | "role" | "atWallMs" | "roleId" | "run" | "clusterName"
+  >;
+  /** Without it, the backup has the format of release 0.5: an unread file fails it, and a mount gets only a note. */
+  readonly allowsPartial?: boolean;
   readonly clusterName: string;
   readonly hooks: Pick<BackupJob, "before" | "after">;
   readonly sources: readonly BackupSource[];
@@ -26,23 +33,33 @@ export interface Attempt extends Pick<Reading, "signal" | "spool" | "snapshotDis
   readonly onLeftover: () => void;
 }
 
+export interface MadeBackup extends LastBackup {
+  readonly isPartial?: true;
+  /** The full ids of restic's snapshots: the parts, and then the manifest. */
+  readonly snapshots: string[];
+}
+
 /**
  * The target is tried before the role is touched, and the manifest is stored last, when each source has checked what
  * was read from it.
  *
  * @throws Error, as a clause; RepositoryLocked; the reason of the signal
  */
-export async function makeBackup(attempt: Attempt): Promise<LastBackup> {
-  const { repository, backup, clusterName: host, spool, signal } = attempt;
+export async function makeBackup(attempt: Attempt): Promise<MadeBackup> {
+  const { repository, backup, clusterName: host, spool, signal, allowsPartial = false } = attempt;
   await repository.probe();
   const parts: BackupPart[] = [];
+  const snapshots: string[] = [];
   const notes: string[] = [];
   const undos: (() => Promise<unknown>)[] = [];
   let [sizeBytes, addedBytes] = [0, 0];
-  const store: Reading["store"] = async (part, save) => {
+  const store: Reading["store"] = async (part, save, mounts = []) => {
     const onProgress = (bytes: number): void => attempt.onProgress(sizeBytes + bytes);
     const stored = await save({ host, tags: partTags(backup, parts.length), onProgress } satisfies SnapshotOptions);
-    parts.push({ ...part, sizeBytes: stored.sizeBytes });
+    if (!allowsPartial || part.kind !== "files" || stored.unread.includes(part.name)) requireWhole(stored);
+    const ofFiles = part.kind === "files" && { fileCount: stored.fileCount, ...omissionsOf(stored, mounts) };
+    parts.push({ ...part, sizeBytes: stored.sizeBytes, ...ofFiles });
+    snapshots.push(stored.snapshot);
     [sizeBytes, addedBytes] = [sizeBytes + stored.sizeBytes, addedBytes + stored.addedBytes];
     return stored.sizeBytes;
   };
@@ -60,14 +77,43 @@ export async function makeBackup(attempt: Attempt): Promise<LastBackup> {
     for (const undo of undos.reverse()) await undo().catch(attempt.onLeftover);
   }
   signal.throwIfAborted();
-  const manifest: BackupManifest = { format: MANIFEST_FORMAT, consistency, notes, parts, ...attempt.settings };
+  const lack = noteOnOmissions(parts);
+  // It comes first, because the cluster keeps only the beginning of the notes.
+  if (lack !== null) notes.unshift(lack);
+  const partial = allowsPartial && lack !== null && ({ isPartial: true } as const);
+  const listed = allowsPartial ? parts : parts.map(({ fileCount: _count, omitted: _omitted, ...part }) => part);
+  const manifest: BackupManifest = { format: MANIFEST_FORMAT, consistency, notes, parts: listed, ...attempt.settings };
   const path = `${spool}/${MANIFEST_FILE}`;
   // From a stream, restic would store half of it if this process died.
   await writeFile(path, JSON.stringify(manifest, null, 2), { mode: 0o600 });
   if (parts.length === 0) sizeBytes = JSON.stringify(manifest).length;
-  const tags = manifestTags({ ...backup, consistency, sizeBytes }, parts.length);
-  addedBytes += (await repository.storePath(path, { host, tags }).finally(() => rm(path))).addedBytes;
-  return { id: backup.id, consistency, sizeBytes, addedBytes, note: notes.join(" ").slice(0, PROBLEM_LENGTH_MAX) };
+  const tags = manifestTags({ ...backup, ...partial, consistency, sizeBytes }, parts.length);
+  const last = await repository.storePath(path, { host, tags }).finally(() => rm(path));
+  requireWhole(last);
+  return {
+    id: backup.id,
+    consistency,
+    sizeBytes,
+    addedBytes: addedBytes + last.addedBytes,
+    note: notes.join(" ").slice(0, PROBLEM_LENGTH_MAX),
+    ...partial,
+    snapshots: await fullIdsOf(repository, [...snapshots, last.snapshot]),
+  };
+}
+
+function requireWhole({ unread: [first] }: Stored): void {
+  if (first !== undefined) throw new Error(`restic could not read ${shownPath(first)}`);
+}
+
+/** Anyone with the password could add a snapshot with the same short id. */
+async function fullIdsOf(repository: Repository, snapshots: string[]): Promise<string[]> {
+  if (snapshots.every((id) => id.length === 64)) return snapshots;
+  const all = await repository.idsOf("snapshots");
+  return snapshots.map((short) => {
+    const found = all.filter((id) => id.startsWith(short));
+    if (found.length !== 1) throw new Error(`the target has ${found.length} snapshots with the id ${short}`);
+    return found[0]!;
+  });
 }
 
 async function readSources({ sources, hooks, backup, signal }: Attempt, reading: Reading): Promise<Consistency> {

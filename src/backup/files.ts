@@ -5,10 +5,12 @@ import { RESTORE_MARK } from "../model/backups/contents.ts";
 import type { FilesSource } from "../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX, snapshotNameOf } from "../model/backups/records.ts";
 import { rbdImageOf } from "../model/rbd.ts";
+import { roundedSize } from "../model/sizes.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { run as runCeph } from "../storage/ceph/programs.ts";
-import { mountsOf } from "../storage/mounts.ts";
+import { mountsBelow, mountsOf } from "../storage/mounts.ts";
 import { cephRemove, cephSnapshots } from "../storage/pool/ceph.ts";
+import { isCovered, shownPath } from "./path-lists.ts";
 import { run, script } from "./programs.ts";
 import type { Capture, Reading } from "./reading.ts";
 import { literalPattern } from "./repository.ts";
@@ -20,19 +22,20 @@ import { spaceAt } from "./space.ts";
 const MOUNTS = "/run/muster-backup";
 const MOUNT_OPTIONS = { ext4: "ro,noload", xfs: "ro,norecovery,nouuid" } as const;
 const CLEANUP_LIMIT_MS = 60_000;
-/** The files with which Muster checks and serves a disk. They are at its top. */
-export const OWN_FILES = ".muster-*";
+/** The files with which Muster checks, serves and restores a disk: exact names at its top. */
+export const OWN_FILES: readonly string[] = [".muster-check", ".muster-nfs", RESTORE_MARK];
+
+export { mountsBelow };
 
 const HAS_OTHER_FILES = `shopt -s dotglob nullglob; cd "$1"; shift
 for name in *; do
-  case $name in ${OWN_FILES} | *${RESTORE_MARK}*) continue ;; esac
   for excluded; do [ "$name" != "$excluded" ] || continue 2; done
   echo "$name"; exit
 done`;
 
 /** The name of an entry of the directory that is neither Muster's own nor excluded; "" = it has none. */
 export async function anyFileIn(directory: string, excluded: readonly string[], signal: AbortSignal): Promise<string> {
-  return (await run({ command: script(HAS_OTHER_FILES, directory, ...excluded) }, signal)).trim();
+  return (await run({ command: script(HAS_OTHER_FILES, directory, ...OWN_FILES, ...excluded) }, signal)).slice(0, -1);
 }
 
 /** "major:minor" of what is mounted there. @throws Error, because the empty directory below would be taken for it */
@@ -54,19 +57,41 @@ export async function captureFiles(source: FilesSource, reading: Reading): Promi
   const { repository, signal } = reading;
   const mount = mountAt(directory);
   const holdsOthers = excluded.some((path) => path !== "lost+found");
-  if (holdsOthers && (await anyFileIn(directory, excluded, signal)) === "") return [];
+  const mounts = omittedMountsOf(source, reading);
+  if (holdsOthers && mounts.length === 0 && (await anyFileIn(directory, excluded, signal)) === "") return [];
   const snapshot = await takeSnapshot(source, reading);
   const path = snapshot ?? directory;
-  const patterns = [OWN_FILES, ...excluded.map(literalPattern)].map((one) => `${literalPattern(path)}/${one}`);
+  // --one-file-system does not stop at a bind mount of the same file system.
+  const covered = snapshot === null ? mountsBelow(directory).filter((one) => mounts.includes(one)) : [];
+  const patterns = [...OWN_FILES, ...excluded, ...covered].map((one) => literalPattern(`${path}/${one}`));
   const store = async (): Promise<void> => {
-    const { usedBytes } = (await spaceAt(path, signal)) ?? {};
-    await reading.store({ kind: "files", resource, name: basename(path), usedBytes, shownAt, excluded }, (options) =>
-      repository.storePath(path, options, [...patterns, `*${RESTORE_MARK}-*`], snapshot === null),
+    const { usedBytes, freeBytes = Infinity } = (await spaceAt(path, signal)) ?? {};
+    const sizeBytes = await reading.store(
+      { kind: "files", resource, name: basename(path), usedBytes, shownAt, excluded },
+      (options) => repository.storePath(path, options, patterns, snapshot === null),
+      mounts,
     );
+    const added = snapshot === null ? omittedMountsOf(source, reading).find((one) => !mounts.includes(one)) : undefined;
+    if (added !== undefined) throw new Error(`${shownPath(`${shownAt}/${added}`)} was mounted meanwhile`);
+    if (sizeBytes > Math.max(usedBytes ?? 0, freeBytes) && !(await repository.restoresHoles()))
+      reading.note(
+        `A restore of ${shownAt} needs restic 0.15 or later: this one fills the holes of sparse files, ` +
+          `and would need ${roundedSize(sizeBytes)} where ${roundedSize(freeBytes)} are free.`,
+      );
     if (mountAt(directory) !== mount) throw new Error(`${directory} was mounted again meanwhile`);
     if (path.startsWith(MOUNTS)) mountAt(path);
   };
   return [{ consistency: snapshot === null ? "none" : "crash", isFixed: snapshot !== null, store }];
+}
+
+/** Users of a volume see the mounts below another directory than the one that is read. */
+function omittedMountsOf({ directory, shownAt, excluded }: FilesSource, { sources }: Reading): string[] {
+  const disks = sources.flatMap((one) => (one.kind === "files" ? one.directory : []));
+  const mounts = [directory, shownAt].flatMap((top) =>
+    mountsBelow(top).filter((one) => !disks.includes(`${top}/${one}`)),
+  );
+  const unwanted = new Set([...OWN_FILES, ...excluded]);
+  return [...new Set(mounts)].filter((one) => !isCovered(one, unwanted));
 }
 
 /** @returns the directory with the snapshot; null = there is none, and a note has the reason */

@@ -54,6 +54,7 @@ export async function openParts(
       );
     },
     dump: (part, consumer) => repository.dump(entry!.snapshots[part]!, parts[part]!.name, consumer, progressOf(part)),
-    restore: (part, directory, only) => repository.restore(entry!.snapshots[part]!, directory, only, progressOf(part)),
+    restore: (part, directory, only) =>
+      repository.restore(entry!.snapshots[part]!, directory, only, [], { onWritten: progressOf(part) }),
   } satisfies PartReader;
 }

@@ -1,3 +1,4 @@
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname } from "node:path";
 import { OWN_TAG, readCatalogue } from "../model/backups/catalogue.ts";
@@ -6,10 +7,11 @@ import { MANIFEST_FILE, MANIFEST_FORMAT } from "../model/backups/contents.ts";
 import type { BackupManifest } from "../model/backups/contents.ts";
 import type { BackupTarget } from "../model/backups/records.ts";
 import { hangSignal } from "../platform/clock.ts";
-import { firstNotDeleted, UNEXPLAINED_MAX } from "./deleted-files.ts";
+import { counted } from "./path-lists.ts";
 import { pipe, ProgramFailure, run } from "./programs.ts";
 import type { Program } from "./programs.ts";
 import { watchForStall } from "./stalls.ts";
+import { UnreadFiles } from "./unread-files.ts";
 
 /** A repository of restic 0.14 or later. Errors are clauses. */
 
@@ -21,7 +23,22 @@ const LOCK_LIMIT_MS = 4_000;
 const FORGOTTEN_AT_ONCE = 1_000;
 const NO_REPOSITORY = /config file: .*(no such file|does not exist)/i;
 const INCOMPLETE = 3;
-const ENOENT = 2;
+/** How the versions of restic and its backends report data that are wrong or gone. */
+export const DAMAGE = new RegExp(
+  [
+    "ciphertext verification failed|(invalid|wrong) data returned|returned invalid hash|decompressing blob",
+    "ReadFull.*EOF|file is too short|circuit breaker open|loading .* from \\d+ packs failed",
+    "Unknown blob|not found in (the )?(repository|index)|(data/|StreamPack).*(no such file|does not exist)",
+    "size does not match|packs from index missing|index is not complete|Integrity check failed",
+  ].join("|"),
+);
+
+/** Data of the repository are wrong or gone. */
+export class RepositoryDamaged extends Error {
+  constructor(cause?: unknown) {
+    super("the repository is damaged", { cause });
+  }
+}
 
 /** Another program has a lock that is not stale yet. */
 export class RepositoryLocked extends Error {
@@ -48,6 +65,13 @@ export interface SnapshotOptions {
 export interface Stored {
   readonly sizeBytes: number;
   readonly addedBytes: number;
+  /** restic 0.14 reports only the beginning of its id. */
+  readonly snapshot: string;
+  /** Of regular files. */
+  readonly fileCount: number;
+  /** The first of the `unreadCount` paths that it lacks. They begin with the name of the part. */
+  readonly unread: readonly string[];
+  readonly unreadCount: number;
 }
 
 /** A file, directory or link in a snapshot. */
@@ -69,7 +93,8 @@ interface Call extends Pick<Program, "directory" | "onLine"> {
 
 /** For restic's --exclude and --include. */
 export function literalPattern(path: string): string {
-  return path.replaceAll(/[\\*?[]/g, "\\$&");
+  // In brackets, the replacement character also matches the bytes that it stands for.
+  return path.replaceAll(/[\\*?[]/g, "\\$&").replaceAll("\uFFFD", "[$&]");
 }
 
 export class Repository {
@@ -80,10 +105,18 @@ export class Repository {
     this.#options = options;
   }
 
+  get target(): BackupTarget {
+    return this.#options.target;
+  }
+
+  get signal(): AbortSignal {
+    return this.#options.signal;
+  }
+
   /** @returns the id of the repository; null = there is none */
   async id(): Promise<string | null> {
     try {
-      return JSON.parse(await this.#restic(["cat", "config", "--no-lock"], { limitMs: ANSWER_LIMIT_MS })).id;
+      return JSON.parse(await this.restic(["cat", "config", "--no-lock"], { limitMs: ANSWER_LIMIT_MS })).id;
     } catch (error) {
       if (NO_REPOSITORY.test((error as ProgramFailure).errors ?? "")) return null;
       throw error;
@@ -91,12 +124,12 @@ export class Repository {
   }
 
   async create(): Promise<void> {
-    await this.#restic(["init"]);
+    await this.restic(["init"]);
   }
 
   /** Fails unless a backup could begin now. @throws RepositoryLocked */
   async probe(limitMs = ANSWER_LIMIT_MS): Promise<void> {
-    await this.#withLock(() => this.#restic(["cat", "config"], { limitMs })).catch((error: unknown) => {
+    await this.#withLock(() => this.restic(["cat", "config"], { limitMs })).catch((error: unknown) => {
       if (!NO_REPOSITORY.test((error as ProgramFailure).errors ?? "")) throw error;
       throw new Error(
         `there is no repository in ${this.#options.target.repository}. Check that its storage is mounted`,
@@ -104,18 +137,52 @@ export class Repository {
     });
   }
 
-  async catalogue(): Promise<CatalogueEntry[]> {
-    const text = await this.#restic(["snapshots", "--json", "--no-lock", `--tag=${OWN_TAG}`], {
-      limitMs: ANSWER_LIMIT_MS,
+  /** Data also seem lost if the target has gone away, or if a cleanup moves them. @throws Error; RepositoryLocked */
+  async requireSteady(): Promise<void> {
+    await this.probe(LOCK_LIMIT_MS).catch(async (error: unknown) => {
+      if (error instanceof RepositoryLocked || (await this.id()) === null) throw error;
     });
-    return readCatalogue(this.#options.target.name, (JSON.parse(text) as ResticSnapshot[] | null) ?? []);
+  }
+
+  /** Whether damage has caused the failure of a call. @throws as {@link requireSteady} */
+  async isDamage(error: unknown): Promise<boolean> {
+    if (!(error instanceof ProgramFailure) || !DAMAGE.test(error.errors)) return false;
+    await this.requireSteady();
+    return true;
+  }
+
+  /** One that restic has copied or rewritten has an `original`. @param filters arguments of `restic snapshots` */
+  async snapshots(...filters: readonly string[]): Promise<(ResticSnapshot & { readonly original?: string })[]> {
+    const args = ["snapshots", "--json", "--no-lock", ...filters];
+    return JSON.parse(await this.restic(args, { limitMs: ANSWER_LIMIT_MS })) ?? [];
+  }
+
+  async catalogue(): Promise<CatalogueEntry[]> {
+    return readCatalogue(this.target.name, await this.snapshots(`--tag=${OWN_TAG}`));
+  }
+
+  /** The full ids of all files of a kind. */
+  async idsOf(kind: "snapshots" | "index"): Promise<string[]> {
+    return (await this.restic(["list", kind, "--no-lock"])).match(/^[\da-f]{64}$/gm) ?? [];
   }
 
   /** @param entry of a complete backup */
-  async manifest({ id, snapshots }: CatalogueEntry): Promise<BackupManifest> {
-    const manifest = JSON.parse(await this.#restic(["dump", "--no-lock", snapshots.at(-1)!, `/${MANIFEST_FILE}`]));
-    if (manifest?.format !== MANIFEST_FORMAT) throw new Error(`backup ${id} was made by a newer release of Muster`);
+  async manifest(entry: CatalogueEntry): Promise<BackupManifest> {
+    const manifest = await this.manifestIfSound(entry);
+    if (manifest === null) throw new Error(`backup ${entry.id} is damaged: its manifest cannot be read`);
     return manifest;
+  }
+
+  /** The same; null = it is damaged. */
+  async manifestIfSound({ id, snapshots }: CatalogueEntry): Promise<BackupManifest | null> {
+    try {
+      const manifest = JSON.parse(await this.restic(["dump", "--no-lock", snapshots.at(-1)!, `/${MANIFEST_FILE}`]));
+      if (manifest?.format !== MANIFEST_FORMAT) throw new Error(`backup ${id} was made by a newer release of Muster`);
+      return manifest;
+    } catch (error) {
+      if (error instanceof SyntaxError || (await this.isDamage(error))) return null;
+      throw error;
+    }
   }
 
   /** @param directory only it and its own entries are listed; default: everything, at any depth */
@@ -126,7 +193,7 @@ export class Repository {
       onEntry({ path, type, sizeBytes: size, modifiedAtWallMs: Date.parse(mtime) });
       return true;
     };
-    await this.#restic(["ls", "--json", "--no-lock", snapshot, ...(directory === undefined ? [] : [directory])], {
+    await this.restic(["ls", "--json", "--no-lock", snapshot, ...(directory === undefined ? [] : [directory])], {
       onLine,
     });
   }
@@ -148,75 +215,106 @@ export class Repository {
   }
 
   async #backup(args: readonly string[], options: SnapshotOptions, call: Call, mayChange = false): Promise<Stored> {
-    const seen = { stored: null as Stored | null, unread: null as string | null };
-    const unexplained: string[] = [];
-    const startWallMs = Date.now();
+    const seen = { stored: null as Omit<Stored, "unread" | "unreadCount"> | null };
+    const errors = new UnreadFiles(call.directory ?? "/", mayChange);
     const onLine = (line: string): boolean => {
-      if (!line.startsWith('{"message_type"')) return false;
+      if (!line.startsWith('{"message_type"') || !line.endsWith("}")) return false;
       const message = JSON.parse(line);
       const { message_type: type, total_bytes_processed: sizeBytes, data_added: addedBytes } = message;
-      if (type === "status") options.onProgress?.(message.bytes_done ?? 0);
-      if (type === "summary") seen.stored = { sizeBytes, addedBytes };
-      const isGone = message.error?.Err === ENOENT || /no such file/.test(message.error?.message ?? "");
-      if (type !== "error" || (mayChange && isGone)) return type !== "exit_error";
-      const hasNoReason = Object.keys(message.error ?? {}).length === 0 && Boolean(message.item);
-      if (mayChange && hasNoReason && unexplained.length < UNEXPLAINED_MAX) unexplained.push(message.item);
-      else seen.unread ??= String(message.item);
-      return true;
+      const { snapshot_id: snapshot, total_files_processed: fileCount, bytes_done: readBytes = 0 } = message;
+      if (type === "status") options.onProgress?.(readBytes);
+      if (type === "summary") seen.stored = { sizeBytes, addedBytes, snapshot, fileCount };
+      if (type === "error") errors.add(message);
+      return type !== "exit_error";
     };
     const tags = options.tags.map((tag) => `--tag=${tag}`);
-    await this.#restic(["backup", "--json", `--host=${options.host}`, ...tags, ...args], { ...call, onLine }).catch(
+    await this.restic(["backup", "--json", `--host=${options.host}`, ...tags, ...args], { ...call, onLine }).catch(
       (error: unknown) => {
-        if (!(error instanceof ProgramFailure) || error.code !== INCOMPLETE || seen.stored === null) throw error;
-        if (seen.unread === null && !mayChange) throw error;
+        const isIncomplete = error instanceof ProgramFailure && error.code === INCOMPLETE;
+        if (!isIncomplete || seen.stored === null || !errors.hasErrors) throw error;
       },
     );
-    const signal = AbortSignal.any([this.#options.signal, hangSignal(ANSWER_LIMIT_MS, "the file system")]);
-    seen.unread ??= await firstNotDeleted(unexplained, call.directory ?? "/", startWallMs, signal);
-    if (seen.unread !== null) throw new Error(`restic could not read ${seen.unread}`);
-    if (seen.stored === null) throw new Error("restic has not reported a snapshot");
-    return seen.stored;
+    const { stored } = seen;
+    if (stored === null) throw new Error("restic has not reported a snapshot");
+    const unread = await errors.settle(
+      (onPath) => this.list(stored.snapshot, ({ path }) => onPath(path)),
+      () => AbortSignal.any([this.signal, hangSignal(ANSWER_LIMIT_MS, "the file system")]),
+    );
+    return { ...stored, ...unread };
   }
 
   /** Writes a file of a snapshot to a program. */
   async dump(snapshot: string, name: string, consumer: Program, onWritten?: Call["onWritten"]): Promise<void> {
-    await this.#reading((lock) => this.#restic(["dump", ...lock, snapshot, `/${name}`], { to: consumer, onWritten }));
+    await this.#reading((lock) => this.restic(["dump", ...lock, snapshot, `/${name}`], { to: consumer, onWritten }));
+  }
+
+  /** Whether restic is at least 0.`minor`. */
+  async hasVersion(minor: number): Promise<boolean> {
+    return Number(/^restic 0\.(\d+)/.exec(await this.restic(["version"]))?.[1] ?? Infinity) >= minor;
   }
 
   /** Before 0.15, restic fills the holes of sparse files. */
-  async restoresHoles(): Promise<boolean> {
-    return (await this.#restic(["restore", "--help"])).includes("--sparse");
+  restoresHoles(): Promise<boolean> {
+    return this.hasVersion(15);
   }
 
-  /** @param only a path in the snapshot; null = everything */
-  async restore(snapshot: string, directory: string, only: string | null, onWritten?: Call["onWritten"]) {
-    const hasSparse = await this.restoresHoles();
-    const options = [...(hasSparse ? ["--sparse"] : []), ...(only ? [`--include=${literalPattern(only)}`] : [])];
+  /** @param only a path in the snapshot; null = everything @param skipped paths that are left out */
+  async restore(snapshot: string, directory: string, only: string | null, skipped: readonly string[], call: Call) {
+    const options = [
+      ...((await this.restoresHoles()) ? ["--sparse"] : []),
+      ...(only === null ? [] : [`--include=${literalPattern(only)}`]),
+      // restic refuses --exclude together with --include.
+      ...skipped.map((path) => (only === null ? "--exclude=" : "--include=!") + literalPattern(path)),
+    ];
     await this.#reading((lock) =>
-      this.#restic(["restore", ...lock, ...options, `--target=${directory}`, snapshot], { onWritten }),
+      this.restic(["restore", ...lock, ...options, `--target=${directory}`, snapshot], call),
     );
   }
 
-  /** Removes snapshots, and frees the space of all data that none has. @throws RepositoryLocked */
-  async prune(snapshots: readonly string[]): Promise<void> {
+  /** Removes snapshots, and leaves their data. @throws RepositoryLocked */
+  async forget(snapshots: readonly string[]): Promise<void> {
+    if (snapshots.length === 0) return;
     for (let at = 0; at < snapshots.length; at += FORGOTTEN_AT_ONCE)
-      await this.#withLock(() => this.#restic(["forget", "--quiet", ...snapshots.slice(at, at + FORGOTTEN_AT_ONCE)]));
-    await this.#withLock(() => this.#restic(["prune", "--quiet"])).catch((error: unknown) => {
-      if (!/no space left|quota/i.test((error as ProgramFailure).errors ?? "")) throw error;
+      await this.exclusively(["forget", "--quiet", ...snapshots.slice(at, at + FORGOTTEN_AT_ONCE)]);
+    // restic 0.18 exits with 0 if the target refuses.
+    const present = new Set(await this.idsOf("snapshots"));
+    const left = snapshots.filter((id) => present.has(id)).length;
+    if (left > 0)
+      throw new Error(`the target has refused to delete ${counted(left, "snapshot")}. It may be append-only`);
+  }
+
+  /** Removes snapshots, and frees the space of all data that none has. @throws RepositoryLocked, RepositoryDamaged */
+  async prune(snapshots: readonly string[]): Promise<void> {
+    await this.forget(snapshots);
+    await this.exclusively(["prune", "--quiet"]).catch(async (error: unknown) => {
+      if (!/no space left|quota/i.test((error as ProgramFailure).errors ?? ""))
+        throw (await this.isDamage(error)) ? new RepositoryDamaged(error) : error;
       // This only deletes the files that are not used at all.
-      return this.#restic(["prune", "--quiet", "--max-repack-size=0"]);
+      return this.restic(["prune", "--quiet", "--max-repack-size=0"]);
     });
+  }
+
+  /** Runs a command that needs the only lock. @throws RepositoryLocked */
+  exclusively(args: readonly string[], call: Call = {}): Promise<string> {
+    return this.#withLock(() => this.restic(args, call));
+  }
+
+  /** Runs `work` with an empty directory of the node. */
+  async withScratch<Result>(work: (directory: string) => Promise<Result>): Promise<Result> {
+    await mkdir(this.#options.cacheDirectory, { recursive: true, mode: 0o700 });
+    const directory = await mkdtemp(`${this.#options.cacheDirectory}/scratch-`);
+    return work(directory).finally(() => rm(directory, { recursive: true, force: true }));
   }
 
   /** Reads everything back. With its usual lock, no backup could be made meanwhile. */
   async verify(): Promise<void> {
     const { bandwidth } = this.#options.target;
-    await this.#restic(["check", "--read-data", "--no-lock", "--quiet", `--limit-download=${1_024 * bandwidth}`]);
+    await this.restic(["check", "--read-data", "--no-lock", "--quiet", `--limit-download=${1_024 * bandwidth}`]);
   }
 
   /** Removes the locks that restic takes for stale: those of dead processes on this machine, and very old ones. */
   async unlock(): Promise<void> {
-    await this.#restic(["unlock"], { limitMs: ANSWER_LIMIT_MS });
+    await this.restic(["unlock"], { limitMs: ANSWER_LIMIT_MS });
   }
 
   /** Only restic's own rule removes locks: a node that has left the cluster may still be pruning. */
@@ -239,7 +337,8 @@ export class Repository {
     await call(this.#lockOptions);
   }
 
-  async #restic(args: readonly string[], call: Call = {}): Promise<string> {
+  /** Runs any command of restic. @returns its output @throws ProgramFailure, RepositoryLocked */
+  async restic(args: readonly string[], call: Call = {}): Promise<string> {
     const { target, cacheDirectory } = this.#options;
     const variables = (target.environment ?? "").split("\n").flatMap((line) => {
       const [, name, value] =
@@ -259,6 +358,11 @@ export class Repository {
         RESTIC_PROGRESS_FPS: "0.5",
       },
       onStart: watch.onStart,
+      onLine: (line) => {
+        // restic 0.14 tries for 45 s to read each damaged file.
+        if (line.startsWith("Load(") && DAMAGE.test(line)) watch.onAnswer();
+        return call.onLine?.(line) ?? false;
+      },
     };
     const signal = AbortSignal.any([this.#options.signal, watch.signal]);
     try {

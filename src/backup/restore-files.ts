@@ -27,7 +27,7 @@ move() {
   local entry name path
   for entry in "$1"/*; do
     name=\${entry##*/}
-    case $3$name in ${OWN_FILES} | *${RESTORE_MARK}*) continue ;; esac
+    case $3$name in ${OWN_FILES.join(" | ")} | *${RESTORE_MARK}*) continue ;; esac
     for path in "\${kept[@]}"; do
       [ "$path" != "$3$name" ] || continue 2
       [[ $path == "$3$name"/* && -d $entry && ! -L $entry ]] || continue

@@ -24,6 +24,8 @@ function usageOf(processId: number) {
 interface StallWatch {
   readonly signal: AbortSignal;
   readonly onStart: (processId: number) => void;
+  /** The target has answered, although without data. */
+  readonly onAnswer: () => void;
   readonly stop: () => void;
 }
 
@@ -40,5 +42,10 @@ export function watchForStall(limitMs = LIMIT_MS, onWritten?: (bytes: number) =>
     else if ((idleMs += EVERY_MS) >= limitMs)
       stalled.abort(new Error(`restic has made no progress for ${limitMs / 1_000} s. Check that the target answers`));
   }, EVERY_MS);
-  return { signal: stalled.signal, onStart: (id: number) => void (processId = id), stop: () => clearInterval(timer) };
+  return {
+    signal: stalled.signal,
+    onStart: (id: number) => void (processId = id),
+    onAnswer: () => void (idleMs = 0),
+    stop: () => clearInterval(timer),
+  };
 }

@@ -50,6 +50,20 @@ export function parseMounts(table: string): Mount[] {
   });
 }
 
+/** The relative paths at which something is mounted into the directory's file system. Covered mounts do not count. */
+export function mountsBelow(directory: string): string[] {
+  const all = readFileSync("/proc/self/mountinfo", "utf8")
+    .split("\n")
+    .flatMap((line) => {
+      const [id, parent] = line.split(" ");
+      return parseMounts(line).map(({ path }) => ({ id, parent, path }));
+    });
+  const above = all.filter(({ path }) => path === "/" || `${directory}/`.startsWith(`${path}/`));
+  const top = above.findLast(({ id }) => !above.some((one) => one.parent === id && one.id !== id));
+  const below = all.filter(({ parent, path }) => parent === top?.id && path.startsWith(`${directory}/`));
+  return [...new Set(below.map(({ path }) => path.slice(directory.length + 1)))].sort();
+}
+
 /** "major:minor" of a whole block device. */
 export function numberOf(device: string): string {
   return attributeOf(basename(realpathSync(device)), "dev");

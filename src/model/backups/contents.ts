@@ -63,6 +63,8 @@ export interface BackupPart {
   /** Only for files: as in {@link FilesSource}. */
   readonly shownAt?: string;
   readonly excluded?: readonly string[];
+  /** Only for files: the number of regular ones. Release 0.5 did not store it. */
+  readonly fileCount?: number;
   /** Only for files; absent = nothing was left out. */
   readonly omitted?: Omissions;
 }

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:
 import { getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { firstNotDeleted } from "../../../src/backup/deleted-files.ts";
 import { Hooks } from "../../../src/backup/hooks.ts";
 import { ProgramFailure, run } from "../../../src/backup/programs.ts";
+import { notDeleted } from "../../../src/backup/unread-files.ts";
 import { PREFERRED } from "../../../src/platform/priority.ts";
 import { runProgram } from "../../../src/platform/run.ts";
 import { PATIENCE_MS } from "../../support/patience.ts";
@@ -38,7 +38,8 @@ test("a file that restic could not read is excused only if it was deleted or cre
   writeFileSync(join(directory, "file"), "");
   symlinkSync("loop", join(directory, "loop"));
   const bornMs = Math.floor(statSync(join(directory, "file")).birthtimeMs);
-  const first = (sinceMs: number, ...files: string[]) => firstNotDeleted(files, directory, sinceMs, t.signal);
+  const first = async (sinceMs: number, ...files: string[]) =>
+    (await notDeleted(files, directory, sinceMs, () => t.signal))[0] ?? null;
   assert.equal(await first(bornMs + 1_000, "gone", "file"), "file");
   assert.equal(await first(bornMs - 1_000, "gone", "gone/file", "file"), null);
   assert.equal(await first(0, "loop/file"), "loop/file", "another error");
