@@ -229,6 +229,13 @@ groups:
         annotations:
           summary: "The verification of backup target {{ $labels.target }} of cluster {{ $labels.cluster }} has failed."
           command: "muster backup status"
+      - alert: MusterBackupTargetDamaged
+        expr: "max by (cluster, target) (muster_backup_target_damaged) == 1"
+        for: 0m
+        labels: { severity: critical }
+        annotations:
+          summary: "Backups in target {{ $labels.target }} of cluster {{ $labels.cluster }} are missing or damaged."
+          command: "muster backup status"
       - alert: MusterUpdateFailed
         expr: "max by (cluster) (muster_update_failed) == 1"
         for: 0m

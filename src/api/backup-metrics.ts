@@ -59,6 +59,12 @@ export function backupFamilies({ backups, targets, unprotected }: BackupStatus, 
       "1 = the expired backups in the target could not be deleted.",
       ofTargets(({ cleanup }) => Number(cleanup.hasFailed)),
     ),
+    family(
+      "muster_backup_target_damaged",
+      "gauge",
+      "1 = backups are missing from the target, or are damaged.",
+      ofTargets(({ isDamaged }) => Number(isDamaged === true)),
+    ),
     family("muster_backup_unprotected_roles", "gauge", "Roles that have data, and that no job backs up.", [
       [{ cluster }, unprotected.length],
     ]),

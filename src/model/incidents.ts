@@ -51,6 +51,7 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
   fileSystem: { opens: ["FileSystemDamaged"], closes: ["FileSystemClean"], per: ["resource"] },
   copies: { opens: ["DiskCopyIncomplete"], closes: ["DiskCopiesComplete"], per: ["resource"] },
   backup: { opens: ["BackupFailed", "BackupOverdue"], closes: ["BackupSucceeded"], per: ["subject"] },
+  backupTarget: { opens: ["BackupTargetDamaged"], closes: ["BackupTargetSound"], per: ["subject"] },
   readiness: { opens: ["RoleNotReady"], closes: ["RoleReady"], per: ["node", "group"] },
   finding: { opens: ["NodeProblem"], closes: ["NodeProblemOver"], per: ["node", "subject"], check: "finding" },
   quarantine: { opens: ["NodeQuarantined", "QuarantinedNodeJoined"], closes: ["QuarantineEnded"], per: ["node"] },

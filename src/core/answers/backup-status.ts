@@ -1,3 +1,4 @@
+import { isDamaged, lostIdsOf } from "../../model/backups/inventory.ts";
 import type { BackupJob, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
 import { mountPointOf } from "../../model/disks.ts";
@@ -6,10 +7,12 @@ import { clientAddressOf } from "../../model/resource-types.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { isOnVolume } from "../../model/volumes.ts";
 import { isStopped, siteOfRole } from "../backups/duties.ts";
+import { damageOfTarget, unrecordedInTarget } from "../backups/losses.ts";
 import { rolesOfJob, rolesWithData } from "../backups/sources.ts";
 import { quote, quoted } from "../context/text.ts";
 import { allInterfaces } from "../networks/networks.ts";
-import { areExclusive, backupJobs, backupTargets, backupTasks, taskOf, titleOfWork } from "../state/backups.ts";
+import { inventoryOf } from "../state/backup-records.ts";
+import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf, titleOfWork } from "../state/backups.ts";
 import { compareText, foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -27,11 +30,14 @@ export function describeBackupStatus(state: ClusterState): BackupStatus {
     }),
   );
   return {
-    targets: backupTargets(state).map(({ name, repository, bandwidth, verifyDays }) => ({
+    targets: backupTargets(state).map(({ name, repository, bandwidth, verifyDays, appendOnly = false }) => ({
       name,
       repository,
       bandwidth,
       verifyDays,
+      appendOnly,
+      isDamaged: isDamaged(inventoryOf(state, name)),
+      problems: problemsOfTarget(state, name),
       verification: describeBackupTask(state, taskOf(state, { kind: "verification", target: name })),
       cleanup: describeBackupTask(state, taskOf(state, { kind: "cleanup", target: name })),
     })),
@@ -39,6 +45,10 @@ export function describeBackupStatus(state: ClusterState): BackupStatus {
     backups: backups.sort((one, other) => compareText(one.role ?? "", other.role ?? "")),
     unprotected: unprotectedRoles(state),
   };
+}
+
+function problemsOfTarget(state: ClusterState, target: string) {
+  return [damageOfTarget(state, target), unrecordedInTarget(state, target)].filter((line) => line !== null);
 }
 
 function namesOf(state: ClusterState, { roles }: BackupJob): string[] | null {
@@ -67,8 +77,10 @@ export function describeBackupTask(
   const { claim, failure, dueSinceWallMs, succeededAtWallMs = null, isOverdue = false, last } = task;
   const isDue = dueSinceWallMs !== undefined;
   const idle = isDue ? "Waiting" : succeededAtWallMs === null ? "None" : "Succeeded";
+  const isLost = last !== undefined && lostIdsOf(inventoryOf(state, targetOfWork(state, task.work)!)).has(last.id);
   const sentences = [
-    failure && `It failed at ${utcText(failure.atWallMs)}: ${failure.problem}.`,
+    isLost && `Its last backup, ${last.id}, is missing or damaged.`,
+    failure && `It failed at ${utcText(failure.atWallMs)}: ${failure.isDamage ? "the target was damaged" : failure.problem}.`,
     isOverdue && (isDue ? `It has been due since ${utcText(dueSinceWallMs)}.` : "It was cancelled."),
     claim && `It has been running on ${claim.node} since ${utcText(claim.sinceWallMs)}.`,
     isDue && !claim && whyWaiting(state, task, running),
@@ -76,7 +88,7 @@ export function describeBackupTask(
     task.isLastDeleted && "Its newest backup was deleted. For older ones, see: muster backup list",
   ];
   return {
-    state: claim ? "Running" : failure ? "Failed" : isOverdue ? "Overdue" : idle,
+    state: claim ? "Running" : failure || isLost ? "Failed" : isOverdue ? "Overdue" : idle,
     hasFailed: failure !== undefined,
     isOverdue,
     reason: sentences.filter(Boolean).join(" "),
@@ -108,9 +120,13 @@ function retryCommand(state: ClusterState, work: BackupWork): string {
   return `muster backup run ${work.job}${role}`;
 }
 
-/** The tasks that have failed or are overdue, for the health of the cluster. */
+/** The damaged targets, and the tasks that have failed or are overdue, for the health of the cluster. */
 export function backupProblems(state: ClusterState): HealthLine[] {
-  const ailing = backupTasks(state).filter(({ failure, isOverdue }) => failure !== undefined || isOverdue === true);
+  return [...backupTargets(state).flatMap(({ name }) => problemsOfTarget(state, name)), ...problemsOfTasks(state)];
+}
+
+function problemsOfTasks(state: ClusterState): HealthLine[] {
+  const ailing = backupTasks(state).filter(({ failure, isOverdue }) => (failure && !failure.isDamage) || isOverdue);
   const lines = ailing.slice(0, NAMED_MAX).map((task) => ({
     text:
       `The ${titleOfWork(state, task.work)} ${task.failure === undefined ? "is overdue" : "does not work"}. ` +
@@ -166,7 +182,7 @@ export function whyTargetIsAtRisk(state: ClusterState, name: string, repository:
 function ownPlaceOf(state: ClusterState, repository: string): string | null {
   const { nodes, resources } = state.tables;
   if (isOnVolume(repository)) return "a shared volume of this cluster";
-  const host = foldName(/^(?:sftp|s3):(?:\w*:?\/\/)?(?:[^@/]*@)?(\[.*?\]|[^:/]+)/.exec(repository)?.[1] ?? "");
+  const host = foldName(/^(?:sftp|s3|rest):(?:\w*:?\/\/)?(?:[^@/]*@)?(\[.*?\]|[^:/]+)/.exec(repository)?.[1] ?? "");
   const isHost = (word: string | null): boolean => word?.split("/")[0] === host.replace(/^\[|\]$/g, "");
   const user = resources
     .keys()

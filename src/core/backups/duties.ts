@@ -1,4 +1,4 @@
-import { DAY_MS, OVERDUE_AFTER_MS, SNAPSHOT_PREFIX, snapshotNameOf, taskKey } from "../../model/backups/records.ts";
+import { BACKUP_RECORDS_LEVEL, DAY_MS, OVERDUE_AFTER_MS, SNAPSHOT_PREFIX, snapshotNameOf, taskKey } from "../../model/backups/records.ts";
 import type { BackupJob, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -6,10 +6,12 @@ import type { OperationRecord } from "../../model/operations.ts";
 import { isErasedBy, snapshotOfVolume } from "../../model/pools.ts";
 import { isVm } from "../../model/vms.ts";
 import { volumeNameOf } from "../../model/volumes.ts";
+import { inventoryOf } from "../state/backup-records.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf } from "../state/backups.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { incarnationOf } from "../state/incarnations.ts";
 import { idOfInstance } from "../state/instances.ts";
+import { levelOf } from "../state/level.ts";
 import { allPools } from "../state/pools.ts";
 import { replicaSetOf, runningPrimary } from "../state/replicas.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -101,9 +103,11 @@ export function nextBackupTask(
     });
   const busy = [...claimed, ...ready.map(({ task }) => task)];
   const isVerification = ({ work }: BackupTask): boolean => work.kind === "verification";
-  // The backups of a target come before its upkeep, unless they have followed each other for a day.
+  // The backups of a target come before its upkeep, unless they have followed each other for a day. Before a repair
+  // they would share its damage.
   const isUrgent = ({ work, dueSinceWallMs }: BackupTask): boolean =>
-    !("role" in work) && nowWallMs >= dueSinceWallMs! + DAY_MS;
+    !("role" in work) &&
+    (nowWallMs >= dueSinceWallMs! + DAY_MS || (work.kind === "cleanup" && inventoryOf(state, work.target).isRepairDue === true));
   const goesFirst = (one: BackupTask, other: BackupTask): boolean =>
     targetOfWork(state, one.work) === targetOfWork(state, other.work) &&
     (other.work.kind === "backup"
@@ -147,8 +151,17 @@ export function backupDuties(
       const isDue = verifyDays > 0 && hasBackups && isTime && dueSinceWallMs === undefined;
       return isDue ? [{ verb: "backup.verify", target }] : [];
     }),
+    ...dueImports(state),
     ...unusedSnapshots(state, tasks),
   ];
+}
+
+/** The backups of release 0.5 are recorded as soon as the level allows, before their roles change. */
+function dueImports(state: ClusterState): Command[] {
+  return (levelOf(state) >= BACKUP_RECORDS_LEVEL ? backupTargets(state) : []).flatMap(({ name: target }) => {
+    const isDue = taskOf(state, { kind: "cleanup", target }).dueSinceWallMs !== undefined;
+    return isDue || inventoryOf(state, target).isImported ? [] : { verb: "backup.compare", target };
+  });
 }
 
 function dutyOfTask(state: ClusterState, { work, claim, ...task }: BackupTask, nowWallMs: number): Command | null {

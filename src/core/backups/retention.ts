@@ -1,13 +1,14 @@
-import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
+import { isDamaged, lostIdsOf } from "../../model/backups/inventory.ts";
+import type { BackupRecord } from "../../model/backups/inventory.ts";
 import { DAY_MS } from "../../model/backups/records.ts";
 import type { Retention } from "../../model/backups/records.ts";
 import type { StoredBackup } from "../../model/backups/views.ts";
 import { utcText } from "../../model/utc-text.ts";
-import { backupTasks, findBackupTarget, taskOf } from "../state/backups.ts";
-import { ONLY } from "../state/state.ts";
+import { inventoryOf, recordsOf } from "../state/backup-records.ts";
+import { backupTasks, taskOf } from "../state/backups.ts";
 import type { ClusterState } from "../state/state.ts";
 
-/** Which backups a cleanup removes. Days, weeks and months are those of UTC, and count only if they have a backup. */
+/** Which backups expire. Days, weeks and months are those of UTC, and count only if they have a backup. */
 
 const dayOf = ({ atWallMs }: StoredBackup): number => Math.floor(atWallMs / DAY_MS);
 
@@ -19,39 +20,70 @@ const PERIODS: Readonly<Record<keyof Retention, (backup: StoredBackup) => string
   keepMonthly: ({ atWallMs }) => utcText(atWallMs).slice(0, "YYYY-MM".length),
 };
 
-/** @param backups those of one role by one job. @returns the ones that no rule keeps; never the newest */
-export function expiredBackups(backups: readonly StoredBackup[], retention: Retention): StoredBackup[] {
-  const sorted = backups.toSorted((one, other) => other.atWallMs - one.atWallMs);
+const ONLY_NEWEST: Retention = { keepLast: 1, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 };
+
+/** Release 0.5 has made it, and its role is known only by a name. */
+export function isDoubtful({ role, roleId }: StoredBackup): boolean {
+  return role !== null && roleId === undefined;
+}
+
+/** The same for all backups of one role by one job. */
+export function seriesOf({ job, roleId }: StoredBackup): string {
+  return JSON.stringify([job, roleId ?? null]);
+}
+
+/** @param sorted newest first */
+function keptOf(sorted: readonly StoredBackup[], retention: Retention): Set<StoredBackup | undefined> {
   // A backup that is made by hand after an accident must not displace that of the night before.
   const recent = sorted.filter((one) => retention.keepDaily > 0 && sorted[0]!.atWallMs - one.atWallMs < DAY_MS);
   const kept = new Set([sorted[0], ...recent]);
   for (const [rule, periodOf] of Object.entries(PERIODS))
     for (const [newest] of [...Map.groupBy(sorted, periodOf).values()].slice(0, retention[rule as keyof Retention]))
       kept.add(newest);
+  return kept;
+}
+
+/**
+ * @param backups those of one role by one job
+ * @returns the ones that no rule keeps; never the newest. A partial backup displaces no whole one
+ */
+export function expiredBackups<Backup extends StoredBackup>(backups: readonly Backup[], retention: Retention): Backup[] {
+  const sorted = backups.toSorted((one, other) => other.atWallMs - one.atWallMs);
+  const whole = sorted.filter(({ isPartial }) => !isPartial);
+  const kept = new Set([...keptOf(sorted, retention), ...keptOf(whole, retention)]);
   return sorted.filter((one) => !kept.has(one));
 }
 
 /**
- * What a cleanup of the target removes: what an administrator has deleted, and of this cluster's own backups the
- * incomplete and the expired ones. The backups of a job that no longer exists stay.
+ * The recorded backups that their job no longer keeps. Doubtful, damaged and deleted ones neither count nor expire.
+ * Those of a job that no longer exists stay, but the server of an append-only target cannot know that.
  */
-export function entriesToRemove(
+export function expiredRecords(
   state: ClusterState,
   target: string,
-  catalogue: readonly CatalogueEntry[],
-): CatalogueEntry[] {
-  const { deletions = [] } = findBackupTarget(state, target);
-  const own = catalogue.filter(({ clusterId }) => clusterId === state.tables.cluster.get(ONLY)!.id);
-  const complete = own.flatMap(({ id, backup }) => (backup === null || deletions.includes(id) ? [] : backup));
-  const expired = [...Map.groupBy(complete, ({ job, role }) => JSON.stringify([job, role])).values()].flatMap((all) => {
-    const job = state.tables.backupJobs.get(all[0]!.job);
-    return job?.target === target ? expiredBackups(all, job).map(({ id }) => id) : [];
-  });
+  records: readonly BackupRecord[] = recordsOf(state, target),
+): BackupRecord[] {
+  const { deletions = [], appendOnly = false } = state.tables.backupTargets.get(target) ?? {};
+  const excluded = new Set([...lostIdsOf(inventoryOf(state, target)), ...deletions]);
+  const counted = records.filter((one) => !isDoubtful(one) && !excluded.has(one.id));
   // A clock that was wrong may have dated older backups after these.
   const latest = new Set(backupTasks(state).map(({ last }) => last?.id));
-  // An older backup may be the only one that can still be read.
-  const mayBeDamaged = taskOf(state, { kind: "verification", target }).failure !== undefined;
-  const isDue = ({ id, backup }: CatalogueEntry): boolean =>
-    !mayBeDamaged && !latest.has(id) && (backup === null || expired.includes(id));
-  return catalogue.filter((entry) => deletions.includes(entry.id) || (own.includes(entry) && isDue(entry)));
+  return [...Map.groupBy(counted, seriesOf).values()].flatMap((series) => {
+    const job = state.tables.backupJobs.get(series[0]!.job);
+    const retention = job?.target === target ? job : appendOnly ? ONLY_NEWEST : null;
+    return retention === null ? [] : expiredBackups(series, retention).filter(({ id }) => !latest.has(id));
+  });
+}
+
+/** Not while the target may be damaged: an older backup may be the only one that can still be read. */
+export function mayExpire(state: ClusterState, target: string): boolean {
+  return !isDamaged(inventoryOf(state, target)) && taskOf(state, { kind: "verification", target }).failure === undefined;
+}
+
+/** The backups whose absence is not a loss. */
+export function idsThatMayVanish(state: ClusterState, target: string): Set<string> {
+  const { deletions = [], appendOnly = false } = state.tables.backupTargets.get(target) ?? {};
+  const records = recordsOf(state, target);
+  const byServer = appendOnly ? expiredRecords(state, target, records) : [];
+  return new Set([...deletions, ...[...records.filter(({ isExpiring }) => isExpiring), ...byServer].map(({ id }) => id)]);
 }

@@ -8,7 +8,10 @@ import { backupJobs, backupTargets, findBackupJob, findBackupTarget } from "../s
 import { roleOf } from "../state/instances.ts";
 import { findGroup, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
-import { dropTasks, requestTask } from "./backup-tasks.ts";
+import { forgetInventory } from "./backup-findings.ts";
+import { changeInventory } from "./backup-records.ts";
+import { requestTask } from "./backup-requests.ts";
+import { dropTasks } from "./backup-tasks.ts";
 import { logChanged } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -53,13 +56,16 @@ function createTarget({ state }: Configuring, command: CommandOf<"backuptarget.c
   const problem = other === undefined ? whyNoRepository(repository) : `it is already the target '${other.name}'`;
   if (problem !== null) throw invalid("repository", problem);
   const empty = { name, repository, password: "", bandwidth: 0, verifyDays: VERIFY_DAYS.default };
+  changeInventory(state, name, { isImported: true });
   return putTarget(state, empty, command, "added");
 }
 
 function putTarget(state: ClusterState, before: BackupTargetRecord, given: Partial<BackupTargetRecord>, what: string) {
   const { password = before.password, environment, bandwidth = before.bandwidth } = given;
+  const { appendOnly: wasAppendOnly, deletions, ...kept } = before;
   state.tables.backupTargets.put(before.name, {
-    ...before,
+    ...kept,
+    ...((given.appendOnly ?? wasAppendOnly) === true ? { appendOnly: true } : deletions && { deletions }),
     password: requireText(password, "password"),
     ...(environment !== undefined && { environment: anyText(environment, "environment") }),
     bandwidth: wholeNumber(bandwidth, "bandwidth", BANDWIDTH_MAX),
@@ -75,7 +81,8 @@ function deleteTarget(configuring: Configuring, command: CommandOf<"backuptarget
   if (user !== undefined) throw invalid("target", `a job uses it. First run: muster backup job remove ${user.name}`);
   dropTasks(configuring, (work) => "target" in work && work.target === name);
   state.tables.backupTargets.remove(name);
-  return changed(`Backup target '${name}' was removed.`);
+  const closeIncident = forgetInventory(state, name);
+  return (context) => (changed(`Backup target '${name}' was removed.`)(context), closeIncident(context));
 }
 
 function createJob({ state }: Configuring, command: CommandOf<"backupjob.create">): Reaction {

@@ -1,14 +1,19 @@
-import { BACKUP_ID, BACKUP_OUTCOMES, CONSISTENCIES, DAY_MS, DELETIONS_MAX } from "../../model/backups/records.ts";
-import { PROBLEM_LENGTH_MAX, RETRY_MS, SETBACKS_MAX, taskKey } from "../../model/backups/records.ts";
-import type { BackupOutcome, BackupTask, BackupWork, LastBackup } from "../../model/backups/records.ts";
+import { BACKUP_OUTCOMES, DAY_MS, DELETIONS_MAX } from "../../model/backups/records.ts";
+import { RETRY_MS, SETBACKS_MAX, taskKey } from "../../model/backups/records.ts";
+import type { BackupOutcome, BackupTask, BackupWork, MadeBackup } from "../../model/backups/records.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { utcText } from "../../model/utc-text.ts";
+import { warningForNewBackup } from "../backups/losses.ts";
 import { hasData, holdersOfData, rolesOfJob } from "../backups/sources.ts";
 import type { StepContext } from "../context/context.ts";
 import { areExclusive, backupJobs, backupTasks, findBackupJob, findBackupTarget } from "../state/backups.ts";
 import { targetOfWork, taskOf, titleOfWork } from "../state/backups.ts";
-import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
+import { findGroup, findNode, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
+import { checkBackup, checkFindings, checkId, checkProblem } from "./backup-checks.ts";
+import { applyFindings } from "./backup-findings.ts";
+import { recordBackup, recordIntent, recordLastNames } from "./backup-records.ts";
+import { forgetLastBackups, putTask, requestTask } from "./backup-requests.ts";
 import { NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -28,20 +33,6 @@ export const backupTasksHandlers = {
   "backup.overdue": noteOverdue,
 } satisfies Partial<Handlers>;
 
-function putTask(state: ClusterState, task: BackupTask): void {
-  state.tables.backupTasks.put(taskKey(task.work), task);
-}
-
-/** An attempt that runs has read its data before now, so another one follows it. A pause after a failure is over. */
-export function requestTask({ state, stamp }: Configuring, work: BackupWork, sinceWallMs = stamp.wallTimeMs): void {
-  const { retry: _over, ...task } = taskOf(state, work);
-  putTask(state, {
-    ...task,
-    dueSinceWallMs: task.dueSinceWallMs ?? sinceWallMs,
-    ...(task.claim && { claim: { requestedAtWallMs: sinceWallMs, ...task.claim } }),
-  });
-}
-
 /** Its node stops when the claim is gone, but may fail to remove its snapshots. */
 function sweepAfter(configuring: Configuring, { work }: BackupTask): void {
   if (work.kind === "backup" && work.role !== null && configuring.state.tables.groups.has(work.role))
@@ -59,6 +50,7 @@ export function dropTasks(configuring: Configuring, isDropped: (work: BackupWork
 export function followBackups(configuring: Configuring): void {
   const { state } = configuring;
   const { groups, resources, backupJobs: jobs, backupTasks: tasks } = state.tables;
+  recordLastNames(state);
   if (jobs.size + tasks.size === 0) return;
   const isRoleGone = [...groups.former.keys()].some((id) => !groups.has(id));
   const isResourceGone = [...resources.former].some(([id, was]) => was && resources.get(id)?.group !== was.group);
@@ -103,12 +95,13 @@ function scheduleJob(configuring: Configuring, command: CommandOf<"backupjob.sch
 function deleteBackup(configuring: Configuring, command: CommandOf<"backup.delete">): Reaction {
   const { state } = configuring;
   const [target, id] = [findBackupTarget(state, command.target), checkId(command.id)];
+  if (target.appendOnly)
+    throw invalid("id", `'${target.name}' is append-only. On its server, run: muster backup prune DIRECTORY --password-file FILE --delete ${id}`);
   const deletions = [...new Set([...(target.deletions ?? []), id])];
   if (deletions.length > DELETIONS_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of deletions that wait", limit: DELETIONS_MAX });
   state.tables.backupTargets.put(target.name, { ...target, deletions });
-  for (const { last, succeededAtWallMs: _gone, ...task } of backupTasks(state))
-    if (last?.id === id) putTask(state, { ...task, isLastDeleted: true });
+  forgetLastBackups(state, [id]);
   requestTask(configuring, { kind: "cleanup", target: target.name });
   return NO_REACTION;
 }
@@ -128,11 +121,6 @@ function cancelTasks(configuring: Configuring, command: CommandOf<"backup.cancel
   return () => (due.length === 0 ? "Nothing is running or due." : null);
 }
 
-function checkId(value: unknown): string {
-  if (typeof value === "string" && BACKUP_ID.test(value)) return value;
-  throw invalid("id", "eight hexadecimal digits are required");
-}
-
 function dueTask(state: ClusterState, key: unknown): BackupTask {
   const task = state.tables.backupTasks.get(requireText(key, "task"));
   if (task?.dueSinceWallMs === undefined) throw invalid("task", "it is not due");
@@ -146,57 +134,61 @@ function beginTask({ state, stamp }: Configuring, command: CommandOf<"backup.beg
   const { incarnation } = command;
   if (!Number.isSafeInteger(incarnation)) throw invalid("incarnation", "a whole number is required");
   const [id, node] = [checkId(command.id), findNode(state, command.node).name];
-  putTask(state, { ...task, claim: { id, node, incarnation, sinceWallMs: stamp.wallTimeMs } });
+  putTask(state, { ...task, claim: { id, node, incarnation, sinceWallMs: stamp.wallTimeMs, ...(task.run && { run: task.run }) } });
+  recordIntent(state, task.work, id);
   return NO_REACTION;
 }
 
 function finishTask(configuring: Configuring, command: CommandOf<"backup.finish">): Reaction {
   const task = dueTask(configuring.state, command.task);
-  const { outcome, problem = "" } = command;
-  if (task.claim?.id !== checkId(command.id)) throw invalid("id", "that attempt is over");
+  const [{ work, claim }, { outcome }] = [task, command];
+  if (claim?.id !== checkId(command.id)) throw invalid("id", "that attempt is over");
   if (!BACKUP_OUTCOMES.includes(outcome)) throw invalid("outcome", `one of ${BACKUP_OUTCOMES.join(", ")}`);
-  if (typeof problem !== "string" || problem.length > PROBLEM_LENGTH_MAX) throw invalid("problem", "it is too long");
+  const problem = checkProblem(command.problem ?? "");
+  const hasFindings = "target" in work && command.findings !== undefined;
   if (command.mayHaveSnapshots === true) sweepAfter(configuring, task);
-  return outcome === "succeeded"
-    ? noteSuccess(configuring, task, command.backup)
-    : noteSetback(configuring, task, outcome, problem);
+  const reportOutcome =
+    outcome === "succeeded"
+      ? noteSuccess(configuring, task, command.backup)
+      : noteSetback(configuring, task, { outcome, problem, isDamage: hasFindings });
+  if (!hasFindings) return reportOutcome;
+  const reportFindings = applyFindings(configuring, work, claim, checkFindings(command.findings));
+  return (context) => (reportOutcome(context), reportFindings(context));
 }
 
-function noteSuccess(configuring: Configuring, { work, claim, ...before }: BackupTask, backup?: LastBackup): Reaction {
+function noteSuccess(configuring: Configuring, { work, claim, run, failure }: BackupTask, backup?: MadeBackup): Reaction {
   const { state } = configuring;
   const { sinceWallMs: succeededAtWallMs, requestedAtWallMs: dueSinceWallMs } = claim!;
-  const last = work.kind === "backup" ? checkBackup(backup, claim!.id) : undefined;
-  putTask(state, {
-    work,
-    succeededAtWallMs,
-    ...(dueSinceWallMs !== undefined && { dueSinceWallMs }),
-    ...(last && { last }),
-  });
-  // Nothing expires while a target may be damaged.
-  if (work.kind === "backup" || (work.kind === "verification" && before.failure !== undefined))
-    requestTask(configuring, { kind: "cleanup", target: targetOfWork(state, work)! });
-  if (work.kind === "cleanup" && dueSinceWallMs === undefined) {
-    const { deletions: _done, ...target } = findBackupTarget(state, work.target);
-    state.tables.backupTargets.put(target.name, target);
+  const task = { work, succeededAtWallMs, ...(dueSinceWallMs !== undefined && { dueSinceWallMs, ...(run && { run }) }) };
+  const target = targetOfWork(state, work)!;
+  let text = `The ${titleOfWork(state, work)} has succeeded`;
+  if (work.kind === "backup") {
+    const { snapshots = [], ...last } = checkBackup(backup, claim!.id);
+    putTask(state, { ...task, last });
+    recordBackup(configuring, { ...task, last }, claim!, snapshots);
+    text = [`${text}: ${last.id}.`, last.note, warningForNewBackup(state, target)].filter(Boolean).join(" ");
+  } else {
+    putTask(state, task);
+    text += ".";
   }
-  const isNews = work.kind === "backup" || work.kind === "verification" || before.failure !== undefined;
-  const text = `The ${titleOfWork(state, work)} has succeeded${last ? `: ${last.id}` : ""}. ${last?.note ?? ""}`.trim();
+  // Nothing expires while a target may be damaged.
+  if (work.kind === "backup" || (work.kind === "verification" && failure !== undefined))
+    requestTask(configuring, { kind: "cleanup", target });
+  const isNews = work.kind === "backup" || work.kind === "verification" || failure !== undefined;
   return isNews ? (context) => report(context, "BackupSucceeded", work, text) : NO_REACTION;
 }
 
-function checkBackup(value: unknown, id: string): LastBackup {
-  const { consistency, sizeBytes, addedBytes, note } = requireBag(value, "backup") as unknown as LastBackup;
-  const hasNote = typeof note === "string" && note.length <= PROBLEM_LENGTH_MAX;
-  if (!CONSISTENCIES.includes(consistency) || ![sizeBytes, addedBytes].every(Number.isSafeInteger) || !hasNote)
-    throw invalid("backup", "it is not the description of a backup");
-  return { id, consistency, sizeBytes, addedBytes, note };
+interface Setback {
+  readonly outcome: Exclude<BackupOutcome, "succeeded">;
+  readonly problem: string;
+  /** It has found its target damaged, which has an event of its own. */
+  readonly isDamage: boolean;
 }
 
 function noteSetback(
   { state, stamp: { wallTimeMs } }: Configuring,
   { claim, ...task }: BackupTask,
-  outcome: Exclude<BackupOutcome, "succeeded">,
-  problem: string,
+  { outcome, problem, isDamage }: Setback,
 ): Reaction {
   const { work } = task;
   const attempts = (task.retry?.attempts ?? 0) + 1;
@@ -206,11 +198,11 @@ function noteSetback(
   const pauseMs =
     outcome === "failed" ? Math.min(RETRY_MS.failed * 4 ** Math.min(attempts - 1, 6), longestMs) : RETRY_MS[outcome];
   const atWallMs = wallTimeMs + (claim!.requestedAtWallMs === undefined ? pauseMs : 0);
-  const failure = { id: claim!.id, atWallMs: wallTimeMs, problem: `on ${claim!.node}, ${problem}` };
+  const failure = { id: claim!.id, atWallMs: wallTimeMs, problem: `on ${claim!.node}, ${problem}`, ...(isDamage && { isDamage }) };
   putTask(state, { ...task, retry: { attempts, atWallMs, problem }, ...(isFailure && { failure }) });
   const text = `The ${titleOfWork(state, work)} has failed: ${failure.problem}.`;
   // Once for each request.
-  const isNews = isFailure && (task.failure === undefined || attempts === 1);
+  const isNews = isFailure && !isDamage && (task.failure === undefined || task.failure.isDamage || attempts === 1);
   return isNews ? (context) => report(context, "BackupFailed", work, text) : NO_REACTION;
 }
 

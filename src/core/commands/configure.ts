@@ -3,7 +3,9 @@ import type { Command } from "../../model/inputs.ts";
 import { affinityRulesHandlers } from "./affinity-rules.ts";
 import { alertsHandlers } from "./alerts.ts";
 import { auditHandlers } from "./audit.ts";
+import { backupFindingsHandlers } from "./backup-findings.ts";
 import { backupJobsHandlers } from "./backup-jobs.ts";
+import { backupRecordsHandlers } from "./backup-records.ts";
 import { backupTasksHandlers, followBackups } from "./backup-tasks.ts";
 import { checkpointHandlers, forgetCheckpoints } from "./checkpoints.ts";
 import { clusterStopHandlers } from "./cluster-stop.ts";
@@ -90,7 +92,9 @@ const handlers: Handlers = {
   ...realmsHandlers,
   ...auditHandlers,
   ...alertsHandlers,
+  ...backupFindingsHandlers,
   ...backupJobsHandlers,
+  ...backupRecordsHandlers,
   ...backupTasksHandlers,
   ...keysHandlers,
   ...domainHandlers,

@@ -1,4 +1,5 @@
 import type { AlertRecord } from "../../model/alerts.ts";
+import type { BackupRecord, TargetInventory } from "../../model/backups/inventory.ts";
 import type { BackupJobRecord, BackupTargetRecord, BackupTask } from "../../model/backups/records.ts";
 import type { CheckpointRecord } from "../../model/checkpoints.ts";
 import type { DiskRecord } from "../../model/disks.ts";
@@ -173,6 +174,10 @@ export interface Rows {
   /** Both by name. */
   readonly backupTargets: BackupTargetRecord;
   readonly backupJobs: BackupJobRecord;
+  /** By `recordKey`. */
+  readonly backupRecords: BackupRecord;
+  /** By the name of the target. */
+  readonly backupInventories: TargetInventory;
   /** By `taskKey`. */
   readonly backupTasks: BackupTask;
   /** By folded name. */
@@ -258,6 +263,8 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   backupJobs: "durable",
   backupTasks: "durable",
   realms: "durable",
+  backupRecords: "durable",
+  backupInventories: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
@@ -287,6 +294,8 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "revokedLogins",
   "backupTargets",
   "backupJobs",
+  "backupRecords",
+  "backupInventories",
   "backupTasks",
   "realms",
 ]);

@@ -1,4 +1,5 @@
 import { BACKUP_ID, CONSISTENCIES } from "./records.ts";
+import type { Consistency } from "./records.ts";
 import type { StoredBackup } from "./views.ts";
 
 /**
@@ -10,10 +11,16 @@ import type { StoredBackup } from "./views.ts";
 /** All of Muster's snapshots have this tag. */
 export const OWN_TAG = "muster";
 const COMPLETE = "complete";
+const PARTIAL = "partial";
+const LABEL = /^\P{Cc}{0,200}$/u;
+const PARTS_MAX = 256;
+const WALL_MS_MAX = 2 ** 47;
 
 /** As `restic snapshots --json` prints it. */
 export interface ResticSnapshot {
   readonly id: string;
+  /** As its writer claims it. */
+  readonly time?: string;
   readonly tags?: readonly string[] | null;
 }
 
@@ -25,6 +32,18 @@ export interface CatalogueEntry {
   readonly backup: StoredBackup | null;
   /** Ids of snapshots. Of a complete backup: its parts in order, and then its manifest. */
   readonly snapshots: readonly string[];
+  /** Further snapshots with the tags of a complete backup, which Muster has not made. */
+  readonly surplus?: readonly string[];
+}
+
+/** Identifies a backup within its target. */
+export function entryKey({ clusterId, id }: Pick<CatalogueEntry, "clusterId" | "id">): string {
+  return `${clusterId} ${id}`;
+}
+
+/** All snapshots that have its tags. */
+export function snapshotsOf({ snapshots, surplus = [] }: CatalogueEntry): string[] {
+  return [...snapshots, ...surplus];
 }
 
 type Identity = Pick<StoredBackup, "id" | "clusterId" | "role">;
@@ -40,8 +59,22 @@ export function partTags(backup: Identity, position: number): string[] {
 }
 
 export function manifestTags(backup: Omit<StoredBackup, "target">, parts: number): string[] {
-  const { job, atWallMs: began, consistency, sizeBytes: bytes } = backup;
-  return [...tagsOf(backup, { job, parts, began, consistency, bytes }), COMPLETE];
+  const { job, atWallMs: began, consistency, sizeBytes: bytes, roleId, clusterName, run, isPartial } = backup;
+  const lasting = { ...(roleId && { roleId }), ...(clusterName && { clusterName }), ...(run && { run }) };
+  const tags = tagsOf(backup, { job, parts, began, consistency, bytes, ...lasting });
+  return [...tags, ...(isPartial ? [PARTIAL] : []), COMPLETE];
+}
+
+/** Whether it can be recorded and shown. Anyone with the password of a repository can write any tags. */
+export function isStoredBackup(backup: StoredBackup): boolean {
+  const { clusterId, job, role, roleId = "", clusterName = "", run = "", atWallMs, finishedAtWallMs = 0 } = backup;
+  const labels = [clusterId, job, role === null ? "" : role, roleId, clusterName, run];
+  return (
+    labels.every((one) => typeof one === "string" && LABEL.test(one)) &&
+    [atWallMs, finishedAtWallMs].every((one) => Number.isInteger(one) && one >= 0 && one < WALL_MS_MAX) &&
+    Number.isSafeInteger(backup.sizeBytes) &&
+    CONSISTENCIES.includes(backup.consistency)
+  );
 }
 
 function valueOf({ tags }: ResticSnapshot, name: string): string | null {
@@ -60,22 +93,38 @@ export function readCatalogue(target: string, snapshots: readonly ResticSnapshot
   return [...groups.values()].map((all) => entryOf(target, all));
 }
 
+/** Of several snapshots for one position, the first in the list counts. */
 function entryOf(target: string, all: readonly ResticSnapshot[]): CatalogueEntry {
-  const [id, clusterId] = [valueOf(all[0]!, "backup")!, valueOf(all[0]!, "cluster") ?? ""];
-  const incomplete = { id, clusterId, backup: null, snapshots: all.map((one) => one.id) };
-  const manifest = all.find(({ tags }) => tags!.includes(COMPLETE));
-  if (manifest === undefined) return incomplete;
-  const numberOf = (name: string): number => Number(valueOf(manifest, name) ?? Number.NaN);
-  const [count, atWallMs, sizeBytes] = [numberOf("parts"), numberOf("began"), numberOf("bytes")];
-  const consistency = CONSISTENCIES.find((one) => one === valueOf(manifest, "consistency"));
-  if (![count, atWallMs, sizeBytes].every(Number.isSafeInteger) || count >= all.length || !consistency)
-    return incomplete;
-  const parts = Array.from({ length: count }, (_, at) => all.find((one) => valueOf(one, "part") === String(at)));
-  if (parts.includes(undefined)) return incomplete;
-  const [job, role] = [valueOf(manifest, "job") ?? "", valueOf(manifest, "role")];
+  const identity = { id: valueOf(all[0]!, "backup")!, clusterId: valueOf(all[0]!, "cluster") ?? "" };
+  const [ids, byPosition] = [all.map(({ id }) => id), Map.groupBy(all, (one) => valueOf(one, "part"))];
+  for (const manifest of all.filter(({ tags }) => tags!.includes(COMPLETE))) {
+    const [count, backup] = [numberOf(manifest, "parts"), { ...identity, target, ...describedBy(manifest) }];
+    if (!Number.isInteger(count) || count >= Math.min(all.length, PARTS_MAX) || !isStoredBackup(backup)) continue;
+    const parts = Array.from({ length: count }, (_, at) => byPosition.get(String(at))?.[0]);
+    if (parts.includes(undefined)) continue;
+    const snapshots = [...parts, manifest].map((one) => one!.id);
+    const surplus = ids.filter((id) => !snapshots.includes(id));
+    return { ...identity, backup, snapshots, ...(surplus.length > 0 && { surplus }) };
+  }
+  return { ...identity, backup: null, snapshots: ids };
+}
+
+function numberOf(snapshot: ResticSnapshot, name: string): number {
+  return Number(valueOf(snapshot, name) ?? Number.NaN);
+}
+
+function describedBy(manifest: ResticSnapshot): Omit<StoredBackup, "id" | "clusterId" | "target"> {
+  const [role = null, roleId, clusterName, run] = ["role", "roleId", "clusterName", "run"].map((name) => valueOf(manifest, name));
   return {
-    ...incomplete,
-    backup: { id, target, clusterId, job, role, atWallMs, consistency, sizeBytes },
-    snapshots: [...parts, manifest].map((one) => one!.id),
+    job: valueOf(manifest, "job") ?? "",
+    role,
+    atWallMs: numberOf(manifest, "began"),
+    consistency: valueOf(manifest, "consistency") as Consistency,
+    sizeBytes: numberOf(manifest, "bytes"),
+    ...(role && roleId && { roleId }),
+    ...(clusterName && { clusterName }),
+    ...(run && { run }),
+    ...(manifest.time && { finishedAtWallMs: Date.parse(manifest.time) }),
+    ...(manifest.tags!.includes(PARTIAL) && { isPartial: true }),
   };
 }

@@ -37,7 +37,7 @@ export const SNAPSHOT_PREFIX = "muster-backup";
 /** A restic repository. */
 export interface BackupTarget {
   readonly name: string;
-  /** As restic takes it: a directory, `sftp:…` or `s3:…`. */
+  /** As restic takes it: a directory, `sftp:…`, `s3:…` or `rest:…`. */
   readonly repository: string;
   /** Encrypted. */
   readonly password: string;
@@ -47,6 +47,8 @@ export interface BackupTarget {
   readonly bandwidth: number;
   /** 0 = it is verified only on request. */
   readonly verifyDays: number;
+  /** The cluster deletes nothing in it, and expects its server to remove what has expired. */
+  readonly appendOnly?: boolean;
 }
 
 export interface BackupTargetRecord extends BackupTarget {
@@ -93,6 +95,20 @@ export interface LastBackup {
   readonly addedBytes: number;
   /** What it lacks, or why it is not more consistent, as sentences; "" = nothing. */
   readonly note: string;
+  /** It lacks files or mounts. */
+  readonly isPartial?: true;
+}
+
+/** A backup as its node reports it. */
+export interface MadeBackup extends LastBackup {
+  /** restic's ids of its parts and then its manifest. Release 0.5 does not send them. */
+  readonly snapshots?: readonly string[];
+}
+
+/** A cleanup applies the retention, and frees the space. */
+export interface UpkeepWork {
+  readonly kind: "cleanup" | "verification";
+  readonly target: string;
 }
 
 /** One kind of recurring work on one object. */
@@ -101,8 +117,7 @@ export type BackupWork =
   | { readonly kind: "backup"; readonly job: string; readonly role: GroupId | null }
   /** Removes the snapshots that an interrupted backup has left. */
   | { readonly kind: "sweep"; readonly role: GroupId }
-  /** A cleanup applies the retention, and frees the space. */
-  | { readonly kind: "cleanup" | "verification"; readonly target: string };
+  | UpkeepWork;
 
 /** A node does a task now. */
 export interface BackupClaim {
@@ -112,6 +127,8 @@ export interface BackupClaim {
   /** The claim is void when this incarnation leaves the view. */
   readonly incarnation: number;
   readonly sinceWallMs: number;
+  /** The run that its backup belongs to. */
+  readonly run?: string;
   /** The task was requested again meanwhile, at this time. */
   readonly requestedAtWallMs?: number;
 }
@@ -127,12 +144,14 @@ export interface BackupTask {
   readonly work: BackupWork;
   /** Since when it has been requested without a success; absent = it is not due. */
   readonly dueSinceWallMs?: number;
+  /** The id of the latest run that has requested its backup. */
+  readonly run?: string;
   readonly isOverdue?: true;
   readonly claim?: BackupClaim;
   /** The attempts since it was last requested. `problem` is that of the last one, as a clause. */
   readonly retry?: { readonly attempts: number; readonly atWallMs: number; readonly problem: string };
-  /** It lasts until the next success. */
-  readonly failure?: { readonly id: string; readonly atWallMs: number; readonly problem: string };
+  /** It lasts until the next success. With `isDamage`, the cause is reported as a problem of the target. */
+  readonly failure?: { readonly id: string; readonly atWallMs: number; readonly problem: string; readonly isDamage?: true };
   /** When the last successful attempt began. */
   readonly succeededAtWallMs?: number;
   readonly last?: LastBackup;
@@ -153,7 +172,9 @@ export function snapshotNameOf(id: string): string {
 
 /** Why restic cannot be given this repository, as a clause; null = it can. */
 export function whyNoRepository(repository: string): string | null {
-  if (!/^(\/|sftp:[^\s-]|s3:\S)[^\p{Cc}]*$/u.test(repository))
-    return "give a directory that begins with /, sftp:USER@HOST:/PATH, or s3:https://HOST/BUCKET";
+  if (!/^(\/|sftp:[^\s-]|s3:\S|rest:https?:\/\/\S)[^\p{Cc}]*$/u.test(repository))
+    return "give a directory that begins with /, sftp:USER@HOST:/PATH, s3:https://HOST/BUCKET, or rest:https://HOST/PATH";
+  if (repository.startsWith("rest:") && repository.includes("@"))
+    return "all users can read it. Give RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD with --environment-file";
   return /\/\/[^/@]*:[^/@]*@/.test(repository) ? "all users can read it, so it must not contain a password" : null;
 }

@@ -31,6 +31,10 @@ export interface RoleBackupView extends BackupTaskView {
 export interface BackupTargetView extends Omit<BackupTarget, "password" | "environment"> {
   readonly verification: BackupTaskView;
   readonly cleanup: BackupTaskView;
+  /** Backups are missing or damaged, or the repository is. Release 0.5 lacks it, and also the next field. */
+  readonly isDamaged?: boolean;
+  /** How it differs from the cluster's record, each with the command that helps. */
+  readonly problems?: readonly { readonly text: string; readonly command: string }[];
 }
 
 export interface BackupJobView extends BackupJob {
@@ -79,6 +83,8 @@ export interface ListedBackup extends StoredBackup {
    */
   readonly ownership: "own" | "inherited" | "doubtful" | "unrecorded";
   readonly state: "whole" | "partial" | "damaged" | "missing";
+  /** Why it is damaged or missing, as a clause. */
+  readonly problem?: string;
   /** The name that its role has now, or had last; null = the cluster's configuration. */
   readonly roleNow: string | null;
   /** A role of this cluster has its `roleId`. */

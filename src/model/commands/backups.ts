@@ -1,8 +1,10 @@
+import { REPORTED_MAX } from "../backups/inventory.ts";
+import type { BackupRecord, TargetFindings } from "../backups/inventory.ts";
 import { BACKUP_OUTCOMES, BANDWIDTH_MAX, JOB_ROLES_MAX, JOB_TIMES_MAX, KEEP_MAX } from "../backups/records.ts";
 import { PROBLEM_LENGTH_MAX, VERIFY_DAYS } from "../backups/records.ts";
-import type { LastBackup } from "../backups/records.ts";
+import type { MadeBackup } from "../backups/records.ts";
 import { command } from "./declaration.ts";
-import { choice, data, field, flag, name, names, optional, orNone, secret, text } from "./field.ts";
+import { choice, data, field, flag, name, names, optional, orNone, reversible, secret, text } from "./field.ts";
 
 const whole = (description: string, maximum: number) =>
   optional(field<number>({ type: "integer", minimum: 0, maximum }, description, "number"));
@@ -19,6 +21,7 @@ const roles = orNone(names("the roles; null = all, and the configuration", JOB_R
 export const targetSettingFields = {
   bandwidth: whole("MiB/s that each node may send to it or verify; default: 0 = no limit", BANDWIDTH_MAX),
   verifyDays: whole("read all its data back this often; default: 30; 0 = never", VERIFY_DAYS.maximum),
+  appendOnly: optional(reversible("no-append-only", flag("delete nothing in it; its server removes what has expired"))),
 };
 
 export const jobSettingFields = {
@@ -87,6 +90,24 @@ export const backupCommands = {
     description: "Have the next cleanup delete a backup",
     fields: { target, id },
   }),
+  "backup.compare": command({
+    names: [],
+    api: null,
+    description: "Make a cleanup due, which compares a target with the record",
+    fields: { target },
+  }),
+  "backup.adopt": command({
+    names: [],
+    api: null,
+    description: "Record backups that are in a target as this cluster's own",
+    fields: { target, backups: data<readonly BackupRecord[]>("the backups", { type: "array", items: { type: "object" } }) },
+  }),
+  "backup.repair": command({
+    names: [],
+    api: null,
+    description: "Have the next cleanup repair a target",
+    fields: { target, lost: optional(names("give these backups up, and accept the present repository", REPORTED_MAX)) },
+  }),
   "backup.cancel": command({
     names: [],
     api: null,
@@ -108,7 +129,8 @@ export const backupCommands = {
       id,
       outcome: choice("how it went", BACKUP_OUTCOMES),
       problem: optional(text("why it has not succeeded, as a clause", PROBLEM_LENGTH_MAX)),
-      backup: optional(data<LastBackup>("the backup that it has made", { type: "object" })),
+      backup: optional(data<MadeBackup>("the backup that it has made", { type: "object" })),
+      findings: optional(data<TargetFindings>("how its target differs from the record", { type: "object" })),
       mayHaveSnapshots: optional(flag("it may have left snapshots")),
     },
   }),

@@ -1,8 +1,9 @@
-import { backupTargets, describeBackups, describeBackupStatus } from "../../core/index.ts";
-import type { ClusterState } from "../../core/index.ts";
+import { backupTargets, describeBackups, describeBackupStatus, differencesOf, fork, inventoryOf } from "../../core/index.ts";
+import type { ClusterState, Listing } from "../../core/index.ts";
 import { taskKey } from "../../model/backups/records.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
 import type { BackupList, BackupStatus } from "../../model/backups/views.ts";
+import type { Command } from "../../model/inputs.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import type { RepositoryAccess } from "./orders.ts";
@@ -11,26 +12,35 @@ import type { RepositoryAccess } from "./orders.ts";
 
 type Access = RepositoryAccess & { state(): ClusterState };
 
+interface Procedure {
+  readonly limitMs: number;
+  readonly dryRun: boolean;
+  internally(command: Command): Promise<void>;
+}
+
 /** Below the time that clients wait for a query. */
 const LIST_LIMIT_MS = 28_000;
 
 /** The list that is being read, so that any number of readers start one restic for each target. */
 const pending = new Map<string, Promise<BackupList>>();
 
-/** @param procedure it gets a fresh list, and waits for a slow one as long as its `--timeout` allows */
+/**
+ * @param procedure it gets a fresh list, and waits for a slow one as long as its `--timeout` allows. If a target
+ * differs from what the cluster knows, it requests a cleanup, which reports that
+ */
 export async function listBackups(
   access: Access,
   targets: readonly BackupTarget[],
-  procedure?: { readonly limitMs: number },
+  procedure?: Procedure,
 ): Promise<BackupList> {
   const lists = await Promise.all(
     targets.map((target) => {
-      if (procedure !== undefined) return listTarget(access, target, Math.max(procedure.limitMs, LIST_LIMIT_MS));
+      if (procedure !== undefined) return listTarget(access, target, procedure);
       const { name } = target;
       if (!pending.has(name))
         pending.set(
           name,
-          listTarget(access, target, LIST_LIMIT_MS).finally(() => pending.delete(name)),
+          listTarget(access, target).finally(() => pending.delete(name)),
         );
       return pending.get(name)!;
     }),
@@ -45,16 +55,26 @@ export function listAllBackups(service: Access): Promise<BackupList> {
   return listBackups(service, backupTargets(service.state()));
 }
 
-async function listTarget(access: Access, target: BackupTarget, limitMs: number): Promise<BackupList> {
+async function listTarget(access: Access, target: BackupTarget, procedure?: Procedure): Promise<BackupList> {
   const { openRepository } = await import("./orders.ts");
-  const limit = hangSignal(limitMs);
+  const limit = hangSignal(Math.max(procedure?.limitMs ?? 0, LIST_LIMIT_MS));
   try {
-    const catalogue = await openRepository(access, target, limit).catalogue();
-    return { backups: describeBackups(access.state(), catalogue), problems: [] };
+    const before = fork(access.state());
+    const listing = { target: target.name, catalogue: await openRepository(access, target, limit).catalogue(), before };
+    const backups = describeBackups(access.state(), listing);
+    // A restore must work without it.
+    if (procedure?.dryRun === false && isNews(access.state(), listing))
+      await procedure.internally({ verb: "backup.compare", target: target.name }).catch(() => undefined);
+    return { backups, problems: [] };
   } catch (error) {
     const problem = limit.aborted ? "it does not answer in time" : (error as Error).message;
     return { backups: [], problems: [`Target '${target.name}' cannot be read on ${access.nodeName}: ${problem}.`] };
   }
+}
+
+function isNews(state: ClusterState, listing: Listing): boolean {
+  const [known, found] = [inventoryOf(state, listing.target), differencesOf(state, listing)];
+  return (["missing", "incomplete", "unrecorded"] as const).some((kind) => known[kind].join() !== found[kind].join());
 }
 
 /** With the progress that only the nodes know. */

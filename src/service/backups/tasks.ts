@@ -5,7 +5,7 @@ import type { Attempt } from "../../backup/attempt.ts";
 import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../backup/files.ts";
 import { removeSnapshotsOfGuest } from "../../backup/guests.ts";
 import { RepositoryLocked } from "../../backup/repository.ts";
-import { entriesToRemove, findBackupJob, findBackupTarget, fork, ONLY } from "../../core/index.ts";
+import { findBackupJob, findBackupTarget, fork, lastingIdOf, ONLY } from "../../core/index.ts";
 import {
   allPools,
   backupTargets,
@@ -17,7 +17,7 @@ import {
 import type { ClusterState } from "../../core/index.ts";
 import { withOpenSecrets } from "../../model/backup.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
-import type { BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
+import type { BackupClaim, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { snapshotVolume } from "../../model/pools.ts";
 import { pollUntil, sleepMs } from "../../platform/clock.ts";
@@ -26,6 +26,7 @@ import type { Pools } from "../storage/pools.ts";
 import { backupOf } from "./configuration.ts";
 import { openRepository } from "./orders.ts";
 import type { RepositoryAccess } from "./orders.ts";
+import { runUpkeep } from "./upkeep.ts";
 
 /** Carries out the tasks that this node has claimed. */
 
@@ -36,7 +37,7 @@ export interface TaskOptions extends RepositoryAccess {
   readonly state: () => ClusterState;
 }
 
-type Result = Pick<CommandOf<"backup.finish">, "outcome" | "problem" | "backup" | "mayHaveSnapshots">;
+type Result = Pick<CommandOf<"backup.finish">, "outcome" | "problem" | "backup" | "findings" | "mayHaveSnapshots">;
 
 /** Not in the state directory, which the users of databases cannot enter. */
 const SPOOL_PARENT = process.getuid!() === 0 ? "/var/lib/muster-backup" : tmpdir();
@@ -91,16 +92,9 @@ export async function runTask(
     if (work.kind === "sweep") return await sweep(sourcesOf(state, work.role, options.nodeName));
     target = findBackupTarget(state, targetOfWork(state, work));
     const repository = openRepository(options, target, signal);
-    if (work.kind === "verification") await repository.verify();
-    if (work.kind === "cleanup") {
-      // The manifest goes first, but a backup that lacks any part is not listed either.
-      const removed = entriesToRemove(state, work.target, await repository.catalogue());
-      await repository.prune(removed.flatMap(({ snapshots }) => snapshots.toReversed()));
-    }
-    if (work.kind !== "backup") return { outcome: "succeeded" };
+    if (work.kind !== "backup") return await runUpkeep(options.state, repository, work, claim!);
     const onLeftover = (): void => void (mayHaveSnapshots = true);
-    const { id, sinceWallMs } = claim!;
-    const backup = await backUp(options, state, work, { id, sinceWallMs, repository, signal, onProgress, onLeftover });
+    const backup = await backUp(options, state, work, claim!, { repository, signal, onProgress, onLeftover });
     return { outcome: "succeeded", backup, mayHaveSnapshots };
   } catch (error) {
     over.abort();
@@ -125,14 +119,14 @@ async function backUp(
   options: TaskOptions,
   state: ClusterState,
   work: Extract<BackupWork, { kind: "backup" }>,
-  {
-    id,
-    sinceWallMs,
-    ...rest
-  }: Pick<Attempt, "repository" | "signal" | "onProgress" | "onLeftover"> & { id: string; sinceWallMs: number },
+  { id, sinceWallMs, run = id }: BackupClaim,
+  rest: Pick<Attempt, "repository" | "signal" | "onProgress" | "onLeftover">,
 ) {
   const { clusterId, nodeName, secrets } = options;
   const role = work.role === null ? null : state.tables.groups.get(work.role)!.name;
+  const clusterName = state.tables.cluster.get(ONLY)!.name;
+  const owner = work.role !== null && { roleId: lastingIdOf(state, state.tables.groups.get(work.role)!) };
+  const lasting = levelOf(state) >= BACKUP_RECORDS_LEVEL && { ...owner, clusterName, run };
   const sources = work.role === null ? [] : sourcesOf(state, work.role, nodeName);
   const cluster = withOpenSecrets(backupOf(state), (sealed) => secrets.read(sealed));
   const disks = sources.flatMap((one) => (one.kind === "files" && one.snapshot.kind !== "cephfs" ? one : []));
@@ -143,8 +137,8 @@ async function backUp(
     await chmod(spool, 0o711);
     return await makeBackup({
       ...rest,
-      backup: { id, clusterId, job: work.job, role, atWallMs: sinceWallMs },
-      clusterName: state.tables.cluster.get(ONLY)!.name,
+      backup: { id, clusterId, job: work.job, role, atWallMs: sinceWallMs, ...lasting },
+      clusterName,
       hooks: findBackupJob(state, work.job),
       sources,
       settings:

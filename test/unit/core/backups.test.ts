@@ -12,14 +12,9 @@ import type { BackupOutcome, BackupTask } from "../../../src/model/backups/recor
 import type { StoredBackup } from "../../../src/model/backups/views.ts";
 import type { CommandOf } from "../../../src/model/commands/index.ts";
 import { vmSpecOf } from "../../../src/model/vms.ts";
-import { Random } from "../../simulation/random.ts";
-import { checkSafety } from "../../support/safety.ts";
-import { caseCount } from "../../support/sample.ts";
-import { SEED } from "../../support/seed.ts";
 import { Driver } from "./driver.ts";
 
 const HOUR_MS = 3_600_000;
-const NO_RULES = { keepLast: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 };
 const FIGURES = { id: "", consistency: "application", sizeBytes: 1, addedBytes: 1, note: "" } as const;
 
 /** A cluster with the target `nas`, whose nodes claim tasks when the test lets them. */
@@ -304,54 +299,6 @@ test("retention keeps days, weeks and months, and the night before a backup by h
     "03-11T02",
     "03-11T10",
   ]);
-});
-
-test("a cleanup never removes a role's last complete backup, nor one of another cluster or job", () => {
-  const random = new Random(SEED);
-  for (let round = 0; round < caseCount(200); round++) {
-    const rule = random.pick(Object.keys(NO_RULES));
-    const { state } = new Rig({ ...NO_RULES, [rule]: 1 });
-    const own = state.tables.cluster.get(core.ONLY)!.id;
-    const snapshots = Array.from({ length: 12 }, (_, number) => {
-      const more = {
-        clusterId: random.pick([own, own, "other"]),
-        job: random.pick(["nightly", "nightly", "gone"]),
-        role: random.pick(["a", null]),
-      };
-      return snapshotsOf(stored(number, random.pick([1, 30, 200, 1_000]) * HOUR_MS + number, more)).slice(
-        0,
-        random.pick([1, 3, 3]),
-      );
-    });
-    const catalogue = readCatalogue("nas", snapshots.flat());
-    const removed = core.entriesToRemove(state, "nas", catalogue);
-    const complete = catalogue.flatMap(({ backup }) => backup ?? []);
-    for (const { id, clusterId, backup } of removed) {
-      const hasSuccessor = complete.some(
-        (one) =>
-          one.clusterId === own && one.job === "nightly" && one.role === backup?.role && one.atWallMs > backup.atWallMs,
-      );
-      checkSafety("lost write", () =>
-        assert.ok(clusterId === own && (backup === null || (backup.job === "nightly" && hasSuccessor)), id),
-      );
-    }
-    assert.ok(catalogue.every((one) => one.backup !== null || one.clusterId !== own || removed.includes(one)));
-  }
-});
-
-test("nothing expires while the last verification has failed", () => {
-  const rig = new Rig({ keepLast: 1 });
-  const clusterId = rig.state.tables.cluster.get(core.ONLY)!.id;
-  const catalogue = readCatalogue(
-    "nas",
-    [1, 2].flatMap((day) => snapshotsOf(stored(day + 10, day * DAY_MS, { clusterId }))),
-  );
-  assert.equal(core.entriesToRemove(rig.state, "nas", catalogue).length, 1);
-  rig.driver.do({ verb: "backup.verify", target: "nas" });
-  rig.finish(rig.claim("node1")!, "failed");
-  assert.deepEqual(core.entriesToRemove(rig.state, "nas", catalogue), []);
-  rig.driver.do({ verb: "backup.delete", target: "nas", id: catalogue[1]!.id });
-  assert.deepEqual(core.entriesToRemove(rig.state, "nas", catalogue), [catalogue[1]]);
 });
 
 // ---- restores -------------------------------------------------------------------
