@@ -217,6 +217,7 @@ export { diskSpecNamed } from "./state/disks.ts";
 export { backupRisks, describeBackupStatus, describeBackupTask } from "./answers/backup-status.ts";
 export { obstacleOfWork, whyTargetIsAtRisk } from "./answers/backup-status.ts";
 export { backupDuties, isStopped, nextBackupTask, operationOn, viewOfAttempt } from "./backups/duties.ts";
+export { adoptionFrom, clustersNamed } from "./backups/adoption.ts";
 export { ownerByManifest, recordsToImport } from "./backups/attribution.ts";
 export { removalFrom } from "./backups/cleanup.ts";
 export type { Removal } from "./backups/cleanup.ts";
@@ -224,6 +225,8 @@ export { describeBackups, differencesOf, entriesToCheck, entryOfBackup } from ".
 export type { Listing } from "./backups/inventory.ts";
 export { backupCount, damageOfTarget, lossesOf, unrecordedInTarget, warningForNewBackup } from "./backups/losses.ts";
 export { expiredRecords, isDoubtful } from "./backups/retention.ts";
+export { expiredOnServer, isMisdated } from "./backups/server-retention.ts";
+export type { ReceivedEntry } from "./backups/server-retention.ts";
 export { inventoryOf, recordsOf } from "./state/backup-records.ts";
 export { holdersOfData, rolesOfJob, rolesWithData, sourcesOf, whySnapshotMustWait } from "./backups/sources.ts";
 export { backupJobs, backupTargets, backupTasks, findBackupJob, findBackupTarget } from "./state/backups.ts";

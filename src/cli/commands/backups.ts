@@ -2,6 +2,7 @@ import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { KEEP_RULES } from "../../model/backups/records.ts";
 import type { BackupJobView, BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
+import type { ListedBackup, StoredBackup } from "../../model/backups/views.ts";
 import { same } from "../../model/identifiers.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import { roundedSize } from "../../model/sizes.ts";
@@ -14,6 +15,7 @@ import { data, list, printNote, table } from "../output.ts";
 import { defineOptions, printResult, procedureCommands, runProcedure } from "../procedures.ts";
 import type { Adaptation, Options } from "../procedures.ts";
 import { readSecret } from "../secrets.ts";
+import { backupPruneCommand } from "./backup-prune.ts";
 
 const PROGRESS_MS = 5_000;
 const CONFIGURATION = "(configuration)";
@@ -32,11 +34,12 @@ export function backupCommands(program: Program): void {
     showStatus,
   );
   asking(backup.command("list").argument("[role]", "only its backups"))
-    .description("list the complete backups in all targets")
+    .description("list the backups in all targets, and those that are missing")
     .action(listBackups);
   const run = backup.command("run").argument("[job]", "default: all jobs");
   const readOptions = defineOptions(run, "backup run");
   run.action((job: string | undefined, options: Options) => runBackups({ job, ...readOptions(options) }, options));
+  backupPruneCommand(backup);
   backup.command("target").description("where backups are stored");
   backup.command("job").description("which roles are backed up, and when");
   procedureCommands(backup, {
@@ -86,6 +89,7 @@ function statusText({ targets, jobs, backups, unprotected }: BackupStatus): stri
   const section = (heading: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [table(heading, rows)]);
   const about = (what: string, { reason }: BackupTaskView): string[] => (reason === "" ? [] : [`${what}: ${reason}`]);
   const notes = [
+    ...targets.flatMap(({ problems = [] }) => problems.map(({ text, command }) => `${text}\nNext: ${command}`)),
     ...backups.flatMap((one) =>
       about(`${one.role ?? CONFIGURATION}${jobs.length > 1 ? ` (job ${one.job})` : ""}`, one),
     ),
@@ -99,11 +103,11 @@ function statusText({ targets, jobs, backups, unprotected }: BackupStatus): stri
   return [
     ...section(
       ["TARGET", "REPOSITORY", "BANDWIDTH", "LAST VERIFIED"],
-      targets.map(({ name, repository, bandwidth, verification }) => [
+      targets.map(({ name, repository, bandwidth, verification, appendOnly, isDamaged }) => [
         name,
-        repository,
+        appendOnly ? `${repository} (append-only)` : repository,
         bandwidth === 0 ? "-" : `${bandwidth} MiB/s`,
-        verification.hasFailed ? "failed" : timeText(verification.succeededAtWallMs),
+        isDamaged ? "damaged" : verification.hasFailed ? "failed" : timeText(verification.succeededAtWallMs),
       ]),
     ),
     ...section(
@@ -141,20 +145,35 @@ async function showStatus(options: CommonOptions): Promise<void> {
   );
 }
 
+/** A node of release 0.5 sends only what is stored. */
+type Listed = StoredBackup & Partial<ListedBackup>;
+
+function roleText({ role, roleNow = role, hasRole, ownership }: Listed): string {
+  if (roleNow === null) return CONFIGURATION;
+  if (ownership === "own" && !hasRole) return `${roleNow} (deleted)`;
+  return roleNow === role ? roleNow : `${roleNow} (was ${role})`;
+}
+
+function conditionText({ state = "-", ownership = "own" }: Listed): string {
+  return ownership === "own" ? state : `${state}, ${ownership}`;
+}
+
 async function listBackups(role: string | undefined, options: CommonOptions): Promise<void> {
   const client = await connect(options);
   const [{ id }, all] = await Promise.all([client.ask("cluster show"), client.ask("backup list")]);
-  const backups = all.backups.filter((one) => role === undefined || same(one.role ?? "", role));
+  const namesOf = (one: Listed) => (one.hasRole ? [one.roleNow] : [one.roleNow, one.role]);
+  const backups = all.backups.filter((one) => role === undefined || namesOf(one).some((name) => same(name ?? "", role)));
   const rows = backups.map((one) => [
     one.id,
-    one.role ?? CONFIGURATION,
+    roleText(one),
     utcText(one.atWallMs),
     roundedSize(one.sizeBytes),
     one.consistency,
+    conditionText(one),
     one.target,
-    one.clusterId === id ? one.job : `${one.job} of another cluster`,
+    one.clusterId === id ? one.job : `${one.job} of cluster '${one.clusterName ?? one.clusterId}'`,
   ]);
-  const heading = ["ID", "ROLE", "TIME", "SIZE", "CONSISTENCY", "TARGET", "JOB"];
+  const heading = ["ID", "ROLE", "TIME", "SIZE", "CONSISTENCY", "STATE", "TARGET", "JOB"];
   const none =
     all.problems.length > 0 ? "No backup was found." : "There are no complete backups. See: muster backup status";
   print(
@@ -163,6 +182,8 @@ async function listBackups(role: string | undefined, options: CommonOptions): Pr
     () => (rows.length === 0 ? none : table(heading, rows)),
     () => backups.map((one) => one.id),
   );
+  for (const one of options.json === true ? [] : backups)
+    if (one.state === "damaged") printNote(`Backup ${one.id} is damaged: ${one.problem}.`);
   for (const problem of all.problems) printNote(problem);
   if (all.problems.length > 0) process.exitCode = INCOMPLETE_EXIT_CODE;
 }

@@ -82,6 +82,8 @@ export const backupForms: ProcedureForms = {
   "backup target add": { inputs: targetInputs, show: showPassword },
   "backup target set": { inputs: targetInputs },
   "backup target password": { label: "Show password", isSlow: false, show: showPassword },
+  "backup target adopt": { label: "Adopt backups", isSlow: true, isDestructive: true },
+  "backup target repair": { label: "Repair", isSlow: true, isDestructive: true },
   "backup job add": { isSlow: false, inputs: jobInputs },
   "backup job set": { isSlow: false, inputs: jobInputs },
   "backup run": { ...forAll("Back up now", "job", "Job"), isFrequent: true },

@@ -61,6 +61,12 @@ export function applyFindings(
   return reportChanges(target, before);
 }
 
+/** A repair reads everything while no backup can be made, so one that has failed is repeated only on request. */
+export function abandonRepair(state: ClusterState, target: string, claim: BackupClaim): void {
+  const { isRepairDue, ...inventory } = inventoryOf(state, target);
+  if (isRepairDue && claim.requestedAtWallMs === undefined) state.tables.backupInventories.put(target, inventory);
+}
+
 function forgetBackups(state: ClusterState, name: string, ids: readonly string[]): void {
   for (const id of ids) state.tables.backupRecords.remove(recordKey({ target: name, id }));
   const { deletions = [], ...target } = findBackupTarget(state, name);

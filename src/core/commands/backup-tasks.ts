@@ -11,7 +11,7 @@ import { targetOfWork, taskOf, titleOfWork } from "../state/backups.ts";
 import { findGroup, findNode, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { checkBackup, checkFindings, checkId, checkProblem } from "./backup-checks.ts";
-import { applyFindings } from "./backup-findings.ts";
+import { abandonRepair, applyFindings } from "./backup-findings.ts";
 import { recordBackup, recordIntent, recordLastNames } from "./backup-records.ts";
 import { forgetLastBackups, putTask, requestTask } from "./backup-requests.ts";
 import { NO_REACTION } from "./handler.ts";
@@ -151,6 +151,7 @@ function finishTask(configuring: Configuring, command: CommandOf<"backup.finish"
     outcome === "succeeded"
       ? noteSuccess(configuring, task, command.backup)
       : noteSetback(configuring, task, { outcome, problem, isDamage: hasFindings });
+  if (!hasFindings && work.kind === "cleanup" && outcome === "failed") abandonRepair(configuring.state, work.target, claim);
   if (!hasFindings) return reportOutcome;
   const reportFindings = applyFindings(configuring, work, claim, checkFindings(command.findings));
   return (context) => (reportOutcome(context), reportFindings(context));

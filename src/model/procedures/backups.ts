@@ -31,7 +31,7 @@ export const backupProcedures = {
     arguments: ["name", "repository"],
     fields: {
       name: name("its name"),
-      repository: line("a directory that all nodes have, sftp:USER@HOST:/PATH, or s3:https://HOST/BUCKET"),
+      repository: line("a directory that all nodes have, sftp:USER@HOST:/PATH, s3:https://HOST/BUCKET, or rest:URL"),
       ...credentials,
       ...targetSettingFields,
     },
@@ -51,6 +51,19 @@ export const backupProcedures = {
     description: "Show the password of a target",
     fields: { target },
     answers: answer<BackupPasswordOutcome>(),
+  }),
+  "backup target adopt": procedure({
+    api: "POST /backup-targets/:target/adopt",
+    description: "Make backups in a target this cluster's own: it then expires them, and misses them",
+    fields: { target, fromCluster: optional(shownAs("cluster", name("whose backups, by name or id; default: the only one"))) },
+    help: "Use it when this cluster replaces another for good, or after a target was removed and added again.",
+  }),
+  "backup target repair": procedure({
+    api: "POST /backup-targets/:target/repair",
+    description: "Make a damaged target safe for new backups, and name those that are lost",
+    fields: { target, acceptLoss: optional(flag("give up the backups that were reported as missing or damaged")) },
+    waits: true,
+    help: "Without --accept-loss, it deletes no backup.",
   }),
   "backup target remove": procedure({
     api: "DELETE /backup-targets/:target",
@@ -105,7 +118,7 @@ export const backupProcedures = {
   "backup delete": procedure({
     api: "DELETE /backups/:id",
     description: "Delete one backup, and free its space",
-    fields: { id: shownAs("id", name("as 'backup list' shows it")) },
+    fields: { id: shownAs("id", name("as 'backup list' shows it")), fromCluster: optional(shownAs("cluster", name("for a backup of another cluster: its name or id"))) },
   }),
   "backup restore": procedure({
     api: "POST /backup-restores",

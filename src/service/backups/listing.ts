@@ -14,8 +14,8 @@ type Access = RepositoryAccess & { state(): ClusterState };
 
 interface Procedure {
   readonly limitMs: number;
-  readonly dryRun: boolean;
-  internally(command: Command): Promise<void>;
+  readonly dryRun?: boolean;
+  internally?(command: Command): Promise<void>;
 }
 
 /** Below the time that clients wait for a query. */
@@ -64,7 +64,7 @@ async function listTarget(access: Access, target: BackupTarget, procedure?: Proc
     const backups = describeBackups(access.state(), listing);
     // A restore must work without it.
     if (procedure?.dryRun === false && isNews(access.state(), listing))
-      await procedure.internally({ verb: "backup.compare", target: target.name }).catch(() => undefined);
+      await procedure.internally?.({ verb: "backup.compare", target: target.name }).catch(() => undefined);
     return { backups, problems: [] };
   } catch (error) {
     const problem = limit.aborted ? "it does not answer in time" : (error as Error).message;

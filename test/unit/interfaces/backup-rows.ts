@@ -58,6 +58,14 @@ export const backupRows: Rows = {
     { before: withTarget, ...ofTarget("nas"), isReading: true },
     { ...ofTarget("nas"), error: /There is no backup target named 'nas'/ },
   ],
+  "backup target adopt": [
+    { before: withTarget, ...ofTarget("nas"), warning: /still uses this target/ },
+    { ...ofTarget("nas"), error: /There is no backup target named 'nas'/ },
+  ],
+  "backup target repair": [
+    { before: withTarget, ...ofTarget("nas") },
+    { ...ofTarget("nas"), error: /There is no backup target named 'nas'/ },
+  ],
   "backup target remove": [
     { before: withTarget, ...ofTarget("nas"), warning: /Only your own copy of the password/ },
     { before: withJob, ...ofTarget("nas"), error: /a job uses it/ },
@@ -107,7 +115,14 @@ export const backupRows: Rows = {
     { ...forJob("weekly"), error: /no backup job named/ },
   ],
   "backup delete": [
-    { ...ofBackup(STORED.id), warning: /the only backup of role 'app'/ },
+    {
+      before: withTarget,
+      line: `${STORED.id} --from-cluster c`,
+      form: [STORED.id, { "from-cluster": "c" }],
+      input: { id: STORED.id, fromCluster: "c" },
+      warning: /the only backup of role 'app'/,
+    },
+    { ...ofBackup(STORED.id), error: /is a backup of cluster 'c'/ },
     { ...ofBackup("12345678"), error: /There is no backup 12345678/ },
   ],
   "backup restore": [

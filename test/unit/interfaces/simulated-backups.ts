@@ -67,3 +67,12 @@ export async function finishBackups(facade: FacadeOfCore, problem?: string): Pro
     await facade.command(end);
   }
 }
+
+/** Node n1 repairs a target, and finds it sound. */
+export async function finishRepair(facade: FacadeOfCore, target: string): Promise<void> {
+  const attempt = { task: taskKey({ kind: "cleanup", target }), id: STORED.id };
+  const findings = { repositoryId: "old", missing: [], incomplete: [], unrecorded: [] };
+  await facade.command({ verb: "backup.begin", ...attempt, node: "n1", incarnation: 1 });
+  await facade.command({ verb: "backup.finish", ...attempt, outcome: "succeeded", findings });
+  await finishBackups(facade);
+}

@@ -16,7 +16,7 @@ import { confirmChanges } from "../api/servers.ts";
 import { capturePrinted } from "../cli/in-process.ts";
 import { Forms } from "../console/forms.ts";
 import { reportAll } from "./replicated-role.ts";
-import { finishBackups, simulateBackups } from "./simulated-backups.ts";
+import { finishBackups, finishRepair, simulateBackups } from "./simulated-backups.ts";
 
 /** The real API and core in this process, with three simulated nodes that have disks, Ceph and QEMU. */
 
@@ -106,6 +106,7 @@ function reactAtOnce(facade: FacadeOfCore, pools: PoolNodes, calls: string[], is
     if (command.verb === "replica.choose") facade.passTime(20_000);
     if (/^(pool|disk)\./.test(command.verb) && facade.state().tables.pools.size > 0) pools.follow();
     if (command.verb === "backupjob.run" || command.verb === "backup.verify") await finishBackups(facade);
+    if (command.verb === "backup.repair") await finishRepair(facade, command.target);
     if (FOLLOWED.test(command.verb)) facade.followVolumes();
     return outcome;
   };

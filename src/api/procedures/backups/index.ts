@@ -1,13 +1,17 @@
 import type { backupProcedures } from "../../../model/procedures/backups.ts";
 import type { Handlers } from "../handlers.ts";
+import { adoptBackups, deleteBackup } from "./records.ts";
+import { repairTarget } from "./repair.ts";
 import { restoreBackup } from "./restore.ts";
-import { cancelBackups, deleteBackup, runBackups, verifyBackups } from "./running.ts";
+import { cancelBackups, runBackups, verifyBackups } from "./running.ts";
 import { addJob, addTarget, removeJob, removeTarget, setJob, setTarget, showPassword } from "./settings.ts";
 
 export const backupHandlers: Handlers<keyof typeof backupProcedures> = {
   "backup target add": addTarget,
   "backup target set": setTarget,
   "backup target password": showPassword,
+  "backup target adopt": adoptBackups,
+  "backup target repair": repairTarget,
   "backup target remove": removeTarget,
   "backup job add": addJob,
   "backup job set": setJob,

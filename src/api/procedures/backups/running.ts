@@ -1,15 +1,14 @@
 import { backupJobs, backupTargets, describeBackupTask, describeRole, findBackupJob } from "../../../core/index.ts";
 import { findBackupTarget, holdersOfData, isStopped, obstacleOfWork } from "../../../core/index.ts";
-import { rolesOfJob, titleOfWork } from "../../../core/index.ts";
+import { backupCount, damageOfTarget, inventoryOf, unrecordedInTarget } from "../../../core/index.ts";
+import { rolesOfJob, titleOfWork, warningForNewBackup } from "../../../core/index.ts";
 import { taskKey } from "../../../model/backups/records.ts";
 import type { BackupTask, BackupWork } from "../../../model/backups/records.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { roundedSize } from "../../../model/sizes.ts";
-import { utcText } from "../../../model/utc-text.ts";
 import { monotonicMs, sleepMs } from "../../../platform/clock.ts";
-import { listBackups } from "../../../service/backups/listing.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
 
@@ -38,6 +37,10 @@ export async function runBackups(work: Work, input: InputOf<"backup run">): Prom
   );
   for (const job of new Set(works.map((one) => one.job)))
     await work.command({ verb: "backupjob.run", job, ...(input.roles && { roles: input.roles }) });
+  for (const { job } of works) {
+    const warning = warningForNewBackup(work.state, findBackupJob(state, job).target);
+    if (warning !== null) work.warn(warning);
+  }
   return follow(work, input.job ?? "backups", works);
 }
 
@@ -61,15 +64,19 @@ async function follow(work: Work, name: string, works: readonly BackupWork[]): P
   const lines = problems.filter((one) => one !== null);
   if (lines.length === 0) return work.outcome(name);
   const others = lines.length < works.length ? ["The others have succeeded."] : [];
-  throw failed([...lines, ...others].join("\n"), `What has not succeeded is repeated. See: ${STATUS}`);
+  const [damage] = works.flatMap((one) => ("target" in one ? (damageOfTarget(work.state, one.target) ?? []) : []));
+  const next = damage ? `Run: ${damage.command}` : `What has not succeeded is repeated. See: ${STATUS}`;
+  throw failed([...lines, ...others].join("\n"), next);
 }
 
 /** @returns why it has not succeeded, as sentences; null = it has, or its role is stopped */
 async function followOne(work: Work, one: BackupWork, title: string): Promise<string | null> {
   const now = (): BackupTask | undefined => work.state.tables.backupTasks.get(taskKey(one));
   const before = now();
+  // A request removes `retry`, so with one the failure is newer.
+  const formerFailure = before?.retry === undefined ? before?.failure?.id : null;
   // The attempt that was running at the request has read older data.
-  const earlier = [before?.failure?.id, before?.claim?.requestedAtWallMs === undefined ? null : before.claim.id];
+  const earlier = [formerFailure, before?.claim?.requestedAtWallMs === undefined ? null : before.claim.id];
   for (let blockedAtMs = monotonicMs(); ; await sleepMs(POLL_MS)) {
     const task = now();
     if (task === undefined) return `The ${title} is no longer part of its job.`;
@@ -89,30 +96,20 @@ function conclude(work: Work, task: BackupTask, before: BackupTask | undefined, 
   if (before?.dueSinceWallMs !== undefined && succeededAtWallMs === before.succeededAtWallMs)
     return `The ${title} was cancelled.`;
   const figures = last && `: ${last.id}, ${roundedSize(last.sizeBytes)} read, ${roundedSize(last.addedBytes)} added`;
-  work.step(
-    task.work.kind === "verification"
-      ? `Read all data of '${task.work.target}' back: no damage`
-      : `Make the ${title}${figures}`,
-  );
+  if (task.work.kind === "verification") reportVerification(work, task.work.target);
+  else work.step(`Make the ${title}${figures}`);
   if (last?.note) work.warn(`${capitalized(title)}: ${last.note}`);
   return null;
+}
+
+function reportVerification(work: Work, target: string): void {
+  const [{ readCount }, unrecorded] = [inventoryOf(work.state, target), unrecordedInTarget(work.state, target)];
+  work.step(`Read all data of '${target}' back: ${readCount === undefined ? "" : `${backupCount(readCount)}, `}no damage`);
+  if (unrecorded !== null) work.warn(`${unrecorded.text} See: ${unrecorded.command}`);
 }
 
 export async function cancelBackups(work: Work, { job }: InputOf<"backup cancel">): Promise<ProcedureOutcome> {
   const { note } = await work.command({ verb: "backup.cancel", ...(job !== undefined && { job }) });
   if (note === null) work.step(`Cancel the backups ${job === undefined ? "and verifications" : `of job '${job}'`}`);
   return work.outcome(job ?? "backups", note === null ? {} : { message: note });
-}
-
-export async function deleteBackup(work: Work, { id }: InputOf<"backup delete">): Promise<ProcedureOutcome> {
-  const { backups, problems } = await listBackups(work.facade, backupTargets(work.state), work);
-  const backup = backups.find((one) => one.id === id);
-  if (backup === undefined)
-    throw failed([`There is no backup ${id}.`, ...problems].join(" "), "See: muster backup list");
-  const { role, target, atWallMs } = backup;
-  const what = role === null ? "the configuration" : `role '${role}'`;
-  if (!backups.some((one) => one !== backup && one.role === role)) work.warn(`It is the only backup of ${what}.`);
-  await work.command({ verb: "backup.delete", target, id });
-  work.step(`Have the next cleanup delete the backup of ${what} from ${utcText(atWallMs)}`);
-  return work.outcome(id, work.dryRun ? {} : { message: "That begins as soon as no backup of its target is running." });
 }

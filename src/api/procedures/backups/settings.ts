@@ -13,10 +13,14 @@ import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts"
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { Work } from "../work.ts";
 import { failed, orderOn, tryOrderOn } from "./nodes.ts";
+import { requireRecords } from "./records.ts";
 
 /** The targets and jobs of backups. All of these throw MusterError. */
 
 const KEEP_PASSWORD = "Keep a copy of its password outside the cluster. Without it, no backup can be restored.";
+
+const APPEND_ONLY =
+  "Muster has not checked that the server refuses deletions. Backups expire only when it runs: muster backup prune --help";
 
 type Credentials = Pick<BackupTarget, "password" | "environment">;
 
@@ -44,8 +48,15 @@ async function checkOnAllNodes(work: Work, target: BackupTarget, id: string | nu
   if (problems.flat().length > 0) throw failed(problems.flat().join(" "));
 }
 
+function checkAppendOnly(work: Work, { appendOnly }: Pick<BackupTarget, "appendOnly">): void {
+  if (appendOnly !== undefined) requireRecords(work, "--append-only");
+  if (appendOnly === true) work.warn(APPEND_ONLY);
+}
+
 export async function addTarget(work: Work, input: InputOf<"backup target add">): Promise<BackupPasswordOutcome> {
   const { name, repository, password: given } = input;
+  if (repository.startsWith("rest:")) requireRecords(work, "A rest: address");
+  checkAppendOnly(work, input);
   const password = given ?? randomBytes(24).toString("base64url");
   const command = { verb: "backuptarget.create", ...input, password } as const;
   await work.rehearse([command], { examine: false });
@@ -74,6 +85,7 @@ export async function addTarget(work: Work, input: InputOf<"backup target add">)
 
 export async function setTarget(work: Work, input: InputOf<"backup target set">): Promise<ProcedureOutcome> {
   const target = { ...findBackupTarget(work.state, input.target), ...sealed(work, input) };
+  checkAppendOnly(work, input);
   if ((input.password ?? input.environment) !== undefined) {
     const id = await orderOn(work, work.here, "open", { target, creates: false });
     if (id === null) throw failed(`${work.here} finds no repository in ${target.repository}.`);
@@ -129,7 +141,7 @@ export async function setJob(work: Work, { all, ...input }: InputOf<"backup job 
     keepWeekly < before.keepWeekly ||
     keepMonthly < before.keepMonthly
   )
-    work.warn("The backups that it no longer keeps are deleted now.");
+    work.warn(`The backups that it no longer keeps ${findBackupTarget(work.state, before.target).appendOnly ? "may be deleted by the server" : "are deleted now"}.`);
   return work.outcome(before.name);
 }
 
