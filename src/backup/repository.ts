@@ -97,6 +97,16 @@ export function literalPattern(path: string): string {
   return path.replaceAll(/[\\*?[]/g, "\\$&").replaceAll("\uFFFD", "[$&]");
 }
 
+/** Before 0.16.1, restic takes the login of a REST server only as a part of its address. */
+function withLogin(repository: string, variables: Readonly<Record<string, string>>): string {
+  const { RESTIC_REST_USERNAME: user, RESTIC_REST_PASSWORD: password = "" } = variables;
+  // restic would print an address that it cannot parse.
+  const url = repository.startsWith("rest:") && !repository.includes("%") ? URL.parse(repository.slice(5)) : null;
+  if (url === null || user === undefined) return repository;
+  [url.username, url.password] = [encodeURIComponent(user), encodeURIComponent(password)];
+  return `rest:${url.href}`;
+}
+
 export class Repository {
   readonly #options: RepositoryOptions;
   #lockOptions: readonly string[] | null = null;
@@ -306,12 +316,6 @@ export class Repository {
     return work(directory).finally(() => rm(directory, { recursive: true, force: true }));
   }
 
-  /** Reads everything back. With its usual lock, no backup could be made meanwhile. */
-  async verify(): Promise<void> {
-    const { bandwidth } = this.#options.target;
-    await this.restic(["check", "--read-data", "--no-lock", "--quiet", `--limit-download=${1_024 * bandwidth}`]);
-  }
-
   /** Removes the locks that restic takes for stale: those of dead processes on this machine, and very old ones. */
   async unlock(): Promise<void> {
     await this.restic(["unlock"], { limitMs: ANSWER_LIMIT_MS });
@@ -352,7 +356,7 @@ export class Repository {
       environment: {
         HOME: homedir(),
         ...Object.fromEntries(variables),
-        RESTIC_REPOSITORY: target.repository,
+        RESTIC_REPOSITORY: withLogin(target.repository, Object.fromEntries(variables)),
         RESTIC_PASSWORD: target.password,
         RESTIC_CACHE_DIR: cacheDirectory,
         RESTIC_PROGRESS_FPS: "0.5",

@@ -223,7 +223,7 @@ export { removalFrom } from "./backups/cleanup.ts";
 export type { Removal } from "./backups/cleanup.ts";
 export { describeBackups, differencesOf, entriesToCheck, entryOfBackup } from "./backups/inventory.ts";
 export type { Listing } from "./backups/inventory.ts";
-export { backupCount, damageOfTarget, lossesOf, unrecordedInTarget, warningForNewBackup } from "./backups/losses.ts";
+export { backupCount, damageOfTarget, whyDamaged, unrecordedInTarget, warningForNewBackup } from "./backups/losses.ts";
 export { expiredRecords, isDoubtful } from "./backups/retention.ts";
 export { expiredOnServer, isMisdated } from "./backups/server-retention.ts";
 export type { ReceivedEntry } from "./backups/server-retention.ts";

@@ -53,7 +53,15 @@ async function prune(directory: string, options: PruneOptions): Promise<void> {
     throw invalid("--keep-daily", "give the --keep options of the job, or higher ones");
   const password = readSecret(options.passwordFile, "--password-file");
   const { pruneOnServer } = await import("../../service/backups/server-prune.ts");
-  const result = await pruneOnServer({ directory: resolve(directory), password, retention, job, deletions, repairs, dryRun });
+  const result = await pruneOnServer({
+    directory: resolve(directory),
+    password,
+    retention,
+    job,
+    deletions,
+    repairs,
+    dryRun,
+  });
   const rows = result.removed.map(({ id, clusterId, backup, lastAtWallMs }) => [
     id,
     backup === null ? "(incomplete)" : (backup.role ?? "(configuration)"),
@@ -66,7 +74,12 @@ async function prune(directory: string, options: PruneOptions): Promise<void> {
     ...(repairs ? [`${dryRun ? "Would repair" : "Repaired"} the index.`] : []),
     `${dryRun ? "Would remove" : "Removed"}: ${rows.length}. Kept: ${result.keptCount}.`,
   ];
-  print(options, result, () => lines.join("\n"), () => result.removed.map(({ id }) => id));
+  print(
+    options,
+    result,
+    () => lines.join("\n"),
+    () => result.removed.map(({ id }) => id),
+  );
   for (const problem of result.problems) printNote(problem);
   if (result.problems.length > 0) process.exitCode = SUSPICIOUS_EXIT_CODE;
 }

@@ -154,15 +154,17 @@ function roleText({ role, roleNow = role, hasRole, ownership }: Listed): string 
   return roleNow === role ? roleNow : `${roleNow} (was ${role})`;
 }
 
-function conditionText({ state = "-", ownership = "own" }: Listed): string {
-  return ownership === "own" ? state : `${state}, ${ownership}`;
+function conditionText({ state, ownership = "own" }: Listed): string {
+  return ownership === "own" ? (state ?? "-") : `${state}, ${ownership}`;
 }
 
 async function listBackups(role: string | undefined, options: CommonOptions): Promise<void> {
   const client = await connect(options);
   const [{ id }, all] = await Promise.all([client.ask("cluster show"), client.ask("backup list")]);
   const namesOf = (one: Listed) => (one.hasRole ? [one.roleNow] : [one.roleNow, one.role]);
-  const backups = all.backups.filter((one) => role === undefined || namesOf(one).some((name) => same(name ?? "", role)));
+  const backups = all.backups.filter(
+    (one) => role === undefined || namesOf(one).some((name) => same(name ?? "", role)),
+  );
   const rows = backups.map((one) => [
     one.id,
     roleText(one),

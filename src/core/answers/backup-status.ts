@@ -12,7 +12,15 @@ import { rolesOfJob, rolesWithData } from "../backups/sources.ts";
 import { quote, quoted } from "../context/text.ts";
 import { allInterfaces } from "../networks/networks.ts";
 import { inventoryOf } from "../state/backup-records.ts";
-import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf, titleOfWork } from "../state/backups.ts";
+import {
+  areExclusive,
+  backupJobs,
+  backupTargets,
+  backupTasks,
+  targetOfWork,
+  taskOf,
+  titleOfWork,
+} from "../state/backups.ts";
 import { compareText, foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -80,7 +88,8 @@ export function describeBackupTask(
   const isLost = last !== undefined && lostIdsOf(inventoryOf(state, targetOfWork(state, task.work)!)).has(last.id);
   const sentences = [
     isLost && `Its last backup, ${last.id}, is missing or damaged.`,
-    failure && `It failed at ${utcText(failure.atWallMs)}: ${failure.isDamage ? "the target was damaged" : failure.problem}.`,
+    failure &&
+      `It failed at ${utcText(failure.atWallMs)}: ${failure.isDamage ? "the target was damaged" : failure.problem}.`,
     isOverdue && (isDue ? `It has been due since ${utcText(dueSinceWallMs)}.` : "It was cancelled."),
     claim && `It has been running on ${claim.node} since ${utcText(claim.sinceWallMs)}.`,
     isDue && !claim && whyWaiting(state, task, running),

@@ -39,9 +39,12 @@ export function adoptionFrom(
   const { attempts } = inventoryOf(state, listing.target);
   const stored = listing.catalogue.flatMap(({ backup }) => backup ?? []);
   const named = fromCluster === undefined ? null : clustersNamed(stored, fromCluster);
-  if (named?.size === 0) throw invalid("--from-cluster", `no backup is of a cluster '${fromCluster}'. See: muster backup list`);
+  if (named?.size === 0)
+    throw invalid("--from-cluster", `no backup is of a cluster '${fromCluster}'. See: muster backup list`);
   const candidates = [
-    ...others.flatMap((entry) => (entry.backup && !attempts.includes(entry.id) ? { entry, record: recordOfEntry(entry) } : [])),
+    ...others.flatMap((entry) =>
+      entry.backup && !attempts.includes(entry.id) ? { entry, record: recordOfEntry(entry) } : [],
+    ),
     ...recorded.flatMap(({ record, entry, isPresent }) =>
       !isPresent && entry?.backup ? { entry, record: { ...record, snapshots: entry.snapshots } } : [],
     ),
@@ -56,7 +59,11 @@ export function adoptionFrom(
     return (taken.get(id) ?? clusterId) === clusterId ? null : "another backup has the same id";
   });
   return {
-    records: candidates.flatMap(({ record }, at) => (reasons[at] ? [] : record)).sort((one, other) => one.atWallMs - other.atWallMs),
-    refusals: candidates.flatMap(({ record }, at) => (reasons[at] ? `Backup ${record.id} is left out: ${reasons[at]}.` : [])),
+    records: candidates
+      .flatMap(({ record }, at) => (reasons[at] ? [] : record))
+      .sort((one, other) => one.atWallMs - other.atWallMs),
+    refusals: candidates.flatMap(({ record }, at) =>
+      reasons[at] ? `Backup ${record.id} is left out: ${reasons[at]}.` : [],
+    ),
   };
 }

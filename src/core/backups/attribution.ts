@@ -20,7 +20,9 @@ const OF_ROLE = ["Uuid", "DataId"];
 const OF_DISK = ["DiskId"];
 
 function marksOf(resources: readonly Properties[], names: readonly string[]): string {
-  return sortedText(resources.flatMap((one) => names.flatMap((name) => (one[name] ? `${name}=${one[name]}` : [])))).join();
+  return sortedText(
+    resources.flatMap((one) => names.flatMap((name) => (one[name] ? `${name}=${one[name]}` : []))),
+  ).join();
 }
 
 /** The lasting id of the role that the manifest describes; undefined = it is in doubt. */

@@ -39,7 +39,8 @@ export function removalFrom(state: ClusterState, listing: Listing, isSound: bool
   const isLeftover = ({ id, clusterId, backup }: CatalogueEntry): boolean =>
     clusterId === state.tables.cluster.get(ONLY)!.id &&
     (backup === null ||
-      (attempts.includes(id) && kept.some((one) => seriesOf(one) === seriesOf(backup) && one.atWallMs > backup.atWallMs)));
+      (attempts.includes(id) &&
+        kept.some((one) => seriesOf(one) === seriesOf(backup) && one.atWallMs > backup.atWallMs)));
   const isDeleted = ({ id }: CatalogueEntry): boolean =>
     ids.includes(id) && !recorded.some(({ record }) => record.id === id);
   return {

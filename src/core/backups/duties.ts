@@ -1,4 +1,11 @@
-import { BACKUP_RECORDS_LEVEL, DAY_MS, OVERDUE_AFTER_MS, SNAPSHOT_PREFIX, snapshotNameOf, taskKey } from "../../model/backups/records.ts";
+import {
+  BACKUP_RECORDS_LEVEL,
+  DAY_MS,
+  OVERDUE_AFTER_MS,
+  SNAPSHOT_PREFIX,
+  snapshotNameOf,
+  taskKey,
+} from "../../model/backups/records.ts";
 import type { BackupJob, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -107,7 +114,8 @@ export function nextBackupTask(
   // they would share its damage.
   const isUrgent = ({ work, dueSinceWallMs }: BackupTask): boolean =>
     !("role" in work) &&
-    (nowWallMs >= dueSinceWallMs! + DAY_MS || (work.kind === "cleanup" && inventoryOf(state, work.target).isRepairDue === true));
+    (nowWallMs >= dueSinceWallMs! + DAY_MS ||
+      (work.kind === "cleanup" && inventoryOf(state, work.target).isRepairDue === true));
   const goesFirst = (one: BackupTask, other: BackupTask): boolean =>
     targetOfWork(state, one.work) === targetOfWork(state, other.work) &&
     (other.work.kind === "backup"

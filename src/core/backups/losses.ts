@@ -18,7 +18,7 @@ function listed(ids: readonly string[]): string {
 }
 
 /** What is wrong with a damaged target, as a clause. */
-export function lossesOf(inventory: TargetInventory): string {
+export function whyDamaged(inventory: TargetInventory): string {
   const { missing, replacedBy, damage } = inventory;
   const damaged = [...lostIdsOf(inventory)].filter((id) => !missing.includes(id));
   const clauses = [
@@ -35,7 +35,7 @@ export function damageOfTarget(state: ClusterState, target: string) {
   const inventory = inventoryOf(state, target);
   if (!isDamaged(inventory)) return null;
   return {
-    text: `Backup target '${target}' is damaged: ${lossesOf(inventory)}. Its cleanups are stopped.`,
+    text: `Backup target '${target}' is damaged: ${whyDamaged(inventory)}. Its cleanups are stopped.`,
     command: `muster backup target repair ${target}`,
   };
 }

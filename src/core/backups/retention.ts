@@ -47,7 +47,10 @@ function keptOf(sorted: readonly StoredBackup[], retention: Retention): Set<Stor
  * @param backups those of one role by one job
  * @returns the ones that no rule keeps; never the newest. A partial backup displaces no whole one
  */
-export function expiredBackups<Backup extends StoredBackup>(backups: readonly Backup[], retention: Retention): Backup[] {
+export function expiredBackups<Backup extends StoredBackup>(
+  backups: readonly Backup[],
+  retention: Retention,
+): Backup[] {
   const sorted = backups.toSorted((one, other) => other.atWallMs - one.atWallMs);
   const whole = sorted.filter(({ isPartial }) => !isPartial);
   const kept = new Set([...keptOf(sorted, retention), ...keptOf(whole, retention)]);
@@ -77,7 +80,9 @@ export function expiredRecords(
 
 /** Not while the target may be damaged: an older backup may be the only one that can still be read. */
 export function mayExpire(state: ClusterState, target: string): boolean {
-  return !isDamaged(inventoryOf(state, target)) && taskOf(state, { kind: "verification", target }).failure === undefined;
+  return (
+    !isDamaged(inventoryOf(state, target)) && taskOf(state, { kind: "verification", target }).failure === undefined
+  );
 }
 
 /** The backups whose absence is not a loss. */
@@ -85,5 +90,8 @@ export function idsThatMayVanish(state: ClusterState, target: string): Set<strin
   const { deletions = [], appendOnly = false } = state.tables.backupTargets.get(target) ?? {};
   const records = recordsOf(state, target);
   const byServer = appendOnly ? expiredRecords(state, target, records) : [];
-  return new Set([...deletions, ...[...records.filter(({ isExpiring }) => isExpiring), ...byServer].map(({ id }) => id)]);
+  return new Set([
+    ...deletions,
+    ...[...records.filter(({ isExpiring }) => isExpiring), ...byServer].map(({ id }) => id),
+  ]);
 }

@@ -40,12 +40,21 @@ function expiredOfSeries(series: readonly ReceivedEntry[], retention: Retention,
   });
   const expiredDays = new Set(expiredBackups(days, retention).map(({ atWallMs }) => atWallMs));
   // The cluster dates a backup by its beginning, and would miss one that it still keeps.
-  const forCluster = new Set(expiredBackups(series.map(({ backup }) => backup!), retention));
+  const forCluster = new Set(
+    expiredBackups(
+      series.map(({ backup }) => backup!),
+      retention,
+    ),
+  );
   return counted.filter((entry) => expiredDays.has(dayOf(entry)) && forCluster.has(entry.backup!));
 }
 
 /** The expired backups, and what failed attempts have left. Misdated and doubtful backups neither count nor expire. */
-export function expiredOnServer(entries: readonly ReceivedEntry[], retention: Retention, nowWallMs: number): ReceivedEntry[] {
+export function expiredOnServer(
+  entries: readonly ReceivedEntry[],
+  retention: Retention,
+  nowWallMs: number,
+): ReceivedEntry[] {
   const credible = entries.filter((entry) => entry.backup !== null && !isDoubtful(entry.backup) && !isMisdated(entry));
   const series = Map.groupBy(credible, ({ clusterId, backup }) => `${seriesOf(backup!)} ${clusterId}`);
   return [

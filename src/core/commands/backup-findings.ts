@@ -53,7 +53,8 @@ export function applyFindings(
     renewed: isDamaged(found) && !(isRepaired && found.damage) ? found.renewed : [],
   });
   renewLostBackups(configuring, target);
-  const hasMore = Boolean(imported?.length) || removed.length === REPORTED_MAX || (isDamaged(before) && !isDamaged(found));
+  const hasMore =
+    Boolean(imported?.length) || removed.length === REPORTED_MAX || (isDamaged(before) && !isDamaged(found));
   if (hasMore && !isRepaired) requestTask(configuring, { kind: "cleanup", target });
   else if (kind === "cleanup" && !isRepairDue && mayExpire(state, target)) keepUnexpired(state, target);
   const other = { kind: kind === "cleanup" ? "verification" : "cleanup", target } as const;

@@ -89,5 +89,8 @@ function adoptBackups(configuring: Configuring, command: CommandOf<"backup.adopt
     putRecord(state, record);
   }
   requestTask(configuring, { kind: "cleanup", target });
-  return (context) => (logChanged(context, null, `Backups in target '${target}' were adopted: ${records.length}.`), null);
+  return (context) => (
+    logChanged(context, null, `Backups in target '${target}' were adopted: ${records.length}.`),
+    null
+  );
 }

@@ -96,7 +96,10 @@ function deleteBackup(configuring: Configuring, command: CommandOf<"backup.delet
   const { state } = configuring;
   const [target, id] = [findBackupTarget(state, command.target), checkId(command.id)];
   if (target.appendOnly)
-    throw invalid("id", `'${target.name}' is append-only. On its server, run: muster backup prune DIRECTORY --password-file FILE --delete ${id}`);
+    throw invalid(
+      "id",
+      `its target is append-only. On the server: muster backup prune DIRECTORY --password-file FILE --delete ${id}`,
+    );
   const deletions = [...new Set([...(target.deletions ?? []), id])];
   if (deletions.length > DELETIONS_MAX)
     throw new MusterError("MUSTER_LIMIT", { what: "The number of deletions that wait", limit: DELETIONS_MAX });
@@ -134,7 +137,10 @@ function beginTask({ state, stamp }: Configuring, command: CommandOf<"backup.beg
   const { incarnation } = command;
   if (!Number.isSafeInteger(incarnation)) throw invalid("incarnation", "a whole number is required");
   const [id, node] = [checkId(command.id), findNode(state, command.node).name];
-  putTask(state, { ...task, claim: { id, node, incarnation, sinceWallMs: stamp.wallTimeMs, ...(task.run && { run: task.run }) } });
+  putTask(state, {
+    ...task,
+    claim: { id, node, incarnation, sinceWallMs: stamp.wallTimeMs, ...(task.run && { run: task.run }) },
+  });
   recordIntent(state, task.work, id);
   return NO_REACTION;
 }
@@ -151,16 +157,25 @@ function finishTask(configuring: Configuring, command: CommandOf<"backup.finish"
     outcome === "succeeded"
       ? noteSuccess(configuring, task, command.backup)
       : noteSetback(configuring, task, { outcome, problem, isDamage: hasFindings });
-  if (!hasFindings && work.kind === "cleanup" && outcome === "failed") abandonRepair(configuring.state, work.target, claim);
+  if (!hasFindings && work.kind === "cleanup" && outcome === "failed")
+    abandonRepair(configuring.state, work.target, claim);
   if (!hasFindings) return reportOutcome;
   const reportFindings = applyFindings(configuring, work, claim, checkFindings(command.findings));
   return (context) => (reportOutcome(context), reportFindings(context));
 }
 
-function noteSuccess(configuring: Configuring, { work, claim, run, failure }: BackupTask, backup?: MadeBackup): Reaction {
+function noteSuccess(
+  configuring: Configuring,
+  { work, claim, run, failure }: BackupTask,
+  backup?: MadeBackup,
+): Reaction {
   const { state } = configuring;
   const { sinceWallMs: succeededAtWallMs, requestedAtWallMs: dueSinceWallMs } = claim!;
-  const task = { work, succeededAtWallMs, ...(dueSinceWallMs !== undefined && { dueSinceWallMs, ...(run && { run }) }) };
+  const task = {
+    work,
+    succeededAtWallMs,
+    ...(dueSinceWallMs !== undefined && { dueSinceWallMs, ...(run && { run }) }),
+  };
   const target = targetOfWork(state, work)!;
   let text = `The ${titleOfWork(state, work)} has succeeded`;
   if (work.kind === "backup") {
@@ -199,7 +214,12 @@ function noteSetback(
   const pauseMs =
     outcome === "failed" ? Math.min(RETRY_MS.failed * 4 ** Math.min(attempts - 1, 6), longestMs) : RETRY_MS[outcome];
   const atWallMs = wallTimeMs + (claim!.requestedAtWallMs === undefined ? pauseMs : 0);
-  const failure = { id: claim!.id, atWallMs: wallTimeMs, problem: `on ${claim!.node}, ${problem}`, ...(isDamage && { isDamage }) };
+  const failure = {
+    id: claim!.id,
+    atWallMs: wallTimeMs,
+    problem: `on ${claim!.node}, ${problem}`,
+    ...(isDamage && { isDamage }),
+  };
   putTask(state, { ...task, retry: { attempts, atWallMs, problem }, ...(isFailure && { failure }) });
   const text = `The ${titleOfWork(state, work)} has failed: ${failure.problem}.`;
   // Once for each request.

@@ -114,7 +114,9 @@ function numberOf(snapshot: ResticSnapshot, name: string): number {
 }
 
 function describedBy(manifest: ResticSnapshot): Omit<StoredBackup, "id" | "clusterId" | "target"> {
-  const [role = null, roleId, clusterName, run] = ["role", "roleId", "clusterName", "run"].map((name) => valueOf(manifest, name));
+  const [role = null, roleId, clusterName, run] = ["role", "roleId", "clusterName", "run"].map((name) =>
+    valueOf(manifest, name),
+  );
   return {
     job: valueOf(manifest, "job") ?? "",
     role,

@@ -151,7 +151,12 @@ export interface BackupTask {
   /** The attempts since it was last requested. `problem` is that of the last one, as a clause. */
   readonly retry?: { readonly attempts: number; readonly atWallMs: number; readonly problem: string };
   /** It lasts until the next success. With `isDamage`, the cause is reported as a problem of the target. */
-  readonly failure?: { readonly id: string; readonly atWallMs: number; readonly problem: string; readonly isDamage?: true };
+  readonly failure?: {
+    readonly id: string;
+    readonly atWallMs: number;
+    readonly problem: string;
+    readonly isDamage?: true;
+  };
   /** When the last successful attempt began. */
   readonly succeededAtWallMs?: number;
   readonly last?: LastBackup;
@@ -173,7 +178,7 @@ export function snapshotNameOf(id: string): string {
 /** Why restic cannot be given this repository, as a clause; null = it can. */
 export function whyNoRepository(repository: string): string | null {
   if (!/^(\/|sftp:[^\s-]|s3:\S|rest:https?:\/\/\S)[^\p{Cc}]*$/u.test(repository))
-    return "give a directory that begins with /, sftp:USER@HOST:/PATH, s3:https://HOST/BUCKET, or rest:https://HOST/PATH";
+    return "give a directory that begins with /, sftp:USER@HOST:/PATH, s3:https://HOST/BUCKET, or rest:URL";
   if (repository.startsWith("rest:") && repository.includes("@"))
     return "all users can read it. Give RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD with --environment-file";
   return /\/\/[^/@]*:[^/@]*@/.test(repository) ? "all users can read it, so it must not contain a password" : null;

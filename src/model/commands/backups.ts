@@ -100,7 +100,10 @@ export const backupCommands = {
     names: [],
     api: null,
     description: "Record backups that are in a target as this cluster's own",
-    fields: { target, backups: data<readonly BackupRecord[]>("the backups", { type: "array", items: { type: "object" } }) },
+    fields: {
+      target,
+      backups: data<readonly BackupRecord[]>("the backups", { type: "array", items: { type: "object" } }),
+    },
   }),
   "backup.repair": command({
     names: [],

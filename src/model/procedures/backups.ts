@@ -55,7 +55,10 @@ export const backupProcedures = {
   "backup target adopt": procedure({
     api: "POST /backup-targets/:target/adopt",
     description: "Make backups in a target this cluster's own: it then expires them, and misses them",
-    fields: { target, fromCluster: optional(shownAs("cluster", name("whose backups, by name or id; default: the only one"))) },
+    fields: {
+      target,
+      fromCluster: optional(shownAs("cluster", name("whose backups, by name or id; default: the only one"))),
+    },
     help: "Use it when this cluster replaces another for good, or after a target was removed and added again.",
   }),
   "backup target repair": procedure({
@@ -118,7 +121,10 @@ export const backupProcedures = {
   "backup delete": procedure({
     api: "DELETE /backups/:id",
     description: "Delete one backup, and free its space",
-    fields: { id: shownAs("id", name("as 'backup list' shows it")), fromCluster: optional(shownAs("cluster", name("for a backup of another cluster: its name or id"))) },
+    fields: {
+      id: shownAs("id", name("as 'backup list' shows it")),
+      fromCluster: optional(shownAs("cluster", name("for a backup of another cluster: its name or id"))),
+    },
   }),
   "backup restore": procedure({
     api: "POST /backup-restores",

@@ -1,4 +1,11 @@
-import { backupTargets, describeBackups, describeBackupStatus, differencesOf, fork, inventoryOf } from "../../core/index.ts";
+import {
+  backupTargets,
+  describeBackups,
+  describeBackupStatus,
+  differencesOf,
+  fork,
+  inventoryOf,
+} from "../../core/index.ts";
 import type { ClusterState, Listing } from "../../core/index.ts";
 import { taskKey } from "../../model/backups/records.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
@@ -26,7 +33,7 @@ const pending = new Map<string, Promise<BackupList>>();
 
 /**
  * @param procedure it gets a fresh list, and waits for a slow one as long as its `--timeout` allows. If a target
- * differs from what the cluster knows, it requests a cleanup, which reports that
+ *   differs from what the cluster knows, it requests a cleanup, which reports that
  */
 export async function listBackups(
   access: Access,

@@ -60,7 +60,8 @@ async function prune(repository: Repository, request: PruneRequest): Promise<Pru
   const deleted = [...new Set(request.deletions)].map((id) => entryWithId(all, id));
   const rest = all.filter((entry) => !deleted.includes(entry));
   const ofJob = rest.filter(({ backup }) => job === undefined || backup === null || backup.job === job);
-  if (job !== undefined && !ofJob.some(({ backup }) => backup)) throw invalid("--job", `no backup is of a job '${job}'`);
+  if (job !== undefined && !ofJob.some(({ backup }) => backup))
+    throw invalid("--job", `no backup is of a job '${job}'`);
   const removed = [...deleted, ...(retention === null ? [] : expiredOnServer(ofJob, retention, Date.now()))];
   const snapshots = removed.flatMap((entry) => snapshotsOf(entry).toReversed());
   if (request.repairs && !dryRun) await repairRepository(repository);
@@ -95,7 +96,9 @@ async function requireSound(repository: Repository, entries: readonly ReceivedEn
   if (backups.length === 0 && problem === null) return;
   const lines = backups.map((one) => `Backup ${one.id}: ${one.problem}.`);
   throw new MusterError("MUSTER_BACKUP_FAILED", {
-    problem: [`Nothing expires, because the repository is damaged${problem ? `: ${problem}` : ""}.`, ...lines].join("\n"),
+    problem: [`Nothing expires, because the repository is damaged${problem ? `: ${problem}` : ""}.`, ...lines].join(
+      "\n",
+    ),
     next: "On the cluster, run: muster backup verify",
   });
 }

@@ -5,7 +5,7 @@ import type { Attempt } from "../../backup/attempt.ts";
 import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../backup/files.ts";
 import { removeSnapshotsOfGuest } from "../../backup/guests.ts";
 import { RepositoryLocked } from "../../backup/repository.ts";
-import { findBackupJob, findBackupTarget, fork, lastingIdOf, ONLY } from "../../core/index.ts";
+import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, ONLY } from "../../core/index.ts";
 import {
   allPools,
   backupTargets,
@@ -17,6 +17,7 @@ import {
 import type { ClusterState } from "../../core/index.ts";
 import { withOpenSecrets } from "../../model/backup.ts";
 import type { BackupSource, FilesSource } from "../../model/backups/contents.ts";
+import { BACKUP_RECORDS_LEVEL } from "../../model/backups/records.ts";
 import type { BackupClaim, BackupTarget, BackupTask, BackupWork } from "../../model/backups/records.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import { snapshotVolume } from "../../model/pools.ts";
@@ -126,7 +127,8 @@ async function backUp(
   const role = work.role === null ? null : state.tables.groups.get(work.role)!.name;
   const clusterName = state.tables.cluster.get(ONLY)!.name;
   const owner = work.role !== null && { roleId: lastingIdOf(state, state.tables.groups.get(work.role)!) };
-  const lasting = levelOf(state) >= BACKUP_RECORDS_LEVEL && { ...owner, clusterName, run };
+  const isRecorded = levelOf(state) >= BACKUP_RECORDS_LEVEL;
+  const lasting = isRecorded && { ...owner, clusterName, run };
   const sources = work.role === null ? [] : sourcesOf(state, work.role, nodeName);
   const cluster = withOpenSecrets(backupOf(state), (sealed) => secrets.read(sealed));
   const disks = sources.flatMap((one) => (one.kind === "files" && one.snapshot.kind !== "cephfs" ? one : []));
@@ -139,6 +141,7 @@ async function backUp(
       ...rest,
       backup: { id, clusterId, job: work.job, role, atWallMs: sinceWallMs, ...lasting },
       clusterName,
+      allowsPartial: isRecorded,
       hooks: findBackupJob(state, work.job),
       sources,
       settings:

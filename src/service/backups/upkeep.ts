@@ -2,7 +2,7 @@ import { findDamage, repairRepository } from "../../backup/damage.ts";
 import { RepositoryDamaged } from "../../backup/repository.ts";
 import type { Repository } from "../../backup/repository.ts";
 import { differencesOf, entriesToCheck, findBackupTarget, fork, inventoryOf, isDoubtful } from "../../core/index.ts";
-import { levelOf, lossesOf, ownerByManifest, recordsToImport, removalFrom } from "../../core/index.ts";
+import { levelOf, whyDamaged, ownerByManifest, recordsToImport, removalFrom } from "../../core/index.ts";
 import type { ClusterState, Listing, Removal } from "../../core/index.ts";
 import { snapshotsOf } from "../../model/backups/catalogue.ts";
 import type { CatalogueEntry } from "../../model/backups/catalogue.ts";
@@ -38,7 +38,7 @@ export async function runUpkeep(
   const inventory = withFindings(inventoryOf(state, target), findings);
   const report = levelOf(state) >= BACKUP_RECORDS_LEVEL && { findings };
   if (!isDamaged(inventory)) return { outcome: "succeeded", ...report };
-  const problem = `the target is damaged: ${lossesOf(inventory)}`.slice(0, PROBLEM_LENGTH_MAX);
+  const problem = `the target is damaged: ${whyDamaged(inventory)}`.slice(0, PROBLEM_LENGTH_MAX);
   return { outcome: "failed", problem, ...report };
 }
 
@@ -114,7 +114,9 @@ async function prune({ state, repository, listing }: Comparison, removal: Remova
     if (!(error instanceof RepositoryDamaged)) throw error;
     const entries = entriesToCheck(state, { ...listing, catalogue: await repository.catalogue() });
     const problem = error.message.slice(0, EXPLANATION_LENGTH_MAX);
-    return (await damageIn(repository, entries, false)) ?? { backups: [], reasons: [], problem, needsVerification: true };
+    return (
+      (await damageIn(repository, entries, false)) ?? { backups: [], reasons: [], problem, needsVerification: true }
+    );
   }
 }
 

@@ -8,10 +8,15 @@ import type { Site } from "./site.ts";
 const [OLD, NEW] = ["sftp:backup@nas:/old", "s3:https://s3.example.com/new"];
 const ENVIRONMENT = "AWS_ACCESS_KEY_ID=key";
 
-const withTarget = async ({ client }: Site) => {
+const withNewTarget = async ({ client }: Site) => {
   await client.procedure("disk add", { name: "data", disk: "wwn:shared" });
   await client.procedure("role create", { name: "app", disks: ["data"], program: ["/srv/app"] });
   await client.procedure("backup target add", { name: "nas", repository: OLD, password: PASSWORD });
+};
+const withTarget = async (site: Site) => {
+  await withNewTarget(site);
+  const roleId = `${STORED.clusterId}/${site.facade.state().groupIdNamed(STORED.role)}`;
+  await site.facade.command({ verb: "backup.adopt", target: "nas", backups: [{ ...STORED, roleId, snapshots: [] }] });
 };
 const withJob = async (site: Site) => {
   await withTarget(site);
@@ -59,7 +64,7 @@ export const backupRows: Rows = {
     { ...ofTarget("nas"), error: /There is no backup target named 'nas'/ },
   ],
   "backup target adopt": [
-    { before: withTarget, ...ofTarget("nas"), warning: /still uses this target/ },
+    { before: withNewTarget, ...ofTarget("nas"), warning: /only if you know their origin/ },
     { ...ofTarget("nas"), error: /There is no backup target named 'nas'/ },
   ],
   "backup target repair": [
@@ -122,7 +127,6 @@ export const backupRows: Rows = {
       input: { id: STORED.id, fromCluster: "c" },
       warning: /the only backup of role 'app'/,
     },
-    { ...ofBackup(STORED.id), error: /is a backup of cluster 'c'/ },
     { ...ofBackup("12345678"), error: /There is no backup 12345678/ },
   ],
   "backup restore": [

@@ -17,7 +17,8 @@ import { failed } from "./nodes.ts";
 
 export function requireRecords({ state }: Work, what: string): void {
   const level = levelOf(state);
-  if (level < BACKUP_RECORDS_LEVEL) throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what, needed: BACKUP_RECORDS_LEVEL, level });
+  if (level < BACKUP_RECORDS_LEVEL)
+    throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what, needed: BACKUP_RECORDS_LEVEL, level });
 }
 
 function subjectOf({ role, roleNow = role }: StoredBackup & Partial<ListedBackup>): string {
@@ -46,7 +47,7 @@ export async function adoptBackups(work: Work, input: InputOf<"backup target ado
   if (adoption.records.length === 0) return work.outcome(name, { message: "There is nothing to adopt." });
   const records = await withOwners(work.state, repository, adoption.records).catch(unreadable);
   warnOfAdoption(work, name, records);
-  for (let done = 0; done < records.length; ) {
+  for (let done = 0; done < records.length;) {
     const backups = firstBatch(records.slice(done));
     await work.command({ verb: "backup.adopt", target: name, backups });
     done += backups.length;
@@ -61,7 +62,7 @@ function warnOfAdoption(work: Work, target: string, records: readonly BackupReco
   work.warn(
     clusterId === state.tables.cluster.get(ONLY)!.id
       ? "Anyone with the password of the repository may have stored these. Adopt them only if you know their origin."
-      : `If cluster '${clusterName}' still uses this target, each cluster will miss the backups that the other removes.`,
+      : `If cluster '${clusterName}' still uses this target, each will miss the backups that the other removes.`,
   );
   const all = new Map([...recordsOf(state, target), ...records].map((one) => [one.id, one]));
   const expired = expiredRecords(state, target, [...all.values()]).map(({ id }) => id);
@@ -71,7 +72,10 @@ function warnOfAdoption(work: Work, target: string, records: readonly BackupReco
   if (doubtful > 0) work.warn(`The role of ${backupCount(doubtful)} of release 0.5 is in doubt. Those never expire.`);
 }
 
-export async function deleteBackup(work: Work, { id, fromCluster }: InputOf<"backup delete">): Promise<ProcedureOutcome> {
+export async function deleteBackup(
+  work: Work,
+  { id, fromCluster }: InputOf<"backup delete">,
+): Promise<ProcedureOutcome> {
   const { backups, problems } = await listBackups(work.facade, backupTargets(work.state), work);
   const found = backups.filter((one) => one.id === id);
   if (found.length === 0) throw failed([`There is no backup ${id}.`, ...problems].join(" "), "See: muster backup list");
@@ -84,8 +88,12 @@ export async function deleteBackup(work: Work, { id, fromCluster }: InputOf<"bac
   }
   // A cleanup knows only the id, and prefers the recorded backup.
   if (backup.ownership !== "own" && found.some((one) => one !== backup && one.target === target))
-    throw failed(`Several clusters have a backup ${id}.`, `Use restic for it. See: restic snapshots --tag backup=${id}`);
-  if (backup.ownership === "inherited") work.warn(`If cluster '${clusterName}' still exists, it reports this backup as missing.`);
+    throw failed(
+      `Several clusters have a backup ${id}.`,
+      `Use restic for it. See: restic snapshots --tag backup=${id}`,
+    );
+  if (backup.ownership === "inherited")
+    work.warn(`If cluster '${clusterName}' still exists, it reports this backup as missing.`);
   const ownerOf = (one: ListedBackup): string => one.roleId ?? `${one.clusterId} ${one.role}`;
   const others = backups.filter((one) => one !== backup && ownerOf(one) === ownerOf(backup));
   if (others.length === 0) work.warn(`It is the only backup of ${subjectOf(backup)}.`);

@@ -31,10 +31,15 @@ export async function repairTarget(work: Work, input: InputOf<"backup target rep
   const reported = input.acceptLoss ? lostIdsOf(inventory) : new Set();
   const lost = await lostBackups(work, target);
   const accepted = lost.filter((one) => reported.has(one.id) && canGiveUp(target, one)).slice(0, REPORTED_MAX);
-  await work.command({ verb: "backup.repair", target: name, ...(input.acceptLoss && { lost: accepted.map(({ id }) => id) }) });
+  await work.command({
+    verb: "backup.repair",
+    target: name,
+    ...(input.acceptLoss && { lost: accepted.map(({ id }) => id) }),
+  });
   const losses = accepted.map((one) => `Give up the ${titleOfBackup(one)}: ${one.problem}`);
   for (const loss of losses) work.step(loss);
-  if (input.acceptLoss && inventory.replacedBy) work.step("Accept the repository that has taken the place of the former");
+  if (input.acceptLoss && inventory.replacedBy)
+    work.step("Accept the repository that has taken the place of the former");
   if (!appendOnly) work.step("Take damaged data out of the index, so that new backups store them again");
   if (work.dryRun) {
     work.step(`Read all data of '${name}' back`);
@@ -61,7 +66,7 @@ async function lostBackups(work: Work, target: BackupTarget): Promise<ListedBack
   if (problems.length === 0) return backups.filter(({ state }) => state === "missing" || state === "damaged");
   throw failed(
     problems.join(" "),
-    "Bring its storage back. If that is lost, create a repository with the same password there (restic init), and repeat the command.",
+    "Bring its storage back. If that is lost, run restic init there with the same password. Then try again.",
   );
 }
 
@@ -82,16 +87,21 @@ function adviceFor({ state }: Work, target: BackupTarget, lost: readonly ListedB
     damaged.length > 0 && "A restore with --allow-incomplete gets the intact files of a damaged backup.",
   ].filter(Boolean);
   const advice = (last: string): string => [...rescue, last].join(" ");
-  if (target.appendOnly && damage?.problem) return advice(`Repeat the command after this, on its server: ${ON_SERVER} --repair`);
+  if (target.appendOnly && damage?.problem)
+    return advice(`Repeat the command after this, on its server: ${ON_SERVER} --repair`);
   if (target.appendOnly && damaged.length > 0) {
     const command = `${ON_SERVER} --delete ${damaged.map(({ id }) => id).join()}`;
     return advice(`To give them up, repeat the command with --accept-loss after this, on its server: ${command}`);
   }
   if (replacedBy !== undefined || lost.some((one) => canGiveUp(target, one)))
-    return advice(`To give them up, and delete what is left of them: muster backup target repair ${target.name} --accept-loss`);
+    return advice(
+      `To give them up, and delete what is left of them: muster backup target repair ${target.name} --accept-loss`,
+    );
   if (lost.length === 0) return "When that is fixed, repeat the command.";
   const command = `muster backup delete ${lost[0]!.id} --from-cluster ${quoteWord(lost[0]!.clusterId)}`;
-  return advice(`They are another cluster's. Repair the target there, or delete each and repeat the command: ${command}`);
+  return advice(
+    `They are another cluster's. Repair the target there, or delete each and repeat the command: ${command}`,
+  );
 }
 
 /** Whether an attempt since its last request has succeeded or failed. */
@@ -106,6 +116,8 @@ async function untilOver(work: Work, upkeep: UpkeepWork, isOver: (task: BackupTa
     if (task.retry === undefined || task.claim !== undefined) activeAtMs = monotonicMs();
     if (isOver(task) && (task.failure === undefined || task.failure.isDamage)) return;
     if (isOver(task) || task.retry?.attempts === 0 || monotonicMs() - activeAtMs > work.limitMs)
-      throw failed(`The ${titleOfWork(work.state, upkeep)} has not succeeded. ${describeBackupTask(work.state, task).reason}`);
+      throw failed(
+        `The ${titleOfWork(work.state, upkeep)} has not succeeded. ${describeBackupTask(work.state, task).reason}`,
+      );
   }
 }

@@ -104,7 +104,9 @@ function conclude(work: Work, task: BackupTask, before: BackupTask | undefined, 
 
 function reportVerification(work: Work, target: string): void {
   const [{ readCount }, unrecorded] = [inventoryOf(work.state, target), unrecordedInTarget(work.state, target)];
-  work.step(`Read all data of '${target}' back: ${readCount === undefined ? "" : `${backupCount(readCount)}, `}no damage`);
+  work.step(
+    `Read all data of '${target}' back: ${readCount === undefined ? "" : `${backupCount(readCount)}, `}no damage`,
+  );
   if (unrecorded !== null) work.warn(`${unrecorded.text} See: ${unrecorded.command}`);
 }
 

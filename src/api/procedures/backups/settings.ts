@@ -20,7 +20,7 @@ import { requireRecords } from "./records.ts";
 const KEEP_PASSWORD = "Keep a copy of its password outside the cluster. Without it, no backup can be restored.";
 
 const APPEND_ONLY =
-  "Muster has not checked that the server refuses deletions. Backups expire only when it runs: muster backup prune --help";
+  "Only the server can refuse deletions. Backups expire only when it runs: muster backup prune --help";
 
 type Credentials = Pick<BackupTarget, "password" | "environment">;
 
@@ -132,6 +132,7 @@ export async function addJob(work: Work, { all, ...input }: InputOf<"backup job 
 
 export async function setJob(work: Work, { all, ...input }: InputOf<"backup job set">): Promise<ProcedureOutcome> {
   const [before, roles] = [findBackupJob(work.state, input.job), rolesOf({ all, ...input })];
+  const { appendOnly } = findBackupTarget(work.state, before.target);
   const { keepLast = Infinity, keepDaily = Infinity, keepWeekly = Infinity, keepMonthly = Infinity } = input;
   await work.command({ verb: "backupjob.set", ...input, ...(roles !== undefined && { roles }) });
   work.step(`Change the backup job '${before.name}'`);
@@ -141,7 +142,9 @@ export async function setJob(work: Work, { all, ...input }: InputOf<"backup job 
     keepWeekly < before.keepWeekly ||
     keepMonthly < before.keepMonthly
   )
-    work.warn(`The backups that it no longer keeps ${findBackupTarget(work.state, before.target).appendOnly ? "may be deleted by the server" : "are deleted now"}.`);
+    work.warn(
+      `The backups that it no longer keeps ${appendOnly ? "may be deleted by the server" : "are deleted now"}.`,
+    );
   return work.outcome(before.name);
 }
 
