@@ -18,14 +18,17 @@ export function addTo(totals: Totals, { type, sizeBytes }: Pick<SnapshotEntry, "
   totals.fileCount++;
 }
 
-/** @param isCounted gets every entry, a directory before its contents */
+/** @param onEntry gets every entry, a directory before its contents */
 export async function totalsOf(
   repository: Repository,
   snapshot: string,
-  isCounted: (entry: SnapshotEntry) => boolean = () => true,
+  onEntry?: (entry: SnapshotEntry) => void,
 ): Promise<Totals> {
   const totals = { sizeBytes: 0, fileCount: 0 };
-  await repository.list(snapshot, (entry) => void (isCounted(entry) && addTo(totals, entry)));
+  await repository.list(snapshot, (entry) => {
+    addTo(totals, entry);
+    onEntry?.(entry);
+  });
   return totals;
 }
 

@@ -4,11 +4,12 @@ import { printable } from "../model/untrusted.ts";
 
 /** As many as a manifest or a report of damage names. */
 export const LISTED_PATHS_MAX = 100;
-const LISTED_LENGTH_MAX = 300;
-const IN_SENTENCE = { paths: 3, length: 64 } as const;
+/** How much of a list is shown. */
+export const IN_FULL = { paths: LISTED_PATHS_MAX, length: 300 };
+const IN_SENTENCE = { paths: 3, length: 64 };
 
 /** As one harmless line. A long path loses its middle. */
-export function shownPath(path: string, lengthMax = LISTED_LENGTH_MAX): string {
+export function shownPath(path: string, lengthMax = IN_FULL.length): string {
   const half = Math.floor((lengthMax - 1) / 2);
   const short = path.length > lengthMax ? `${path.slice(0, half)}…${path.slice(-half)}` : path;
   return printable(short, lengthMax).toWellFormed();
@@ -20,8 +21,13 @@ export function counted(count: number, noun: string): string {
 }
 
 /** "5 mounts (a, b, c and 2 more)". @param count of all, if `paths` has only the first */
-export function countedPaths(noun: string, paths: readonly string[], count = paths.length): string {
-  const shown = paths.slice(0, IN_SENTENCE.paths).map((path) => shownPath(path, IN_SENTENCE.length));
+export function countedPaths(
+  noun: string,
+  paths: readonly string[],
+  count = paths.length,
+  limits = IN_SENTENCE,
+): string {
+  const shown = paths.slice(0, limits.paths).map((path) => shownPath(path, limits.length));
   return `${counted(count, noun)} (${shown.join(", ")}${count > shown.length ? ` and ${count - shown.length} more` : ""})`;
 }
 

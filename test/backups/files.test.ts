@@ -169,7 +169,7 @@ test(
         `pack=$(ls -S ${repository}/data/*/* | head -1); printf damage | dd of=$pack bs=1 seek=1000 conv=notrunc`,
       );
       await backups.refused("backup verify", /verification of backup target 'nas' has failed/);
-      await backups.refused("backup restore files --in-place", /restic failed/);
+      await backups.refused("backup restore files --in-place", /is damaged/);
       assert.doesNotMatch(
         await sh(cluster.host(ownerNode!), `test -s ${PLACE}/large; ls -A ${PLACE}`),
         /muster-restore/,
