@@ -15,36 +15,60 @@ import type { Restoring } from "./restoring.ts";
 
 /** Restores what one rename replaces: an image, a file, or the directory of a database. Errors are clauses. */
 
-const STAGED = `${RESTORE_MARK}-new`;
+const RESTORE_KEY = "muster.restore";
 
-/** In the directory $1, for the name $2 and the token $3. Only what was staged can have taken the name. */
+/** It can be repeated after an interruption at any point. */
+const EXCHANGE = `if [ -e "$new" ] || { ! $has_new && [ ! -e "$former" ]; }; then
+    if [ -e "$live" ]; then
+      [ ! -e "$former" ] || { echo "$shown was created during the restore. Move it away" >&2; exit 1; }
+      mv -T "$live" "$former"
+    elif $has_new; then ln -sfT none "$former.none"
+    fi
+    if $has_new; then mv -T "$new" "$live"; fi; sync .
+  fi`;
+
 const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "stage">, string>> = {
-  check: `[ ! -e "$2" ] || { echo "$(pwd -P)/$2 exists already" >&2; exit 1; }`,
-  commit: `if [ -e "$2" ]; then mv -T "./$2" "./$2${RESTORE_MARK}-$3"; fi
-    if [ -e "$2${STAGED}" ]; then mv -T "./$2${STAGED}" "./$2"; fi; sync .`,
-  revert: `if [ -e "$2" ] && [ ! -e "$2${STAGED}" ]; then mv -T "./$2" "./$2${STAGED}"; fi
-    if [ -e "$2${RESTORE_MARK}-$3" ]; then mv -T "./$2${RESTORE_MARK}-$3" "./$2"; fi; sync .`,
-  discard: `rm -rf --one-file-system "./$2${STAGED}"`,
-  finish: `rm -rf --one-file-system "./$2${RESTORE_MARK}"-*`,
+  check: `[ ! -e "$live" ] || { echo "$shown exists already" >&2; exit 1; }`,
+  commit: `! $has_new || [ -e "$new" ] || { echo "the new data of $shown are gone" >&2; exit 1; }; ${EXCHANGE}`,
+  resume: EXCHANGE,
+  // Without former data, only the mark of `commit` shows that the name has the new ones.
+  revert: `if $has_new && [ -e "$live" ] && [ ! -e "$new" ] && { [ -e "$former" ] || [ -L "$former.none" ]; }; then
+      mv -T "$live" "$new"
+    fi
+    if [ -e "$former" ]; then mv -T "$former" "$live"; fi; sync .`,
+  discard: `rm -rf --one-file-system "$staged" "$former.none"`,
+  finish: `rm -rf --one-file-system "$staged" "$former" "$former.none"`,
 };
 
-/** @param create writes the staged path. It gets the pinned directory */
-function replacePath(
+const NAMES = `cd "$1"; shown=$(pwd -P)/$2 live=./$2 former=./$3 staged=./$4 new=./$5 has_new=$6`;
+
+function namesOf(name: string, { token, staged, undoes = staged }: Restoring) {
+  const withId = (id: string): string => `${name}${RESTORE_MARK}-${id}`;
+  return { former: withId(token), staged: withId(staged), incoming: withId(undoes) };
+}
+
+/** @param create writes the staged path, in the pinned directory; null = nothing takes the place of what is there */
+async function replacePath(
   step: RestoreStep,
   path: string,
-  { token, signal }: Restoring,
-  create: (staged: string, pins: Pins) => Promise<unknown>,
+  restoring: Restoring,
+  create: ((staged: string, pins: Pins) => Promise<unknown>) | null,
 ): Promise<void> {
+  const [{ signal, undoes }, { former, staged, incoming }] = [restoring, namesOf(basename(path), restoring)];
+  if (step === "stage" && (create === null || undoes !== undefined)) return;
   return Pins.with(signal, async (pins) => {
     // A guest's own directory is created. One above it may be a mount that is missing.
     const above = dirname(dirname(path));
     if (step === "stage" && (await pins.find({ path: above, isDirectory: true })) === null)
       throw new Error(`there is no directory ${above}`);
     const directory = await pins.find({ path: dirname(path), isDirectory: true, create: step === "stage" });
+    if (directory === null && create !== null && (step === "commit" || step === "resume"))
+      throw new Error(`there is no directory ${dirname(path)}`);
     if (directory === null) return;
-    const text = `cd "$1"; ${SCRIPTS[step === "stage" ? "discard" : step]}`;
-    await run({ command: script(text, directory.path, basename(path), token) }, signal);
-    if (step === "stage") await create(`${directory.path}/${basename(path)}${STAGED}`, pins);
+    const text = `${NAMES}; ${SCRIPTS[step === "stage" ? "discard" : step]}`;
+    const args = [directory.path, basename(path), former, staged, incoming, String(create !== null)];
+    await run({ command: script(text, ...args) }, signal);
+    if (step === "stage") await create!(`${directory.path}/${staged}`, pins);
   });
 }
 
@@ -59,8 +83,8 @@ function replaceWithFile(
   const { signal } = restoring;
   return replacePath(step, path, restoring, async (staged, pins) => {
     await run({ command: script('umask 077; exec dd conv=excl status=none of="$1"', staged) }, signal);
-    const file = await pins.file(`${path}${STAGED}`);
-    await restoring.requireSpace(file.path, path, [part]);
+    const file = await pins.file(namesOf(path, restoring).staged);
+    await restoring.reader!.requireSpace(file.path, path, [part]);
     await write(file.path);
     await run({ command: ["sync", file.path] }, signal);
   });
@@ -68,7 +92,9 @@ function replaceWithFile(
 
 function writeRaw(part: number, restoring: Restoring): (path: string) => Promise<void> {
   return (path) =>
-    restoring.dump(part, { command: ["dd", "bs=64K", "iflag=fullblock", "conv=sparse", "status=none", `of=${path}`] });
+    restoring.reader!.dump(part, {
+      command: ["dd", "bs=64K", "iflag=fullblock", "conv=sparse", "status=none", `of=${path}`],
+    });
 }
 
 export function replaceFile(
@@ -76,7 +102,7 @@ export function replaceFile(
   { part, path }: Extract<Replacement, { kind: "file" }>,
   restoring: Restoring,
 ) {
-  if (part === null) return replacePath(step, path, restoring, async () => undefined);
+  if (part === null) return replacePath(step, path, restoring, null);
   return replaceWithFile(step, path, part, restoring);
 }
 
@@ -86,39 +112,45 @@ export function replaceDisk(
   restoring: Restoring,
 ) {
   if (disk.kind === "rbd") return replaceImage(step, part, disk, restoring);
+  if (part === null) return replacePath(step, disk.source, restoring, null);
   if (disk.format === "raw") return replaceWithFile(step, disk.source, part, restoring);
   return replaceWithFile(step, disk.source, part, restoring, async (path) => {
     requirePrograms("qemu-nbd");
-    const size = String(restoring.parts[part]!.sizeBytes);
+    const size = String(restoring.reader!.parts[part]!.sizeBytes);
     await run({ command: ["qemu-img", "create", "-q", "-f", "qcow2", path, size] }, restoring.signal);
     // From a pipe, nbdcopy writes the zeros too (findings/nbdcopy-pipe-not-sparse.sh).
     const options = `driver=qcow2,backing=,file.filename=${path}`;
     const server = ["qemu-nbd", "--discard=unmap", "--detect-zeroes=unmap", "--image-opts", options];
-    await restoring.dump(part, {
+    await restoring.reader!.dump(part, {
       command: ["nbdcopy", "--flush", "--", "-", "[", ...server, "]"],
     });
   });
 }
 
-async function replaceImage(step: RestoreStep, part: number, disk: VmDisk, { token, dump }: Restoring): Promise<void> {
+async function replaceImage(step: RestoreStep, part: number | null, disk: VmDisk, restoring: Restoring): Promise<void> {
   const image = rbdDiskOf(disk);
   const { pool, name } = image;
-  const [staged, former] = [`${name}${STAGED}`, `${name}${RESTORE_MARK}-${token}`];
-  const present = JSON.parse(await runRbd(disk, ["list", "--format=json", pool])) as string[];
+  const { former, staged, incoming } = namesOf(name, restoring);
+  const present = new Set(JSON.parse(await runRbd(disk, ["list", "--format=json", pool])) as string[]);
   const rename = (from: string, to: string) => runRbd(disk, ["rename", `${pool}/${from}`, `${pool}/${to}`]);
-  const isRemoved = (one: string): boolean =>
-    step === "finish"
-      ? one.startsWith(`${name}${RESTORE_MARK}-`)
-      : one === staged && ["stage", "discard"].includes(step);
-  for (const one of present.filter(isRemoved))
+  const removed = step === "finish" ? [staged, former] : step === "stage" || step === "discard" ? [staged] : [];
+  for (const one of removed.filter((other) => present.has(other)))
     await removeImage({ ...image, name: one, path: `${pool}/${one}` }, LONG_MS);
-  if (step === "check" && present.includes(name)) throw new Error(`the image ${image.path} exists already`);
-  if (step === "stage")
-    await dump(part, { command: ["rbd", ...identityOf(image), "import", "--no-progress", "-", `${pool}/${staged}`] });
-  if (step === "commit" && present.includes(name)) await rename(name, former);
-  if (step === "commit") await rename(staged, name);
-  if (step === "revert" && present.includes(name) && !present.includes(staged)) await rename(name, staged);
-  if (step === "revert" && present.includes(former)) await rename(former, name);
+  if (step === "check" && present.has(name)) throw new Error(`the image ${image.path} exists already`);
+  const importer = ["rbd", ...identityOf(image), "import", "--no-progress", "-", `${pool}/${staged}`] as const;
+  if (part !== null) await restoring.reader?.dump(part, { command: importer });
+  const isPending = part === null ? !present.has(former) : present.has(incoming);
+  if (step === "commit" && !isPending) throw new Error(`the new data of the image ${image.path} are gone`);
+  if ((step === "commit" || step === "resume") && isPending) {
+    // Without a former image, only this key shows a revert that the name has the new one.
+    if (part !== null) await runRbd(disk, ["image-meta", "set", `${pool}/${incoming}`, RESTORE_KEY, restoring.token]);
+    if (present.has(name)) await rename(name, former);
+    if (part !== null) await rename(incoming, name);
+  }
+  if (step !== "revert") return;
+  const keys = present.has(name) ? await runRbd(disk, ["image-meta", "list", image.path]) : "";
+  if (keys.includes(restoring.token)) await rename(name, incoming);
+  if (present.has(former)) await rename(former, name);
 }
 
 /** The server's user unpacks it, as the owner of everything in its directory. */
@@ -128,16 +160,18 @@ export async function replaceDatabase(
   restoring: Restoring,
 ): Promise<void> {
   const { server, directory, programs, user, part, log, dataId, isCopy } = database;
-  const { signal, dump } = restoring;
+  const { signal } = restoring;
+  if (part === null) return replacePath(step, directory, restoring, null);
   const owner = await findUser(user);
   if (owner === null) throw new Error(`there is no user '${user}'`);
   const ids = `${owner.userId}:${owner.groupId}`;
-  const [home, staged] = [dirname(directory), `${directory}${STAGED}`];
+  const [home, staged] = [dirname(directory), namesOf(directory, restoring).staged];
   if (step === "stage" && dataId !== undefined)
     await run({ command: script('[ -d "$1" ] || { mkdir -p "$1"; chown -h "$2" "$1"; }', home, ids) }, signal);
   await replacePath(step, directory, restoring, async (pinned) => {
+    const { dump } = restoring.reader!;
     await run({ command: script('mkdir -m 700 "$1"; chown -h "$2" "$1"', pinned, ids) }, signal);
-    await restoring.requireSpace(pinned, directory, log === null ? [part] : [part, log]);
+    await restoring.reader!.requireSpace(pinned, directory, log === null ? [part] : [part, log]);
     await dump(part, { command: ["tar", "--extract", `--directory=${staged}`], user });
     if (log !== null) await dump(log, { command: ["tar", "--extract", `--directory=${staged}/pg_wal`], user });
     if (server === "postgresql")
@@ -149,6 +183,8 @@ export async function replaceDatabase(
   if (dataId === undefined) return;
   // With this mark, the member recovers the data at its next start, and makes them a new copy.
   const mark: Mark = { role: dataId, state: "creating", id: restoring.token, system: "" };
-  const write = script('printf "%s\\n" "$2" > "$1"; sync "$1"', `${home}/${MARK_FILE}${STAGED}`, JSON.stringify(mark));
-  await replacePath(step, `${home}/${MARK_FILE}`, restoring, () => run({ command: write, user }, signal));
+  const path = `${home}/${MARK_FILE}`;
+  const write = script('printf "%s\\n" "$2" > "$1"; sync "$1"', namesOf(path, restoring).staged, JSON.stringify(mark));
+  // Former data get a new mark too: the other members have followed another history since.
+  await replacePath(step, path, { ...restoring, undoes: undefined }, () => run({ command: write, user }, signal));
 }

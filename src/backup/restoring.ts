@@ -1,7 +1,13 @@
 import type { PartReader } from "./part-reader.ts";
 
-/** What each kind of replacement gets for a step of a restore. */
-export interface Restoring extends PartReader {
-  /** Part of the names of the former data. */
+/** What each kind of replacement gets for a step of a restore. The ids are those of the order "replace". */
+export interface Restoring {
+  /** Only while a backup is staged. */
+  readonly reader: PartReader | null;
+  readonly signal: AbortSignal;
   readonly token: string;
+  readonly staged: string;
+  readonly undoes?: string | undefined;
+  /** @param text a sentence about what is not restored */
+  note(text: string): void;
 }

@@ -6,6 +6,7 @@ import { checkNodeName } from "../host/settings.ts";
 import { duration } from "../model/durations.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { version } from "../model/version.ts";
+import { parseTime } from "../platform/times.ts";
 import { pack, receive, save } from "../support/bundle.ts";
 import type { IndexedNode } from "../support/bundle.ts";
 import { linesOfNode, linesThrough, nodeNames } from "../support/nodes.ts";
@@ -16,7 +17,6 @@ import { connect } from "./connect.ts";
 import { reasonOf } from "./files.ts";
 import { INTERRUPTED, withInterruption } from "./interruption.ts";
 import { table, printNote } from "./output.ts";
-import { parseTime } from "../platform/times.ts";
 
 export interface BundleOptions extends ChangeOptions {
   readonly since?: string;

@@ -21,6 +21,8 @@ export interface ClusterBackup {
   readonly pools?: readonly SavedPool[];
   /** Where and when the data of roles are backed up; absent = they are not. */
   readonly backups?: { readonly targets: readonly BackupTarget[]; readonly jobs: readonly BackupJob[] };
+  /** The lasting ids of the roles with data, by their names; absent = they have no backups that know those. */
+  readonly roleIds?: Readonly<Record<string, string>>;
   /** The key-value store. */
   readonly database: Readonly<Record<string, DatabaseValue>>;
 }

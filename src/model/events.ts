@@ -183,6 +183,8 @@ export const EventCatalogue = {
   PoolMemberWorks: { code: 20261, level: "information", title: "the part of a pool on a node works again" },
   PoolRebuildStarted: { code: 20262, level: "information", title: "a pool builds a new copy of a disk" },
   PoolSnapshotLost: { code: 20263, level: "warning", title: "a pool has deleted a snapshot to keep its disks working" },
+  FormerDataSpaceShort: { code: 20268, ...NEEDS_PERSON, title: "data that a restore has kept fill their storage" },
+  FormerDataSpaceFreed: { code: 20269, level: "information", title: "the storage of such data has space again" },
   BackupSucceeded: { code: 20270, level: "information", title: "a backup or its verification has succeeded" },
   BackupFailed: { code: 20271, ...NEEDS_PERSON, title: "a backup, or the upkeep of its target, has failed" },
   BackupTargetDamaged: { code: 20273, ...NEEDS_PERSON, title: "backups are missing from a target, or are damaged" },

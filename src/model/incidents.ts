@@ -49,6 +49,7 @@ export const INCIDENT_KINDS: Readonly<Record<string, IncidentKind>> = {
     per: ["resource", "subject"],
   },
   fileSystem: { opens: ["FileSystemDamaged"], closes: ["FileSystemClean"], per: ["resource"] },
+  formerData: { opens: ["FormerDataSpaceShort"], closes: ["FormerDataSpaceFreed"], per: ["subject"] },
   copies: { opens: ["DiskCopyIncomplete"], closes: ["DiskCopiesComplete"], per: ["resource"] },
   backup: { opens: ["BackupFailed", "BackupOverdue"], closes: ["BackupSucceeded"], per: ["subject"] },
   backupTarget: { opens: ["BackupTargetDamaged"], closes: ["BackupTargetSound"], per: ["subject"] },

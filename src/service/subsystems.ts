@@ -17,6 +17,7 @@ import type { Secrets } from "../security/secrets.ts";
 import { writeDatabaseCopy } from "../witness/disk/database.ts";
 import { openResource } from "./admission/secret-values.ts";
 import type { AlertSender } from "./alerts/sender.ts";
+import { FormerDataKeeper } from "./backups/former-data-keeper.ts";
 import { BackupKeeper } from "./backups/keeper.ts";
 import type { ResourceFiles } from "./checkpoints/resource-files.ts";
 import { CephHealth } from "./checks/ceph-health.ts";
@@ -140,6 +141,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     ports && new ScaleOutKeeper({ self: self.id, state: activeState, protect: ports.protect, log }),
     operations,
     backups,
+    new FormerDataKeeper({ nodeName: self.name, node, log }),
     transfers ?? null,
     watchCertificate(options, incarnation),
     { findings: () => finding("alerts", alerts.problem, alerts.next) },

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { readYaml, writeYaml } from "../../src/cli/cluster-yaml.ts";
 import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
-import { parseTime } from "../../src/platform/times.ts";
 import { parseDependency } from "../../src/core/state/dependency.ts";
 import { parseCommandLine, quoteCommandLine } from "../../src/model/command-line.ts";
 import { closest } from "../../src/model/commands/closest.ts";
@@ -11,6 +10,7 @@ import { NO_TYPES, readCommands } from "../../src/model/commands/syntax.ts";
 import { readDuration } from "../../src/model/durations.ts";
 import { MusterError } from "../../src/model/errors.ts";
 import { groupProperties } from "../../src/model/properties.ts";
+import { parseTime } from "../../src/platform/times.ts";
 import * as fc from "../support/fast-check.ts";
 
 /** Whatever people type or write in files: it is read, or refused with a sentence, soon. */

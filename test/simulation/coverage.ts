@@ -169,6 +169,8 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   ...ISOLATION_EVENTS,
   "MigrationNotLive",
   "UpdateMissed",
+  "FormerDataSpaceFreed",
+  "FormerDataSpaceShort",
   "BackupFailed",
   "BackupOverdue",
   "BackupSucceeded",

@@ -155,6 +155,7 @@ export const ClusterBackupSchema = Type.Unsafe<ClusterBackup>(
       document: ref(ClusterDocumentSchema),
       nodes: Type.Optional(Type.Array(Type.String())),
       pools: Type.Optional(savedAs(poolCommands["pool.create"])),
+      roleIds: Type.Optional(Type.Record(Type.String(), Type.String({ maxLength: 256 }))),
       backups: Type.Optional(
         Type.Object(
           {

@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
+import type { FormerDataView } from "../../model/backups/former-data.ts";
 import { KEEP_RULES } from "../../model/backups/records.ts";
 import type { BackupJobView, BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
 import type { ListedBackup, StoredBackup } from "../../model/backups/views.ts";
@@ -8,6 +9,7 @@ import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import { roundedSize } from "../../model/sizes.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { sleepMs } from "../../platform/clock.ts";
+import { parseTime } from "../../platform/times.ts";
 import { asking, print } from "../common.ts";
 import type { ChangeOptions, CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
@@ -26,6 +28,12 @@ const withPasswordFile: Adaptation<never> = {
   define: (command) => command.option("--password-file <file>", "the password of the repository; - for the input"),
   fields: ({ passwordFile: file }) =>
     file === undefined ? {} : { password: readSecret(String(file), "--password-file") },
+};
+
+/** A time without a zone is that of this host, and not of the node. */
+const withLocalTime: Adaptation<never> = {
+  fields: ({ before }) =>
+    before === undefined ? {} : { before: new Date(parseTime(String(before), "--before")).toISOString() },
 };
 
 export function backupCommands(program: Program): void {
@@ -47,6 +55,7 @@ export function backupCommands(program: Program): void {
       ...withPasswordFile,
       print: (outcome, options) => printPassword(outcome, options, "Password: "),
     },
+    "backup restore": withLocalTime,
     "backup target set": withPasswordFile,
     "backup target password": { print: (outcome, options) => printPassword(outcome, options, "") },
   });
@@ -85,7 +94,12 @@ function retentionOf(job: BackupJobView): string {
   return list(KEEP_RULES.flatMap((rule) => (job[rule] === 0 ? [] : `${job[rule]} ${rule.slice(4).toLowerCase()}`)));
 }
 
-function statusText({ targets, jobs, backups, unprotected }: BackupStatus): string {
+function formerDataRow({ role, id, state, sinceWallMs, untilWallMs, usedBytes, places }: FormerDataView): string[] {
+  const until = state === "kept" ? (untilWallMs === null ? "discarded by hand" : utcText(untilWallMs)) : `(${state})`;
+  return [role, id, utcText(sinceWallMs), usedBytes === null ? "-" : roundedSize(usedBytes), until, list(places)];
+}
+
+function statusText({ targets, jobs, backups, unprotected, formerData = [] }: BackupStatus): string {
   const section = (heading: string[], rows: string[][]): string[] => (rows.length === 0 ? [] : [table(heading, rows)]);
   const about = (what: string, { reason }: BackupTaskView): string[] => (reason === "" ? [] : [`${what}: ${reason}`]);
   const notes = [
@@ -131,6 +145,7 @@ function statusText({ targets, jobs, backups, unprotected }: BackupStatus): stri
         ...(last === null ? ["-", "-", "-"] : [last.id, roundedSize(last.sizeBytes), last.consistency]),
       ]),
     ),
+    ...section(["FORMER DATA OF", "ID", "REPLACED", "SPACE", "KEPT UNTIL", "PLACE"], formerData.map(formerDataRow)),
     ...(notes.length === 0 ? [] : [notes.join("\n")]),
   ].join("\n\n");
 }

@@ -1,12 +1,12 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import { MusterError } from "../../model/errors.ts";
+import { parseTime } from "../../platform/times.ts";
 import { asking, planText, print, argsAfterDashes } from "../common.ts";
 import type { CommonOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { HYPOTHESES, parseHypotheses } from "../hypotheses.ts";
 import { data, json } from "../output.ts";
-import { parseTime } from "../../platform/times.ts";
 import { partText, pastWhyText, whyText } from "../why-text.ts";
 import { pastOf } from "./history.ts";
 import { explanationText } from "./quorum.ts";

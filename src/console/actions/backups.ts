@@ -79,6 +79,8 @@ async function restoreInputs(inputs: readonly Input[], { api, values }: Request)
 const showPassword = ({ password }: BackupPasswordOutcome): Outcome => (password === "" ? {} : { toCopy: password });
 
 export const backupForms: ProcedureForms = {
+  "backup undo": { label: "Undo restore", page: "backup", argument: "role", isDestructive: true },
+  "backup discard": { label: "Discard former data", page: "backup", argument: "role", isDestructive: true },
   "backup target add": { inputs: targetInputs, show: showPassword },
   "backup target set": { inputs: targetInputs },
   "backup target password": { label: "Show password", isSlow: false, show: showPassword },

@@ -7,6 +7,7 @@ import { clientAddressOf } from "../../model/resource-types.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { isOnVolume } from "../../model/volumes.ts";
 import { isStopped, siteOfRole } from "../backups/duties.ts";
+import { describeFormerData } from "../backups/former-data.ts";
 import { damageOfTarget, unrecordedInTarget } from "../backups/losses.ts";
 import { rolesOfJob, rolesWithData } from "../backups/sources.ts";
 import { quote, quoted } from "../context/text.ts";
@@ -52,6 +53,7 @@ export function describeBackupStatus(state: ClusterState): BackupStatus {
     jobs: jobs.map((job) => ({ ...job, roles: namesOf(state, job) })),
     backups: backups.sort((one, other) => compareText(one.role ?? "", other.role ?? "")),
     unprotected: unprotectedRoles(state),
+    formerData: describeFormerData(state),
   };
 }
 

@@ -1,9 +1,13 @@
 import { OWN_KEYS } from "../../model/backup.ts";
 import type { ClusterBackup, RestoreObstacle } from "../../model/backup.ts";
+import { BACKUP_RECORDS_LEVEL } from "../../model/backups/records.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
 import { diskDrivers, diskSpecOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
+import { rolesWithData } from "../backups/sources.ts";
+import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";
+import { levelOf } from "../state/level.ts";
 import { BATCH_OPERATIONS_MAX } from "../state/limits.ts";
 import { foldName } from "../state/order.ts";
 import { allPools } from "../state/pools.ts";
@@ -19,7 +23,7 @@ import { describeDocument } from "./document.ts";
 
 /** Creates backups of the state, and restores them as commands, so that unchanged roles keep running. */
 
-type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools" | "backups">;
+type Kept = Pick<ClusterBackup, "document" | "database" | "nodes" | "pools" | "backups" | "roleIds">;
 type Restored = Kept & Partial<Pick<ClusterBackup, "clusterId">>;
 type Operation = CommandOf<"database.batch">["operations"][number];
 
@@ -45,8 +49,21 @@ export function describeBackup(state: ClusterState): Kept {
     nodes,
     ...(pools.length > 0 && { pools }),
     ...(state.tables.backupTargets.size > 0 && { backups: savedBackupSettings(state) }),
+    ...(state.tables.backupTargets.size > 0 &&
+      levelOf(state) >= BACKUP_RECORDS_LEVEL && {
+        roleIds: Object.fromEntries(rolesWithData(state).map((role) => [role.name, lastingIdOf(state, role)])),
+      }),
     database: freeKeys(state),
   };
+}
+
+/** A role that is created again keeps the backups of its data. */
+function linksOfNewRoles(state: ClusterState, { roleIds = {} }: Restored, commands: readonly Command[]): Command[] {
+  const created = commands.flatMap((command) => (command.verb === "group.create" ? command.name : []));
+  const taken = rolesByLastingId(state);
+  return Object.entries(levelOf(state) < BACKUP_RECORDS_LEVEL ? {} : roleIds)
+    .filter(([group, roleId]) => created.includes(group) && !taken.has(roleId))
+    .map(([group, roleId]) => ({ verb: "restore.link", group, roleId }));
 }
 
 /** A pool that exists stays as it is, because its record describes what is on the devices now. */
@@ -114,6 +131,7 @@ export function changesBackTo(
       ...batches(operations),
       ...missingPools(state, backup),
       ...commands,
+      ...linksOfNewRoles(state, backup, commands),
       ...(role === undefined ? missingBackupSettings(state, backup) : []),
     ],
     others: [...others, ...gone.map((key) => `database key ${key}`)],

@@ -1,6 +1,4 @@
 import type { ClusterBackup } from "../../model/backup.ts";
-import type { BackupManifest } from "../../model/backups/contents.ts";
-import type { StoredBackup } from "../../model/backups/views.ts";
 import type { RoleDocument } from "../../model/cluster-document.ts";
 import { AVAILABLE_STORAGE } from "../../model/disks.ts";
 import { backupTargets } from "../state/backups.ts";
@@ -8,28 +6,6 @@ import type { ClusterState } from "../state/state.ts";
 import { describeDocument } from "./document.ts";
 
 /** What the restore of a lost cluster into a new one takes from its backups. */
-
-/**
- * The newest backup of each role with data that this cluster lacks. A role that was deleted before the configuration
- * was saved stays deleted.
- *
- * @param backups oldest first
- * @returns `missing`: the names of those that have none
- */
-export function rolesToRestore(
-  state: ClusterState,
-  { rolesWithData = [] }: BackupManifest,
-  configuration: StoredBackup,
-  backups: readonly StoredBackup[],
-): { readonly found: StoredBackup[]; readonly missing: string[] } {
-  const own = backups.filter(({ clusterId, role }) => clusterId === configuration.clusterId && role !== null);
-  const newer = own.filter(({ atWallMs }) => atWallMs > configuration.atWallMs).map(({ role }) => role!);
-  const names = [...new Set([...rolesWithData, ...newer])].filter((name) => state.groupIdNamed(name) === undefined);
-  return {
-    found: names.flatMap((name) => own.findLast(({ role }) => role === name) ?? []),
-    missing: names.filter((name) => !own.some(({ role }) => role === name)),
-  };
-}
 
 /**
  * The saved configuration, once the roles with data are restored. Those keep their new storage, and the old pools and

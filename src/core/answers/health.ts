@@ -4,6 +4,7 @@ import type { GroupRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import { hasTurn } from "../../model/updates.ts";
 import type { GroupView, NodeView } from "../../model/views.ts";
+import { formerDataProblems, keptFormerData } from "../backups/former-data.ts";
 import { quote } from "../context/text.ts";
 import { allNetworks } from "../networks/networks.ts";
 import { interruptedProcedures } from "../operations/procedures.ts";
@@ -47,6 +48,7 @@ export function describeHealth(
       ...updateInProgress(state),
       ...nodesInMaintenance(state, nodes),
       ...armedDisks(state),
+      ...keptFormerData(state),
       ...keptVolumes(state),
       ...backupsOfStoppedRoles(state),
       ...rotationReminder(state),
@@ -99,6 +101,7 @@ export function brokenThings(
     ...brokenWitness(state),
     ...unfinishedRotation(state),
     ...unclearedFlags(state),
+    ...formerDataProblems(state),
     ...backupProblems(state),
     ...interruptedProcedures(state, allOperations(state)),
     ...foundByNodes(state, nodes),

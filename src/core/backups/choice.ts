@@ -118,7 +118,10 @@ export function chooseRoleBackup(
     const { id, role, roleNow } = allowed[0]!;
     if (role === null) throw invalid("--backup", `${id} is a backup of the configuration. Restore it with --all`);
     if (hasName(allowed[0]!, source)) return newestUsable(allowed, filter);
-    throw invalid("--backup", `${id} is a backup of role '${roleNow}'. To use its data, give --from ${quote(roleNow!)}`);
+    throw invalid(
+      "--backup",
+      `${id} is a backup of role '${roleNow}'. To use its data, give --from ${quote(roleNow!)}`,
+    );
   }
   const credible = allowed.filter((one) => isCredible(one, filter));
   const role = roleNamed(state, source);

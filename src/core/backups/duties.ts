@@ -16,6 +16,7 @@ import { volumeNameOf } from "../../model/volumes.ts";
 import { inventoryOf } from "../state/backup-records.ts";
 import { areExclusive, backupJobs, backupTargets, backupTasks, targetOfWork, taskOf } from "../state/backups.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
+import { unfinishedExchangeOf } from "../state/former-data.ts";
 import { incarnationOf } from "../state/incarnations.ts";
 import { idOfInstance } from "../state/instances.ts";
 import { levelOf } from "../state/level.ts";
@@ -42,6 +43,7 @@ export function siteOfRole(state: ClusterState, id: GroupId): Site {
   if (row?.movingTo != null || row?.queuedMove != null) return { waitsFor: "the role is moving" };
   const changing = operationOn(state, role.name);
   if (changing !== undefined) return { waitsFor: `operation ${changing.id} (${changing.title}) is not finished` };
+  if (unfinishedExchangeOf(state, id) !== undefined) return { waitsFor: "a restore of the role is not finished" };
   const resources = resourcesOf(state, id);
   const states = resources.filter(holdsData).map((resource) => {
     const now = resourceRuntime.get(resource.id)?.state ?? "Offline";

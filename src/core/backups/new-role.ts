@@ -1,4 +1,5 @@
 import { savedDisksOf } from "../../model/backups/contents.ts";
+import type { BackupPart } from "../../model/backups/contents.ts";
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import { mountPointOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
@@ -8,11 +9,14 @@ import { replicationPartOf } from "../../model/resource-types.ts";
 import { hardwareValues } from "../../model/vm-plans.ts";
 import { isVm, rbdDiskOf, vmSpecOf } from "../../model/vms.ts";
 import type { VmDisk } from "../../model/vms.ts";
-import { isOnVolume, VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
+import { isOnVolume, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumesNamedIn } from "../../model/volumes.ts";
 import { parseDependency } from "../state/dependency.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { foldName } from "../state/order.ts";
 import type { ClusterState } from "../state/state.ts";
+import { volumeNamed } from "../state/volumes.ts";
+import { fileNameOf, guestAsBefore, guestAt } from "./guest-hardware.ts";
+import type { GuestPlace } from "./guest-hardware.ts";
 import { described, isStorage } from "./replacements.ts";
 import type { Destination } from "./replacements.ts";
 import { holdsData } from "./sources.ts";
@@ -53,7 +57,7 @@ export function destinationAsBefore(state: ClusterState, saved: RoleDocument): D
   const resources = mapResources(saved.resources ?? {}, ({ online: _as, possibleOwners, ...resource }) => {
     if (resource.type === POSTGRESQL_SERVER) return withMembers(state, resource, possibleOwners ?? [], nodes);
     const owners = resource.type === PHYSICAL_DISK ? [] : known(possibleOwners);
-    const properties = isVm(resource) ? { ...resource.properties, DiskLocks: [] } : resource.properties;
+    const properties = isVm(resource) ? guestAsBefore(resource.properties!) : resource.properties;
     return { ...resource, ...(properties && { properties }), ...(owners.length > 0 && { possibleOwners: owners }) };
   });
   const startsAfter = (saved.startsAfter ?? []).filter((name) => state.groupIdNamed(name) !== undefined);
@@ -104,7 +108,7 @@ export function destinationAsCopy(
   const rename = (name: string): string =>
     foldName(name).startsWith(foldName(from)) ? to + name.slice(from.length) : `${to}-${name}`;
   const names = Object.fromEntries(Object.keys(sameNames(all, isKept)).map((name) => [name, rename(name)]));
-  const word = to.replaceAll(/[^\w.-]/g, "_");
+  const word = fileNameOf(to);
   const mounts = Object.values(all).flatMap((one) => mountPointOf(described(one)) || []);
   const movePath = (text: string): string => {
     const at = mounts.findIndex((mount) => `${text}/`.startsWith(`${mount}/`));
@@ -176,6 +180,65 @@ function copyOfServer(state: ClusterState, values: PropertyBag, word: string, { 
     // It would write its own history into the original's archive.
     Settings: ((values["Settings"] ?? []) as readonly string[]).filter((line) => !/^\s*archive_/i.test(line)),
   };
+}
+
+/** A role that was renamed keeps the names of its resources, so another role may have those of the backup. */
+export function withFreeNames(state: ClusterState, destination: Destination, role: string): Destination {
+  const { resources = {} } = destination.document;
+  const isTaken = (name: string): boolean => state.resourceIdNamed(name) !== undefined;
+  const entries = Object.entries(resources).map(([name, { type }]) => {
+    let free = name;
+    // A disk is looked up by its name.
+    if (type === PHYSICAL_DISK || !isTaken(name)) return [name, free] as const;
+    for (let number = 1; isTaken(free) || free in resources; number++) free = `${role} ${name} ${number}`;
+    return [name, free] as const;
+  });
+  if (entries.every(([name, free]) => name === free)) return destination;
+  const renamed = Object.fromEntries(entries);
+  return {
+    ...destination,
+    document: { ...destination.document, resources: onlyResources(resources, renamed) },
+    names: Object.fromEntries(Object.entries(destination.names).map(([saved, name]) => [saved, renamed[name]!])),
+  };
+}
+
+/** The role with its guest on other storage, and without the volumes and cluster disks that only held the guest. */
+export function withGuestAt(
+  state: ClusterState,
+  { document, names, isCopy }: Destination,
+  parts: readonly BackupPart[],
+  { role, place }: { readonly role: string; readonly place: GuestPlace },
+): Destination {
+  const [guest, { properties: before }] = Object.entries(document.resources!).find(([, one]) => isVm(one))!;
+  const isGone = ({ kind, source }: VmDisk): boolean =>
+    kind === "rbd" ? !place.ceph : volumesNamedIn({ source }).some((volume) => !volumeNamed(state, volume));
+  const properties = guestAt(before!, role, place, isGone);
+  const all = { ...document.resources, [guest]: { ...document.resources![guest]!, properties } };
+  const settings = Object.values(all).flatMap((one) => (isStorage(one) ? [] : Object.values(one.properties ?? {})));
+  const volumes = volumesNamedIn({ settings: settings.join(" ") });
+  const withFiles = parts.flatMap(({ kind, resource }) => (kind === "files" ? all[names[resource]!]! : []));
+  const isNeeded = (one: ResourceDocument): boolean =>
+    one.type === VOLUME_ACCESS
+      ? volumes.includes(volumeNameOf(described(one)))
+      : !isStorage(one) || withFiles.includes(one) || settings.join().includes(`${mountPointOf(described(one))}/`);
+  const resources = { ...onlyResources(all, sameNames(all, isNeeded)) };
+  const present = Object.values(resources).map((one) => one.type === VOLUME_ACCESS && volumeNameOf(described(one)));
+  for (const Volume of volumes.filter((one) => !present.includes(one))) {
+    const [access, { needs }] = [`${role} volume ${Volume}`, resources[guest]!];
+    resources[access] = { type: VOLUME_ACCESS, properties: { Volume } };
+    resources[guest] = { ...resources[guest]!, needs: `${needs ? `${needs} and ` : ""}[${access}]` };
+  }
+  const kept = Object.entries(names).filter(([, name]) => name in resources);
+  return { document: { ...document, resources }, names: Object.fromEntries(kept), isCopy };
+}
+
+/** The role with its replicated database in another directory of the nodes. */
+export function withDatabaseAt(destination: Destination, role: string, parent: string): Destination {
+  const Directory = `${parent}/${fileNameOf(role)}`;
+  const resources = mapResources(destination.document.resources!, (one) =>
+    one.type === POSTGRESQL_SERVER ? { ...one, properties: { ...one.properties, Directory } } : one,
+  );
+  return { ...destination, document: { ...destination.document, resources } };
 }
 
 /** The role with disks of this cluster. @param disks their documents, by their names */

@@ -1,5 +1,6 @@
 import { imageNameOf, savedDisksOf } from "../../model/backups/contents.ts";
 import type { BackupManifest, Replacement } from "../../model/backups/contents.ts";
+import { placeOf } from "../../model/backups/former-data.ts";
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import { mountPointOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
@@ -8,6 +9,8 @@ import { POSTGRESQL_SERVER } from "../../model/postgresql.ts";
 import { isVm, savedStatePath, stateFilesOf, vmSpecOf } from "../../model/vms.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumePath } from "../../model/volumes.ts";
 import type { ClusterState } from "../state/state.ts";
+import { guestInPlace } from "./guest-hardware.ts";
+import type { InPlaceOptions } from "./guest-hardware.ts";
 import { databaseOf, databaseServerOf, filesOf, hasFiles, holdsData, resourcesOf } from "./sources.ts";
 
 /** What the restore of a role replaces. */
@@ -32,28 +35,36 @@ export interface Destination {
 }
 
 /**
- * A role that exists, with the hardware that its guest had in the backup. A resource that was renamed is recognized if
- * it is the only one of its type.
+ * A role that exists, with the hardware that its guest had in the backup. A disk is recognized by its id. Otherwise a
+ * resource is matched by its name, or as the only one of its type.
  *
  * @throws MusterError if the role lacks one that the backup has data for
  */
-export function destinationInPlace(present: RoleDocument, manifest: BackupManifest): Destination {
+export function destinationInPlace(
+  present: RoleDocument,
+  manifest: BackupManifest,
+  guest: InPlaceOptions,
+): Destination {
   const [saved, resources] = [manifest.role!.document.resources ?? {}, { ...present.resources }];
   const names: Record<string, string> = {};
   const withData = Object.entries(saved).filter(([, one]) => holdsData(described(one)));
   for (const [name, resource] of withData) {
-    const alike = Object.keys(resources).filter((one) => resources[one]!.type === resource.type);
+    const alike = Object.keys(resources).filter(
+      (one) => resources[one]!.type === resource.type && holdsData(described(resources[one]!)),
+    );
     const isOnly = alike.length === 1 && withData.filter(([, one]) => one.type === resource.type).length === 1;
-    const now = alike.includes(name) ? name : isOnly ? alike[0]! : null;
-    if (now === null || !holdsData(described(resources[now]!)))
+    const diskId = resource.properties?.["DiskId"];
+    const sameDisk = alike.find((one) => diskId !== undefined && resources[one]!.properties?.["DiskId"] === diskId);
+    const now = sameDisk ?? (alike.includes(name) ? name : isOnly ? alike[0]! : null);
+    if (now === null || Object.values(names).includes(now))
       throw invalid("--in-place", `the role no longer has '${name}'. Restore a copy instead, with --as NAME`);
     names[name] = now;
     const [was, is] = [resource.properties ?? {}, resources[now]!.properties ?? {}];
     if (resource.type === POSTGRESQL_SERVER && was["Version"] !== is["Version"])
       throw invalid("--in-place", `the backup is of PostgreSQL ${was["Version"]}. Restore a copy, with --as NAME`);
-    if (isVm(resource) && was["Uuid"] !== is["Uuid"])
-      throw invalid("--in-place", "the backup is of another virtual machine with this name. Use --as NAME");
-    if (isVm(resource)) resources[now] = { ...resources[now]!, properties: { ...was, DiskLocks: [] } };
+    if (databaseServerOf(described(resource)) !== databaseServerOf(described(resources[now]!)))
+      throw invalid("--in-place", "the backup is of another kind of database. Restore a copy, with --as NAME");
+    if (isVm(resource)) resources[now] = { ...resources[now]!, properties: guestInPlace(is, was, guest) };
   }
   return { document: { ...present, resources }, names, isCopy: false };
 }
@@ -84,9 +95,7 @@ export function replacementsOf(
     const member = isReplicated && { dataId: String(resource.privateProperties["DataId"]) };
     return [{ kind: "database", server, ...place, ...member, part: find("database")!, log: find("log"), isCopy }];
   });
-  const paths = objects.map((one) =>
-    one.kind === "disk" ? one.disk.source : one.kind === "file" ? one.path : one.directory,
-  );
+  const paths = objects.map(placeOf);
   const server = Object.values(resources).find(({ type }) => type === VOLUME_SERVER);
   const files = parts.flatMap(({ kind, resource: saved, excluded = [] }, part): Replacement[] => {
     if (kind !== "files") return [];
@@ -105,7 +114,11 @@ function ofGuest(values: Parameters<typeof vmSpecOf>[0], find: (kind: string, fi
   const disks = savedDisksOf(spec).flatMap((disk): Replacement[] => {
     const part = find("disk", imageNameOf(disk));
     if (disk.source.startsWith("/dev/"))
-      throw invalid("role", `${disk.source} is a device, which Muster does not overwrite. Restore it with restic`);
+      throw invalid(
+        "role",
+        `${disk.source} is a device, which Muster does not overwrite. Restore a copy, with --as NAME`,
+      );
+    if (part === null && disk.media === "disk") throw invalid("--backup", `it lacks the disk '${disk.name}'`);
     return part === null ? [] : [{ kind: "disk", part, disk }];
   });
   const { stateDirectory: directory } = spec;

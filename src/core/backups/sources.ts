@@ -1,3 +1,4 @@
+import { RESTORE_MARK } from "../../model/backups/contents.ts";
 import type { BackupSource, DatabaseSource, FilesSource, SnapshotMethod } from "../../model/backups/contents.ts";
 import type { BackupJob } from "../../model/backups/records.ts";
 import { DATABASE_SERVERS } from "../../model/database-templates.ts";
@@ -8,6 +9,7 @@ import type { FileSystem } from "../../model/disks.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
+import { isAtOrBelow } from "../../model/places.ts";
 import { USE_PERCENT } from "../../model/pools.ts";
 import { POSTGRESQL_SERVER, programsOf } from "../../model/postgresql.ts";
 import { DATA_DIRECTORY } from "../../model/references.ts";
@@ -16,6 +18,7 @@ import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER } from "../../model/vol
 import { volumeNameOf, volumePath, volumeSpecOf } from "../../model/volumes.ts";
 import { backupTargets } from "../state/backups.ts";
 import { replicatedDisk } from "../state/disk-copies.ts";
+import { allFormerData, placesOfFormer } from "../state/former-data.ts";
 import { memberOfCopy, pooledDisk } from "../state/pools.ts";
 import { findResource } from "../state/resolve.ts";
 import { asRunning } from "../state/started-values.ts";
@@ -130,16 +133,19 @@ export function filesOf(state: ClusterState, resource: ResourceRecord, node: str
   const server = resourcesOf(state, resource.group).find(({ type }) => type === VOLUME_SERVER);
   const shownAt = server === undefined ? mountPointOf(resource) : volumePath(volumeNameOf(server));
   const below = (path: string): string[] => (path.startsWith(`${shownAt}/`) ? [path.slice(shownAt.length + 1)] : []);
-  // Any guest may have files on a volume.
-  const ids = server === undefined ? state.resourceIdsOf(resource.group) : state.tables.resources.keys();
-  const others = ids.flatMap((id) => pathsWithOwnBackup(state, state.tables.resources.get(id)!));
+  // The guest or database of any role may have files there.
+  const { resources } = state.tables;
+  const others = resources.keys().flatMap((id) => pathsWithOwnBackup(state, resources.get(id)!));
+  const setAside = allFormerData(state)
+    .flatMap((former) => placesOfFormer(state, former))
+    .filter((path) => !others.some((one) => isAtOrBelow(path, one)) && !path.includes(`/${RESTORE_MARK}/`));
   const repositories = backupTargets(state).map(({ repository }) => repository.replace(/\/+$/, ""));
   return {
     kind: "files",
     resource: resource.name,
     directory: mountPointOf(resource) || shownAt,
     shownAt,
-    excluded: [...new Set(["lost+found", ...[...others, ...repositories].flatMap(below)])],
+    excluded: [...new Set(["lost+found", ...[...others, ...setAside, ...repositories].flatMap(below)])],
     snapshot: snapshotMethodOf(state, resource, node),
   };
 }

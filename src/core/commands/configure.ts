@@ -43,6 +43,7 @@ import { resiliencyHandlers } from "./resiliency.ts";
 import { resourceMovesHandlers } from "./resource-moves.ts";
 import { resourceTypesHandlers } from "./resource-types.ts";
 import { resourcesHandlers } from "./resources.ts";
+import { restoresHandlers } from "./restores.ts";
 import { runningHandlers } from "./running.ts";
 import { refuseUnsafeFileServers, sharesHandlers } from "./shares.ts";
 import { followStartedValues } from "./started-values.ts";
@@ -93,6 +94,7 @@ const handlers: Handlers = {
   ...auditHandlers,
   ...alertsHandlers,
   ...backupFindingsHandlers,
+  ...restoresHandlers,
   ...backupJobsHandlers,
   ...backupRecordsHandlers,
   ...backupTasksHandlers,

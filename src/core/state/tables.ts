@@ -1,4 +1,5 @@
 import type { AlertRecord } from "../../model/alerts.ts";
+import type { FormerData } from "../../model/backups/former-data.ts";
 import type { BackupRecord, TargetInventory } from "../../model/backups/inventory.ts";
 import type { BackupJobRecord, BackupTargetRecord, BackupTask } from "../../model/backups/records.ts";
 import type { CheckpointRecord } from "../../model/checkpoints.ts";
@@ -182,6 +183,8 @@ export interface Rows {
   readonly backupTasks: BackupTask;
   /** By folded name. */
   readonly realms: RealmRecord;
+  /** By id. */
+  readonly formerData: FormerData;
 }
 
 export type TableName = keyof Rows;
@@ -265,6 +268,7 @@ export const tableKinds: Readonly<Record<TableName, TableKind>> = {
   realms: "durable",
   backupRecords: "durable",
   backupInventories: "durable",
+  formerData: "durable",
 };
 
 export const tableNames = Object.keys(tableKinds) as TableName[];
@@ -298,6 +302,7 @@ export const UNDECIDING: ReadonlySet<TableName> = new Set([
   "backupInventories",
   "backupTasks",
   "realms",
+  "formerData",
 ]);
 
 export type Tables = { readonly [Name in TableName]: Table<Rows[Name]> };

@@ -66,6 +66,12 @@ export function requireOwnership(state: ClusterState, role: GroupId | undefined,
   }
 }
 
+/** For what Muster has set aside, which may be inside a role's directory. @returns a clause; null = no role uses it */
+export function whyInUse(state: ClusterState, places: readonly string[]): string | null {
+  const found = claimsOf(state).find((one) => places.some((place) => isAtOrBelow(one.place, normalPlace(place))));
+  return found === undefined ? null : `${found.place} is ${found.what}`;
+}
+
 function findOwner(claims: readonly Claim[], role: GroupId | undefined, given: string): OtherOwner | null {
   const place = normalPlace(given);
   const around = claims.filter((one) => one.isOpen !== true && isAtOrBelow(place, one.place));

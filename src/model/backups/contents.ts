@@ -94,17 +94,19 @@ export interface BackupManifest {
   readonly rolesWithData?: readonly string[];
 }
 
-/** One thing that a restore replaces. `part` and `log` are positions in the manifest. */
+/**
+ * One thing that a restore replaces. `part` and `log` are positions in the manifest.
+ * Where `part` is null, nothing takes the place of the present data.
+ */
 export type Replacement =
   /** The contents of a mounted disk or volume. */
   | { readonly kind: "files"; readonly part: number; readonly directory: string; readonly kept: readonly string[] }
-  | { readonly kind: "disk"; readonly part: number; readonly disk: VmDisk }
-  /** @param part null = the path must not exist afterwards */
+  | { readonly kind: "disk"; readonly part: number | null; readonly disk: VmDisk }
   | { readonly kind: "file"; readonly part: number | null; readonly path: string }
   | (Omit<DatabaseSource, "kind" | "resource" | "isReplicated"> & {
       readonly kind: "database";
       readonly server: DatabaseServer;
-      readonly part: number;
+      readonly part: number | null;
       readonly log: number | null;
       /** For a member of a replicated role: the DataId of that role. */
       readonly dataId?: string;
@@ -125,28 +127,52 @@ export interface BackupReference {
 
 /**
  * _check_ fails if there is something to replace. _stage_ puts the backup's data beside the present ones, _commit_
- * exchanges them, and _revert_ reverses that. _discard_ removes what is staged, and _finish_ also the former data.
+ * exchanges them, _resume_ completes an interrupted exchange, and _revert_ reverses one. _discard_ removes what is
+ * staged, and _finish_ also the former data.
  */
-export type RestoreStep = "check" | "stage" | "commit" | "revert" | "discard" | "finish";
+export type RestoreStep = "check" | "stage" | "commit" | "resume" | "revert" | "discard" | "finish";
+
+/** The size of a file, an image or a directory tree. */
+export interface Measure {
+  /** Everything but directories. */
+  readonly files: number;
+  readonly sizeBytes: number;
+  /** The space that it takes. */
+  readonly usedBytes: number;
+}
 
 /** What the procedures of backups ask of a node. Each fails with a clause that explains why. */
 export interface BackupOrders {
   /** @returns the id of the repository; null = there is none, and `creates` is not set */
   open(order: { readonly target: BackupTarget; readonly creates: boolean }): string | null;
-  /** @param order its `token` is random, and the same in all steps of one restore */
+  /** @returns sentences about what was not restored; null = none */
   replace(order: {
     readonly step: RestoreStep;
-    readonly backup: BackupReference;
+    /** Only _stage_ reads it, and an undo has none. */
+    readonly backup?: BackupReference | undefined;
     readonly replacements: readonly Replacement[];
+    /** The id under which the present data are set aside. It is the same in all steps of one restore. */
     readonly token: string;
-  }): null;
-  /** Restores a file or directory, and replaces nothing. @returns its path in `directory`; null = there is none */
+    /** The id under which the backup is staged; default: "new", as in release 0.5. */
+    readonly staged?: string | undefined;
+    /** The id of the former data that take the place of a backup. */
+    readonly undoes?: string | undefined;
+  }): readonly string[] | null;
+  /** @returns for each replacement, what is set aside under the token; null = nothing */
+  measure(order: { readonly replacements: readonly Replacement[]; readonly token: string }): (Measure | null)[];
+  /**
+   * Restores a file or directory, and replaces nothing.
+   *
+   * @returns its path in `directory`, with sentences if damaged files were left out; null = there is none
+   */
   extract(order: {
     readonly backup: BackupReference;
     readonly part: number;
     readonly directory: string;
     readonly path: string;
-  }): string | null;
+    /** The path in `directory` that it gets; default: its own. */
+    readonly newPath?: string | undefined;
+  }): string | { readonly path: string; readonly notes: readonly string[] } | null;
 }
 
 export type BackupOrderName = keyof BackupOrders;

@@ -1,3 +1,4 @@
+import type { FormerDataView } from "./former-data.ts";
 import type { BackupJob, BackupTarget, Consistency, LastBackup } from "./records.ts";
 
 /** Backups as people see them. */
@@ -48,6 +49,8 @@ export interface BackupStatus {
   readonly backups: readonly RoleBackupView[];
   /** The roles that have data, and that no job covers. */
   readonly unprotected: readonly string[];
+  /** What restores have replaced, oldest first. Release 0.5 does not send it. */
+  readonly formerData?: readonly FormerDataView[];
 }
 
 /** A complete backup in a repository. */

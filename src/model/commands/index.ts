@@ -12,6 +12,7 @@ import { poolCommands } from "./pools.ts";
 import { realmCommands } from "./realms.ts";
 import { replicaCommands } from "./replicas.ts";
 import { resourceCommands } from "./resources.ts";
+import { restoreCommands } from "./restores.ts";
 import { roleCommands } from "./roles.ts";
 import { runningCommands } from "./running.ts";
 import { shareCommands } from "./shares.ts";
@@ -40,6 +41,7 @@ export const commands = {
   ...realmCommands,
   ...alertCommands,
   ...backupCommands,
+  ...restoreCommands,
 };
 
 export type Verb = keyof typeof commands;

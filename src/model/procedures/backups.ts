@@ -155,4 +155,23 @@ export const backupProcedures = {
   muster backup restore web --volume fast
   muster backup restore --all --before 2026-05-04T02:00`,
   }),
+  "backup undo": procedure({
+    api: "POST /former-data-returns",
+    description: "Bring back the data that a restore in place has replaced, and keep the present ones for 24 hours",
+    arguments: ["role"],
+    fields: {
+      role: shownAs("role", name("the role")),
+      id: optional(shownAs("id", name("the former data, as 'backup status' shows them; default: the newest"))),
+      allowIncomplete: optional(flag("continue although some of the kept files were deleted or shortened")),
+    },
+  }),
+  "backup discard": procedure({
+    api: "POST /former-data-deletions",
+    description: "Delete the data that a restore in place has replaced. It can then no longer be undone",
+    arguments: ["role"],
+    fields: {
+      role: shownAs("role", name("the role")),
+      id: optional(shownAs("id", name("only these former data, as 'backup status' shows them; default: all"))),
+    },
+  }),
 };

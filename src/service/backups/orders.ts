@@ -1,5 +1,6 @@
 import { Repository } from "../../backup/repository.ts";
 import { extract, replace } from "../../backup/restore.ts";
+import { measureSetAside } from "../../backup/set-aside.ts";
 import type { BackupAnswer, BackupOrder, BackupOrderName } from "../../model/backups/contents.ts";
 import type { BackupResult, NamedBackupOrder } from "../../model/backups/contents.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
@@ -41,7 +42,8 @@ const handlers: Handlers = {
     return repository.id();
   },
   replace: (order, access, control) =>
-    replace(openRepository(access, order.backup.target, control.signal), order, control),
+    replace(order.backup ? openRepository(access, order.backup.target, control.signal) : null, order, control),
+  measure: (order, _access, { signal }) => measureSetAside(order, signal),
   extract: (order, access, control) =>
     extract(openRepository(access, order.backup.target, control.signal), order, control),
 };

@@ -168,16 +168,18 @@ export class FacadeOfCore implements ServiceFacade {
   #index = -1;
   #number = 0;
   #passedMs = 0;
+  /** For the stamps of entries. */
+  wallTimeMs = (): number => 1_000 + this.#index;
 
-  constructor({ nodes = 3, directory = "/nowhere" } = {}) {
+  constructor({ nodes = 3, directory = "/nowhere", clusterId = "c" } = {}) {
     this.directory = directory;
     this.configuration = {
       format: 1,
-      clusterId: "c",
+      clusterId,
       clusterName: "test",
       nodes: Array.from({ length: nodes }, (_, at) => ({ id: at + 1, name: `n${at + 1}`, store: `s${at + 1}` })),
     };
-    this.#state = createState({ clusterId: "c", clusterName: "test", nodes: this.configuration.nodes });
+    this.#state = createState({ clusterId, clusterName: "test", nodes: this.configuration.nodes });
     this.joining = new Joining({
       directory,
       configuration: this.configuration,
@@ -217,7 +219,7 @@ export class FacadeOfCore implements ServiceFacade {
         epoch: 1,
         index: this.#index,
         clusterTimeMs: 10 * this.#index + this.#passedMs,
-        wallTimeMs: 1_000 + this.#index,
+        wallTimeMs: this.wallTimeMs(),
       },
       input,
     );

@@ -1,13 +1,18 @@
 import { backupTargets, chooseRoleBackup, findBackupTarget, whyForeign } from "../../../core/index.ts";
+import { clusterOfBackup, entryOfBackup } from "../../../core/index.ts";
 import type { BackupFilter } from "../../../core/index.ts";
 import type { BackupManifest, BackupReference } from "../../../model/backups/contents.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
+import { quoteCommandLine } from "../../../model/command-line.ts";
 import { invalid } from "../../../model/errors.ts";
+import { same } from "../../../model/identifiers.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { utcText } from "../../../model/utc-text.ts";
 import { parseTime } from "../../../platform/times.ts";
 import { listBackups } from "../../../service/backups/listing.ts";
 import type { Work } from "../work.ts";
+import { givenPlaces, PLACE_OPTIONS } from "./destinations.ts";
+import type { Places } from "./destinations.ts";
 import { failed } from "./nodes.ts";
 
 /** Finds and opens the backup that a restore is to use. These throw MusterError. */
@@ -54,22 +59,46 @@ export function warnIfFinishedLater(work: Work, backup: ListedBackup, { beforeWa
     work.warn(`Backup ${id} ran until ${utcText(finishedAtWallMs)}, so it may have changes from after the given time.`);
 }
 
-export async function openBackup(work: Work, stored: ListedBackup): Promise<OpenBackup> {
-  const { id, role, atWallMs } = stored;
+export async function openBackup(work: Work, stored: ListedBackup, choice: Choice = {}): Promise<OpenBackup> {
+  const { id, role, roleNow, atWallMs } = stored;
   const { openRepository } = await import("../../../service/backups/orders.ts");
   const target = findBackupTarget(work.state, stored.target);
   const repository = openRepository(work.facade, target, new AbortController().signal);
-  const read = async (): Promise<BackupManifest> => {
-    const entry = (await repository.catalogue()).find((one) => one.id === id && one.backup !== null);
-    if (entry === undefined) throw new Error("it has just been deleted");
-    return repository.manifest(entry);
+  const read = async () => {
+    const entry = entryOfBackup(work.state, await repository.catalogue(), stored);
+    if (entry === undefined) throw new Error("some of its snapshots are no longer in its target");
+    return { manifest: await repository.manifest(entry), snapshots: entry.snapshots.slice(0, -1) };
   };
-  const manifest = await read().catch(({ message }: Error) => {
+  const { manifest, snapshots } = await read().catch(({ message }: Error) => {
     throw failed(`Backup ${id} cannot be read: ${message}.`, "Other backups: muster backup list");
   });
-  work.step(
-    `Read the backup ${id} of ${role === null ? "the configuration" : `role '${role}'`} from ${utcText(atWallMs)}`,
-  );
+  const what = role === null ? "the configuration" : `role '${roleNow}'${role === roleNow ? "" : ` (then '${role}')`}`;
+  const cluster = stored.ownership === "inherited" ? ` of ${clusterOfBackup(stored)}` : "";
+  work.step(`Read the backup ${id} of ${what}${cluster} from ${utcText(atWallMs)}`);
   for (const note of manifest.notes) work.warn(`About backup ${id}: ${note}`);
-  return { stored, manifest, reference: { target, id, parts: manifest.parts } };
+  const skipsDamage = choice.allowIncomplete === true;
+  return { stored, manifest, reference: { target, id, parts: manifest.parts, snapshots, skipsDamage } };
+}
+
+/** The files that a backup could not read may have no other copy than those that a restore would replace. */
+export function requireWhole({ manifest, reference: { id, skipsDamage } }: OpenBackup): void {
+  if (skipsDamage !== true && manifest.parts.some(({ omitted }) => (omitted?.unreadCount ?? 0) > 0))
+    throw failed(
+      [`Backup ${id} is partial, so the role would lose files.`, ...manifest.notes].join(" "),
+      "To accept that, add --allow-incomplete. For a whole backup, see: muster backup list",
+    );
+}
+
+/** The command that restores exactly this backup, for advice. */
+export function restoreCommand(name: string, backup: ListedBackup, options: Choice & Places = {}): string {
+  return quoteCommandLine([
+    ..."muster backup restore".split(" "),
+    name,
+    ...(options.inPlace === true ? ["--in-place"] : []),
+    "--backup",
+    backup.id,
+    ...(same(backup.roleNow!, name) ? [] : ["--from", backup.roleNow!]),
+    ...givenPlaces(options).flatMap((field) => [PLACE_OPTIONS[field], options[field]!]),
+    ...(options.allowIncomplete === true ? ["--allow-incomplete"] : []),
+  ]);
 }

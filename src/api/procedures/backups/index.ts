@@ -1,5 +1,6 @@
 import type { backupProcedures } from "../../../model/procedures/backups.ts";
 import type { Handlers } from "../handlers.ts";
+import { discardFormerData, undoRestore } from "./former-data.ts";
 import { adoptBackups, deleteBackup } from "./records.ts";
 import { repairTarget } from "./repair.ts";
 import { restoreBackup } from "./restore.ts";
@@ -21,4 +22,6 @@ export const backupHandlers: Handlers<keyof typeof backupProcedures> = {
   "backup cancel": cancelBackups,
   "backup delete": deleteBackup,
   "backup restore": restoreBackup,
+  "backup undo": undoRestore,
+  "backup discard": discardFormerData,
 };

@@ -1,83 +1,220 @@
 import { randomBytes } from "node:crypto";
-import { changesBackTo, describeDocument, fork } from "../../../core/index.ts";
-import type { RestoreObstacle } from "../../../model/backup.ts";
-import { RESTORE_MARK } from "../../../model/backups/contents.ts";
+import { formerDataOf, levelOf, requireOwnership, runningOperations, siteOfFormer } from "../../../core/index.ts";
+import { RESTORE_MARK, savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference, Replacement, RestoreStep } from "../../../model/backups/contents.ts";
-import type { RoleDocument } from "../../../model/cluster-document.ts";
+import { placeOf, stagedIdOf, usedBytesOfFormer } from "../../../model/backups/former-data.ts";
+import type { Exchange, FormerData } from "../../../model/backups/former-data.ts";
+import { BACKUP_RECORDS_LEVEL } from "../../../model/backups/records.ts";
+import type { CommandOf } from "../../../model/commands/index.ts";
+import { MusterError } from "../../../model/errors.ts";
+import type { GroupId } from "../../../model/identifiers.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import { roundedSize } from "../../../model/sizes.ts";
+import { utcText } from "../../../model/utc-text.ts";
+import { vmSpecOf } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
 import { failed, orderOn } from "./nodes.ts";
 
-/** What both restores of a role do: replace its data step by step, and change its settings. These throw MusterError. */
+/**
+ * Replaces the data of a role step by step, for every kind of restore. Each step is in the log before a node takes it,
+ * so whatever an interruption leaves on the storage is known. These throw MusterError.
+ */
 
-function placeOf(one: Replacement): string {
-  return one.kind === "disk" ? one.disk.source : one.kind === "file" ? one.path : one.directory;
+/** false during an upgrade from release 0.5, which has no record of them. */
+export function keepsFormerData(work: Work): boolean {
+  return levelOf(work.state) >= BACKUP_RECORDS_LEVEL;
+}
+
+/** @param what the subject of a sentence */
+export function requireRestoreLevel(work: Work, what: string): void {
+  if (!keepsFormerData(work))
+    throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what, needed: BACKUP_RECORDS_LEVEL, level: levelOf(work.state) });
+}
+
+export function newRestoreId(): string {
+  return randomBytes(4).toString("hex");
+}
+
+/** The files of a disk or volume need no check: they are replaced around what other roles have there. */
+export function requireOwnPlaces(work: Work, role: GroupId | undefined, { replacements, hardware }: Exchange): void {
+  const attached = hardware.flatMap(({ after }) => savedDisksOf(vmSpecOf(after)).map(({ source }) => source));
+  const replaced = replacements.flatMap((one) => (one.kind === "files" ? [] : placeOf(one)));
+  requireOwnership(work.state, role, [...replaced, ...attached]);
+}
+
+/** Reports the steps. */
+export function describeReplacements(work: Work, verb: string, replacements: readonly Replacement[]): void {
+  for (const one of replacements)
+    if (one.part !== null) work.step(`${verb} ${one.kind === "files" ? "the files in " : ""}${placeOf(one)}`);
+}
+
+/** Deletes data that are marked as discarded. If that fails, the node that has them repeats it. */
+export async function deleteFormerData(work: Work, id: string): Promise<void> {
+  await work.refresh();
+  const former = work.state.tables.formerData.get(id);
+  if (former?.phase !== "discarding") return;
+  const site = siteOfFormer(work.state, former);
+  if ("waitsFor" in site)
+    throw failed(`The data are not deleted yet, because ${site.waitsFor}.`, "They are deleted when that has changed.");
+  const order = { step: "finish", replacements: site.replacements, token: id, staged: stagedIdOf(id) } as const;
+  await orderOn(work, site.node, "replace", order);
+  // That node may have reported it already.
+  await work.internally({ verb: "formerdata.delete", id }).catch(() => undefined);
+}
+
+export interface ReplacerOptions {
+  readonly id: string;
+  readonly role: { readonly id: GroupId; readonly name: string };
+  /** Absent = it is an undo, or the backup is staged already. */
+  readonly backup?: BackupReference | undefined;
+  /** The node that has the role's storage now. */
+  readonly node: () => string;
 }
 
 export class Replacer {
   readonly #work: Work;
-  readonly #backup: BackupReference;
-  readonly #replacements: readonly Replacement[];
-  readonly #node: () => string;
-  readonly #token = randomBytes(4).toString("hex");
+  readonly #options: ReplacerOptions;
+  readonly #isRecorded: boolean;
+  #exchange: Exchange;
 
-  /** @param node that has the role's storage now */
-  constructor(work: Work, backup: BackupReference, replacements: readonly Replacement[], node: () => string) {
+  constructor(work: Work, exchange: Exchange, options: ReplacerOptions) {
     this.#work = work;
-    this.#backup = backup;
-    this.#replacements = replacements;
-    this.#node = node;
+    this.#exchange = exchange;
+    this.#options = options;
+    this.#isRecorded = keepsFormerData(work);
   }
 
-  /** Reports the steps. */
-  describe(verb: string): void {
-    for (const one of this.#replacements)
-      if (one.part !== null) this.#work.step(`${verb} ${one.kind === "files" ? "the files in " : ""}${placeOf(one)}`);
+  /** Fails if something exists at one of these places. @param next the advice for that */
+  async requireAbsent(replacements: readonly Replacement[], next: string): Promise<void> {
+    if (replacements.length === 0) return;
+    await this.#take("check", replacements).catch((error: MusterError) => {
+      throw error.message.includes("exists already") ? failed(error.message, next) : error;
+    });
   }
 
-  async take(step: RestoreStep): Promise<void> {
-    const order = { step, backup: this.#backup, replacements: this.#replacements, token: this.#token };
-    await orderOn(this.#work, this.#node(), "replace", order);
-  }
-
-  /** Reads the backup onto the storage. The present data are not touched. */
+  /** Reads the backup onto the storage, and proves that it is complete. The present data are not touched. */
   async stage(): Promise<void> {
-    const remains = `Files with ${RESTORE_MARK} in their names may remain. You can delete them.`;
+    const [work, exchange, { id, role, node }] = [this.#work, this.#exchange, this.#options];
+    requireOwnPlaces(work, role.id, exchange);
+    const operation = await this.#onlyOperation();
+    if (this.#isRecorded)
+      await work.internally({ verb: "formerdata.create", id, group: role.id, node: node(), operation, exchange });
+    const remains = `Files with ${RESTORE_MARK} in their names may remain.`;
     // They are in the way of nothing else that is to be undone.
-    this.#work.undo(() => this.take("discard").catch(() => remains), remains);
-    await this.take("stage");
+    work.undo(() => this.#abandon().catch(() => remains), remains);
+    await this.#take("stage").catch((error: MusterError) => Promise.reject(this.#withAdvice(error)));
   }
 
-  async commit(): Promise<void> {
-    const where = `The former data have ${RESTORE_MARK} and ${this.#token} in their paths, on ${this.#node()}.`;
+  /** @param exchange as it is planned now; more may have to stay in place than before the backup was read */
+  async commit(exchange = this.#exchange): Promise<void> {
+    const [work, { id, role, node }] = [this.#work, this.#options];
+    await this.#onlyOperation();
+    requireOwnPlaces(work, role.id, exchange);
+    this.#exchange = exchange;
+    const advice = this.#isRecorded
+      ? `Repeat the command, or return to the former data: muster backup undo ${quoteWord(role.name)}`
+      : `The former data have ${RESTORE_MARK} and ${id} in their paths, on ${node()}. Repeat the restore.`;
+    await this.#record({ phase: "exchanging" });
+    work.undo(() => this.#revert(), `The data are partly restored. ${advice}`);
+    await this.#take("commit");
+  }
+
+  /** Completes the exchange of an interrupted restore. */
+  async resume(): Promise<void> {
+    await this.#onlyOperation();
+    requireOwnPlaces(this.#work, this.#options.role.id, this.#exchange);
+    await this.#take("resume");
+  }
+
+  /** The role has the new data and their settings, and may start. */
+  confirm(): Promise<void> {
+    return this.#record({ phase: "kept" });
+  }
+
+  /** The restore has succeeded, so nothing that fails now is an error. @returns sentences for the user */
+  async finish(): Promise<{ readonly message: string; readonly next: string[] }> {
+    const [work, { id, role }, { undoes }] = [this.#work, this.#options, this.#exchange];
+    const warn = ({ message }: Error): void => work.warn(`The work after the restore is not complete. ${message}`);
+    await this.#take(this.#isRecorded ? "discard" : "finish").catch(warn);
+    await this.#record({ isFinished: true }).catch(warn);
+    if (this.#isRecorded) await this.#measure(id).catch(warn);
+    if (undoes !== undefined) await deleteFormerData(work, undoes).catch(warn);
+    const former = work.state.tables.formerData.get(id);
+    if (former !== undefined && isEmpty(former)) await this.#abandon().catch(warn);
+    if (former?.untilWallMs === undefined || isEmpty(former)) return { message: "", next: [] };
+    const [bytes, name] = [usedBytesOfFormer(former), quoteWord(role.name)];
+    const size = bytes === null ? "" : ` (${roundedSize(bytes)})`;
+    return {
+      message: ` The data that it had before${size} are kept until ${utcText(former.untilWallMs)}.`,
+      next: [`To bring them back: muster backup undo ${name}`, `To free their space: muster backup discard ${name}`],
+    };
+  }
+
+  async #take(step: RestoreStep, replacements = this.#exchange.replacements): Promise<void> {
+    const { id: token, backup, node } = this.#options;
+    const names = { token, staged: this.#isRecorded ? stagedIdOf(token) : undefined, undoes: this.#exchange.undoes };
+    const notes = await orderOn(this.#work, node(), "replace", { step, backup, replacements, ...names });
+    for (const note of notes ?? []) this.#work.warn(note);
+  }
+
+  async #record(change: Omit<CommandOf<"formerdata.set">, "verb" | "id">): Promise<void> {
+    if (this.#isRecorded) await this.#work.internally({ verb: "formerdata.set", id: this.#options.id, ...change });
+  }
+
+  async #measure(id: string): Promise<void> {
+    const work = this.#work;
+    const site = siteOfFormer(work.state, work.state.tables.formerData.get(id)!);
+    if ("waitsFor" in site) throw failed(`The former data are not measured, because ${site.waitsFor}.`);
+    const measures = await orderOn(work, site.node, "measure", { replacements: site.replacements, token: id });
+    await work.internally({ verb: "formerdata.set", id, measures });
+  }
+
+  async #revert(): Promise<void> {
+    await this.#record({ phase: "exchanging" });
+    await this.#take("revert");
+    await this.#record({ phase: "discarding" });
     // The role may need the space to start again.
-    const revert = (): Promise<void> => this.take("revert").then(() => this.take("discard"));
-    this.#work.undo(revert, `The data are partly restored. ${where} Repeat the restore.`);
-    await this.take("commit");
+    await this.#take("discard").catch(() => undefined);
+    // Its failed start may have changed the data that are set aside again.
+    if (this.#exchange.undoes !== undefined) await this.#measure(this.#exchange.undoes).catch(() => undefined);
   }
 
-  /** Deletes the former data. */
-  async finish(): Promise<void> {
-    await this.take("finish").catch(({ message }: Error) =>
-      this.#work.warn(`The former data remain, with ${RESTORE_MARK} in their paths. ${message}`),
-    );
+  async #abandon(): Promise<void> {
+    if (!this.#isRecorded) return this.#take("discard");
+    if (this.#work.state.tables.formerData.has(this.#options.id)) await this.#record({ phase: "discarding" });
+    await deleteFormerData(this.#work, this.#options.id);
+  }
+
+  /** A snapshot, a move of a disk or a second restore would use the same files. @returns the id of this one's */
+  async #onlyOperation(): Promise<number> {
+    await this.#work.refresh();
+    const { name } = this.#options.role;
+    const running = runningOperations(this.#work.state).filter(({ procedure }) => procedure?.subject === name);
+    this.#work.throwIfCancelled();
+    if (running.length === 1) return running[0]!.id;
+    throw failed(`Another operation is changing '${name}'.`, "Wait for it. See: muster operation list");
+  }
+
+  #withAdvice(error: MusterError): MusterError {
+    const [{ message }, { role, backup }] = [error, this.#options];
+    const name = quoteWord(role.name);
+    if (backup !== undefined && message.includes("is damaged")) return adviseOnDamage(error, backup);
+    const hasKept = formerDataOf(this.#work.state, role.id).some(({ phase }) => phase === "kept");
+    if (!hasKept || !message.includes("beside the present data")) return error;
+    return failed(message, `An earlier restore has kept data there. To delete them: muster backup discard ${name}`);
   }
 }
 
-/** The settings of a role now, with its secrets encrypted. */
-export function documentOf(work: Work, role: string): RoleDocument | undefined {
-  return describeDocument(work.state, true).roles?.[role];
+/** @param error of a node that has found the backup damaged */
+export function adviseOnDamage({ message }: MusterError, { target, parts, skipsDamage }: BackupReference): MusterError {
+  const hasFiles = skipsDamage !== true && parts.some(({ kind }) => kind === "files");
+  const partly = hasFiles ? ", or add --allow-incomplete to restore the files that are intact" : "";
+  const verify = `To find all damage: muster backup verify ${target.name}`;
+  return failed(message, `Nothing was replaced. Choose another backup with --backup ID${partly}. ${verify}`);
 }
 
-/** Gives a role these settings, and creates it if need be. @returns what keeps it from running */
-export async function applyRole(work: Work, role: string, wanted: RoleDocument): Promise<readonly RestoreObstacle[]> {
-  await work.refresh();
-  const state = fork(work.state);
-  const backup = { document: { name: "", roles: { [role]: wanted } }, database: {} };
-  const changes = changesBackTo(state, backup, { deletes: false, role });
-  const { commands, obstacles } = await work.facade.planRestore(state, changes.commands);
-  const refused = [...changes.obstacles, ...obstacles].find(({ outcome }) => outcome.startsWith("not restored"));
-  if (refused !== undefined) throw failed(`The ${refused.what} cannot be restored. ${refused.problem}`);
-  for (const command of commands) await work.command(command);
-  await work.refresh();
-  return obstacles;
+/** A role that is created from a backup usually replaces nothing. */
+function isEmpty({ measures, hardware, undoes }: FormerData): boolean {
+  const hasNoFiles = measures?.every((one) => one === null || one.files === 0) === true;
+  return hasNoFiles && hardware.length === 0 && undoes === undefined;
 }

@@ -1,59 +1,73 @@
 import { applyRestore } from "../../../client/restore.ts";
-import { changesBackTo, configurationAfterRoles, fork, operationOn, rolesToRestore } from "../../../core/index.ts";
+import { changesBackTo, configurationAfterRoles, fork, operationOn } from "../../../core/index.ts";
+import { chooseRun, newestUsable, rolesOfRun } from "../../../core/index.ts";
+import type { BackupFilter, RoleOfRun } from "../../../core/index.ts";
 import type { ClusterBackup } from "../../../model/backup.ts";
-import { invalid, MusterError } from "../../../model/errors.ts";
+import type { ListedBackup } from "../../../model/backups/views.ts";
+import { MusterError } from "../../../model/errors.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
+import { quoteWord } from "../../../model/quote.ts";
 import { finish } from "../../../model/sliced.ts";
-import { VOLUME_SERVER } from "../../../model/volumes.ts";
+import { utcText } from "../../../model/utc-text.ts";
 import { asText } from "../../routes/document.ts";
 import { Work } from "../work.ts";
-import { openBackup, storedBackups } from "./choice.ts";
+import { filterOf, openBackup, restoreCommand, storedBackups, warnIfFinishedLater } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
+import { placesFor, refuseUnusedPlaces } from "./destinations.ts";
+import type { Places } from "./destinations.ts";
 import { failed } from "./nodes.ts";
-import { restoreAsNew } from "./restore-new.ts";
+import { keepsFormerData } from "./replacing.ts";
+import { isVolume, restoreAsNew } from "./restore-new.ts";
 
 /**
- * Restores a lost cluster into a new one: the volumes, the other roles with data, and then the configuration, which
- * starts them. A role that fails does not stop the others, and a repetition does only what is left.
+ * Restores one run of a lost cluster into a new one: the volumes, the other roles with data, and then the
+ * configuration, which starts them. A role that fails does not stop the others, and a repetition does only what is
+ * left.
  *
  * @throws MusterError if anything is left
  */
 export async function restoreCluster(work: Work, input: InputOf<"backup restore">): Promise<ProcedureOutcome> {
+  const filter = filterOf(input);
   const backups = await storedBackups(work, input.target);
-  const others = backups.filter((one) => one.role === null && one.clusterId !== work.facade.configuration.clusterId);
-  const stored = input.backup === undefined ? others.at(-1) : others.find(({ id }) => id === input.backup);
-  if (stored === undefined)
-    throw invalid("--all", "it needs a backup of another cluster's configuration. See: muster backup list");
-  if (input.backup === undefined && new Set(others.map(({ clusterId }) => clusterId)).size > 1)
-    work.warn(
-      "Several clusters have used this target, and the newest backup was chosen. To choose another: --backup ID",
-    );
-  const { manifest } = await openBackup(work, stored);
-  for (const role of manifest.rolesWithData ?? []) {
-    const unfinished = operationOn(work.state, role);
+  const configuration = await openBackup(work, chooseRun(work.state, backups, filter));
+  const { roles, later } = rolesOfRun(work.state, backups, configuration, filter);
+  for (const { name } of roles) {
+    const unfinished = operationOn(work.state, name);
     if (unfinished !== undefined)
       throw failed(`Operation ${unfinished.id} (${unfinished.title}) is not finished.`, "See: muster status");
   }
-  const { found, missing } = rolesToRestore(work.state, manifest, stored, backups);
-  const problems = missing.map((role) => `Role '${role}' has no backup.`);
-  const noteFailure = (role: string | null, error: unknown, remains: readonly string[] = []): void => {
+  for (const one of later)
+    work.warn(`Role '${one.roleNow}' is newer than this run. To restore it: ${restoreCommand(one.roleNow!, one)}`);
+  const problems: string[] = [];
+  const noteFailure = (role: string, error: unknown, remains: readonly string[] = []): void => {
     const { code, message, next } = MusterError.from(error);
     if (code === "MUSTER_CANCELLED") throw error;
     problems.push([`Role '${role}' is not restored. ${message}`, next, ...remains].join(" "));
   };
-  const opened: OpenBackup[] = [];
-  for (const one of found)
-    await openBackup(work, one).then(
-      (backup) => opened.push(backup),
-      (error: unknown) => noteFailure(one.role, error),
-    );
-  for (const backup of opened.toSorted((one, other) => Number(isVolume(other)) - Number(isVolume(one)))) {
+  const opened: { name: string; backup: OpenBackup; places: Places }[] = [];
+  for (const role of roles)
+    try {
+      const stored = backupToRestore(work, role, filter);
+      if (stored === null) continue;
+      const backup = await openBackup(work, stored, input);
+      opened.push({ name: role.name, backup, places: placesFor(work, backup.manifest.role!.document, input, true) });
+    } catch (error) {
+      noteFailure(role.name, error);
+    }
+  const saved = configuration.manifest.cluster!;
+  // All roles count, so that a repetition takes the same options.
+  refuseUnusedPlaces(
+    input,
+    roles.map(({ name }) => placesFor(work, saved.document.roles![name]!, input, true)),
+  );
+  opened.sort((one, other) => Number(isVolume(other.backup)) - Number(isVolume(one.backup)));
+  for (const { name, backup, places } of opened) {
     // With an operation of its own, an interruption names the role that is half restored.
     const own = new Work(work.facade, work.request);
     try {
-      const how = { pool: input.pool, mayReplace: false, starts: isVolume(backup) };
-      const { name, steps, warnings, pending } = await restoreAsNew(own, backup, how);
+      const how = { name, places, isCopy: false, mayReplace: false, isAlone: false };
+      const { steps, warnings, pending } = await restoreAsNew(own, backup, how);
       await own.finishOperation(null);
       for (const step of steps) work.step(step);
       for (const warning of warnings) work.warn(warning);
@@ -61,16 +75,27 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
     } catch (error) {
       const remains = await own.rollBack();
       await own.finishOperation(MusterError.from(error));
-      noteFailure(backup.stored.role, error, remains);
+      noteFailure(name, error, remains);
     }
   }
-  problems.push(...(await restoreConfiguration(work, manifest.cluster!, manifest.rolesWithData ?? [])));
+  problems.push(
+    ...(await restoreConfiguration(
+      work,
+      saved,
+      roles.map(({ name }) => name),
+    )),
+  );
+  return conclude(work, configuration.stored, problems);
+}
+
+function conclude(work: Work, { ownership, target, clusterId }: ListedBackup, problems: readonly string[]) {
+  const adoption =
+    "If this cluster replaces the old one, let it take over the old backups: " +
+    `muster backup target adopt ${target} --from-cluster ${quoteWord(clusterId)}`;
+  const next = ["Next: muster status", ...(ownership === "inherited" ? [adoption] : [])];
   if (problems.length === 0 || work.dryRun) {
     for (const problem of problems) work.warn(problem);
-    return work.outcome(
-      "cluster",
-      work.dryRun ? {} : { message: "Everything is restored.", next: ["Next: muster status"] },
-    );
+    return work.outcome("cluster", work.dryRun ? {} : { message: "Everything is restored.", next });
   }
   throw failed(
     ["The restore is incomplete.", ...problems].join("\n"),
@@ -78,8 +103,26 @@ export async function restoreCluster(work: Work, input: InputOf<"backup restore"
   );
 }
 
-function isVolume({ manifest: { role } }: OpenBackup): boolean {
-  return Object.values(role!.document.resources ?? {}).some(({ type }) => type === VOLUME_SERVER);
+/** @returns null if this cluster has the role already @throws MusterError if it cannot get the data of the run */
+function backupToRestore(work: Work, role: RoleOfRun, filter: BackupFilter): ListedBackup | null {
+  const { name, backup, isOfRun, newer, present } = role;
+  const commandFor = (one: ListedBackup): string => restoreCommand(present?.name ?? name, one, { inPlace: true });
+  if (present !== undefined) {
+    if (backup === undefined || present.origin?.backup === backup.id) return null;
+    const [problem, next] = [
+      `exists, and was not restored from this run.`,
+      `To replace its data: ${commandFor(backup)}`,
+    ];
+    if (!role.isPresentAllowed && keepsFormerData(work)) throw failed(`A role '${present.name}' ${problem}`, next);
+    return (work.warn(`Role '${present.name}' ${problem} ${next}`), null);
+  }
+  const instead = newer && `It has a later one, from ${utcText(newer.atWallMs)}. To use that: ${commandFor(newer)}`;
+  if (backup === undefined)
+    throw failed("It has no backup of this run or before.", instead ?? "See: muster backup list");
+  if (!isOfRun) work.warn(`This run has no backup of role '${name}'. It gets that from ${utcText(backup.atWallMs)}.`);
+  if (instead !== undefined) work.warn(`Role '${name}' gets its backup from ${utcText(backup.atWallMs)}. ${instead}`);
+  warnIfFinishedLater(work, backup, filter);
+  return newestUsable([backup], filter);
 }
 
 /** @returns what could not be restored, as sentences */

@@ -1,7 +1,10 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { allPools, describeDisks, destinationAsBefore, destinationAsCopy } from "../../../core/index.ts";
-import { replacementsOf, sharedVolumes, storageOf, withDisks } from "../../../core/index.ts";
+import { replacementsOf, sharedVolumes, storageOf, withDisks, withFreeNames } from "../../../core/index.ts";
+import { describeBackupStatus, describeRole, describeVms, isStorage, lastingIdOf } from "../../../core/index.ts";
 import type { Destination } from "../../../core/index.ts";
+import type { BackupJob } from "../../../model/backups/records.ts";
+import { quoteCommandLine } from "../../../model/command-line.ts";
 import { AVAILABLE_STORAGE, PHYSICAL_DISK } from "../../../model/disks.ts";
 import type { FileSystem } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
@@ -9,79 +12,151 @@ import type { MusterError } from "../../../model/errors.ts";
 import { POOL_DISK_BYTES } from "../../../model/pools.ts";
 import { POSTGRESQL_SERVER } from "../../../model/postgresql.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
+import { writeList } from "../../../model/property-lists.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { roundedSize } from "../../../model/sizes.ts";
-import { VOLUME_ACCESS } from "../../../model/volumes.ts";
-import { planDisk } from "../pools/disks.ts";
+import { isVm } from "../../../model/vms.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER } from "../../../model/volumes.ts";
+import { findPooled, planDisk } from "../pools/disks.ts";
 import type { PlannedDisk } from "../pools/disks.ts";
 import type { Work } from "../work.ts";
+import { requireWhole, restoreCommand } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
+import { placed, prepareGuestPlace } from "./destinations.ts";
+import type { Places } from "./destinations.ts";
 import { failed } from "./nodes.ts";
-import { applyRole, documentOf, Replacer } from "./replacing.ts";
-import { mountStorage, nodeWithStorage } from "./restore-in-place.ts";
+import { describeReplacements, keepsFormerData, newRestoreId, Replacer, requireOwnPlaces } from "./replacing.ts";
+import { mountStorage, nodeWithStorage } from "./role-control.ts";
+import { applyRole, documentOf } from "./role-documents.ts";
 
 /** Creates a role from a backup: its storage, then its data, then the rest. All or nothing. These throw MusterError. */
 
 export interface NewRestore {
-  /** The name of a copy; undefined = the role returns as it was. */
-  readonly copy?: string | undefined;
-  readonly pool: string | undefined;
-  /** Data that a deleted role has left are replaced. */
+  readonly name: string;
+  /** false = the role returns as it was, and continues its history. */
+  readonly isCopy: boolean;
+  readonly places: Places;
+  /** Data that a deleted role has left are replaced, and kept as by a restore in place. */
   readonly mayReplace: boolean;
-  /** It is started if it was running, unless it is a copy. */
-  readonly starts: boolean;
+  /** false = the restore of the cluster's configuration follows, which starts the role and brings its jobs. */
+  readonly isAlone: boolean;
 }
+
+const OTHER_PLACE = "choose another place with --pool, --volume, --directory or --rbd";
 
 export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewRestore): Promise<ProcedureOutcome> {
-  const [from, saved] = [backup.stored.role!, backup.manifest.role!.document];
-  const name = how.copy ?? from;
-  const fresh = { uuid: randomUUID(), dataId: randomBytes(8).toString("hex") };
-  await work.rehearse([{ verb: "group.create", name }], { examine: false });
-  const destination =
-    how.copy === undefined
-      ? destinationAsBefore(work.state, saved)
-      : destinationAsCopy(work.state, saved, { from, to: name }, fresh);
-  const resources = destination.document.resources ?? {};
-  const member = Object.values(resources).find(({ type }) => type === POSTGRESQL_SERVER)?.possibleOwners![0];
-  const replacements = replacementsOf(work.state, undefined, backup.manifest, destination);
-  const replacer = new Replacer(work, backup.reference, replacements, () => member ?? nodeWithStorage(work, name));
-  const disks = await planDisks(work, backup, destination, how.pool);
-  work.step(`Create the role '${name}'`);
-  replacer.describe("Restore");
-  if (how.copy !== undefined) describeCopy(work, saved, destination);
-  if (work.dryRun) return work.outcome(name);
-  requireVolumes(work, destination);
+  const { name, isCopy, places } = how;
+  const { destination, replacements, disks } = await planRole(work, backup, how);
+  if (work.dryRun) return (await returnToJob(work, backup, how), work.outcome(name));
+  const resources = Object.values(destination.document.resources ?? {});
+  const member = resources.find(({ type }) => type === POSTGRESQL_SERVER)?.possibleOwners![0];
   const removal = `muster role delete ${quoteWord(name)} --force`;
-  const repetition = `muster backup restore ${quoteWord(name)} --in-place --backup ${backup.stored.id}`;
-  const recovery = how.copy === undefined ? `${removal} && ${repetition}` : removal;
+  const again = { ...places, inPlace: true, allowIncomplete: backup.reference.skipsDamage };
+  const replacing = restoreCommand(name, backup.stored, again);
+  const recovery = isCopy ? removal : `${removal} && ${replacing}`;
   await work.recordOperation({ title: `Restore the role '${name}'`, subject: name, recovery, isCancellable: true });
   for (const disk of disks) await disk.create();
+  // If another command has taken the name meanwhile, this fails, and that role is not deleted.
+  await work.command({ verb: "group.create", name });
   await work.refresh();
-  const document = withDisks(destination.document, documentOf(work, AVAILABLE_STORAGE)?.resources ?? {});
+  const role = describeRole(work.state, name);
   work.undo(
-    async () => work.state.groupIdNamed(name) && work.command({ verb: "group.delete", group: name, force: true }),
+    () => work.command({ verb: "group.delete", group: role.id, force: true }),
     `The role remains incomplete. To remove it: ${removal}`,
   );
+  const document = withDisks(destination.document, documentOf(work, AVAILABLE_STORAGE)?.resources ?? {});
   await applyRole(work, name, storageOf(document));
   await mountStorage(work, document);
-  if (!how.mayReplace) await replacer.take("check").catch(adviseReplacing(how));
-  await replacer.stage();
-  await replacer.commit();
+  const owners = resources.some(isStorage) ? undefined : resources.find(isVm)?.possibleOwners;
+  const node = (): string =>
+    member ?? (owners?.includes(work.here) ? work.here : (owners?.[0] ?? nodeWithStorage(work, name)));
+  const options = { id: newRestoreId(), role, backup: backup.reference, node };
+  const replacer = new Replacer(work, { replacements, hardware: [] }, options);
+  const advice = isCopy ? "Remove it, or choose another name." : `To replace it: ${replacing}`;
+  if (!how.mayReplace) await replacer.requireAbsent(replacements, advice);
+  await replacer.stage().catch((error: MusterError) => {
+    throw error.message.includes("is no directory") ? failed(error.message, `Create it, or ${OTHER_PLACE}.`) : error;
+  });
+  if (work.state.groupIdNamed(name) !== role.id) throw failed(`'${name}' was renamed or deleted during the restore.`);
+  if (!how.mayReplace) await replacer.requireAbsent(replacements, advice);
+  await replacer.commit({
+    replacements: replacementsOf(work.state, role.id, backup.manifest, destination),
+    hardware: [],
+  });
   const obstacles = await applyRole(work, name, withMountedStorage(work, name, document));
   if (member !== undefined) await work.command({ verb: "replica.choose", group: name, node: member, source: "" });
+  await replacer.confirm();
+  if (!isCopy && keepsFormerData(work)) {
+    const { roleId = lastingIdOf(work.state, work.state.tables.groups.get(role.id)!), id } = backup.stored;
+    await work.command({ verb: "restore.link", group: name, roleId, backup: id });
+  }
   work.keep();
-  await replacer.finish();
+  const kept = await replacer.finish();
+  await returnToJob(work, backup, how);
   for (const { what, problem } of obstacles) work.warn(`The ${what} cannot run yet. ${problem}`);
-  const [message, start] = [`Restored role '${name}'.`, `muster role start ${quoteWord(name)}`];
-  if (!how.starts || how.copy !== undefined || saved.online === false || obstacles.length > 0)
-    return work.outcome(name, { message, next: [`To start it: ${start}`] });
-  return work.outcome(name, { message, pending: await work.begin({ verb: "group.online", group: name }) });
+  const [message, start] = [`Restored role '${name}'.${kept.message}`, `muster role start ${quoteWord(name)}`];
+  const wasRunning = backup.manifest.role!.document.online !== false;
+  if (!(how.isAlone || isVolume(backup)) || isCopy || !wasRunning || obstacles.length > 0)
+    return work.outcome(name, { message, next: [`To start it: ${start}`, ...kept.next] });
+  return work.outcome(name, { ...kept, message, pending: await work.begin({ verb: "group.online", group: name }) });
 }
 
-function adviseReplacing({ copy }: NewRestore): (error: MusterError) => never {
-  return ({ message }) => {
-    throw failed(message, copy === undefined ? "To replace it, add --in-place." : "Remove it, or choose another name.");
-  };
+export function isVolume({ manifest: { role } }: OpenBackup): boolean {
+  return Object.values(role!.document.resources ?? {}).some(({ type }) => type === VOLUME_SERVER);
+}
+
+/** The checks and the steps. It changes nothing but the volume of a pool's guests. */
+async function planRole(work: Work, backup: OpenBackup, { name, isCopy, places, mayReplace, isAlone }: NewRestore) {
+  const { stored, manifest } = backup;
+  const saved = manifest.role!.document;
+  if (!isCopy && stored.hasRole)
+    throw invalid("role", `the role of backup ${stored.id} exists, as '${stored.roleNow}'. For a copy, give --as NAME`);
+  if (mayReplace) requireWhole(backup);
+  await work.rehearse([{ verb: "group.create", name }], { examine: false });
+  const fresh = { uuid: randomUUID(), dataId: randomBytes(8).toString("hex") };
+  const asSaved = isCopy
+    ? destinationAsCopy(work.state, saved, { from: stored.role!, to: name }, fresh)
+    : destinationAsBefore(work.state, saved);
+  const destination = placed(work, name, withFreeNames(work.state, asSaved, name), manifest.parts, places);
+  const replacements = replacementsOf(work.state, undefined, manifest, destination);
+  const disks = await planDisks(work, backup, destination, places.pool);
+  try {
+    requireOwnPlaces(work, undefined, { replacements, hardware: [] });
+  } catch (error) {
+    throw failed((error as Error).message, `Restore a copy with --as NAME, or ${OTHER_PLACE}.`);
+  }
+  requireOwnIdentity(work, destination);
+  await prepareGuestPlace(work, destination.document, manifest.parts, places);
+  // A dry run has not created the volumes that come first.
+  if (!work.dryRun || (isAlone && places.pool === undefined)) requireVolumes(work, destination);
+  work.step(`Create the role '${name}'`);
+  describeReplacements(work, "Restore", replacements);
+  if (isCopy) describeCopy(work, saved, asSaved);
+  return { destination, replacements, disks };
+}
+
+/** A backup of release 0.5 may be that of a guest which has another name now. */
+function requireOwnIdentity(work: Work, { document: { resources = {} } }: Destination): void {
+  const uuid = Object.values(resources).find(isVm)?.properties?.["Uuid"];
+  const twin = describeVms(work.state).find(({ hardware }) => hardware !== null && hardware.uuid === uuid);
+  if (twin !== undefined) throw invalid("role", `that guest exists, as '${twin.name}'. For a copy, give --as NAME`);
+}
+
+/** A deleted role has left the jobs that named it. */
+async function returnToJob(work: Work, { stored }: OpenBackup, { name, isCopy, isAlone }: NewRestore): Promise<void> {
+  if (isCopy || !isAlone) return;
+  const { jobs } = describeBackupStatus(work.state);
+  const job = jobs.find((one) => one.name === stored.job && stored.ownership !== "inherited");
+  const others = jobs.filter((one) => one !== job && one.roles !== null);
+  const adviceFor = ({ name: own, roles }: BackupJob): string =>
+    `'${name}' is not in the job '${own}'. To add it: ` +
+    quoteCommandLine(["muster", "backup", "job", "set", own, "--roles", writeList([...roles!, name])]);
+  for (const other of others) work.warn(adviceFor(other));
+  if (jobs.length === 0) work.warn(`No job backs up '${name}'. See: muster backup job add --help`);
+  if (job?.roles == null) return;
+  work.step(`Add '${name}' to the job '${job.name}' again`);
+  const command = { verb: "backupjob.set", job: job.name, roles: [...job.roles, name] } as const;
+  if (!work.dryRun) await work.command(command).catch(() => work.warn(adviceFor(job)));
 }
 
 /** The files of a copy can then be read without starting it. */
@@ -104,6 +179,11 @@ async function planDisks(work: Work, { manifest }: OpenBackup, { document, names
     const present = describeDisks(work.state).find((one) => one.name === name);
     if (present !== undefined && present.role !== AVAILABLE_STORAGE)
       throw invalid("role", `its disk '${name}' now belongs to role '${present.role}'. Restore a copy, with --as NAME`);
+    if (present !== undefined && pool !== undefined && findPooled(work, name)?.pool.name !== pool)
+      throw invalid(
+        "--pool",
+        `the unused disk '${name}' is not in it. Remove that disk, or leave out --pool to use it`,
+      );
     if (present !== undefined) continue;
     const saved = Object.keys(names).find((one) => names[one] === name) ?? name;
     const sizeBytes = Math.max(manifest.role!.diskBytes[saved] ?? 0, POOL_DISK_BYTES.min);
@@ -124,7 +204,7 @@ function requireVolumes(work: Work, { document }: Destination): void {
     if (type === VOLUME_ACCESS && !sharedVolumes(work.state).some(({ name }) => name === properties?.["Volume"]))
       throw failed(
         `The role needs the volume '${properties?.["Volume"]}'.`,
-        `Next: muster backup restore ${quoteWord(role)}`,
+        `For a guest, ${OTHER_PLACE}. To restore the volume: muster backup restore ${quoteWord(role)}`,
       );
   }
 }

@@ -1,0 +1,121 @@
+import { describeResource, describeRole, describeVolumes, findReplicaSet } from "../../../core/index.ts";
+import { isStorage, vmOf } from "../../../core/index.ts";
+import type { RoleDocument } from "../../../model/cluster-document.ts";
+import type { Command } from "../../../model/commands/index.ts";
+import { quoteWord } from "../../../model/quote.ts";
+import { VOLUME_SERVER } from "../../../model/volumes.ts";
+import type { VolumeView } from "../../../model/volumes.ts";
+import { pollUntil } from "../../../platform/clock.ts";
+import type { Work } from "../work.ts";
+import { failed } from "./nodes.ts";
+
+/** Mounts the storage of a role for a restore, and stops what uses its data. These throw MusterError. */
+
+const POLL_MS = 100;
+/** A database recovers at its first start, and giving up would undo the restore. Resources have their own limits. */
+const SETTLE_LIMIT_MS = 3_600_000;
+
+/** The primary's node if it is up, so that the role stays where it is. */
+export function memberFor(work: Work, name: string): string {
+  const { members, ledger } = findReplicaSet(work.state, name);
+  const isUp = (id: number): boolean => work.state.tables.nodeRuntime.get(String(id))?.state === "Up";
+  const able = members.filter(({ id, isSynchronous }) => isSynchronous && isUp(id)).map(({ node }) => node);
+  if (able.length === 0) throw failed(`No synchronous member of '${name}' is up.`);
+  return able.find((node) => node === ledger.node) ?? able[0]!;
+}
+
+/** A guest that is off and has no cluster disk may have no owner. */
+export function nodeWithStorage(work: Work, name: string): string {
+  const { ownerNode } = describeRole(work.state, name);
+  const isUp = work.state
+    .nodeIds()
+    .some(
+      (id) =>
+        work.state.tables.nodes.get(String(id))!.name === ownerNode &&
+        work.state.tables.nodeRuntime.get(String(id))?.state !== "Down",
+    );
+  if (isUp) return ownerNode!;
+  const guest = vmOf(work.state, work.state.groupIdNamed(name)!);
+  const owners = (guest && describeResource(work.state, guest.name).possibleOwners) ?? [];
+  return owners.includes(work.here) ? work.here : (owners[0] ?? work.here);
+}
+
+/** What uses the data now, in the order in which it is stopped. The guests on a volume keep their files, and run on. */
+export function usersOf(work: Work, name: string, { resources = {} }: RoleDocument) {
+  const { state } = work;
+  const isReplicated = state.tables.replicaSets.has(state.groupIdNamed(name)!);
+  const volumeUsers = describeVolumes(state)
+    .flatMap(({ role, usedBy }) => (role === name ? usedBy : []))
+    .filter((role) => vmOf(state, state.groupIdNamed(role)!) === undefined);
+  const guest = vmOf(state, state.groupIdNamed(name)!);
+  // A guest that needs a restore may not shut down, and its disks are replaced anyway.
+  const isWhole = isReplicated || (guest !== undefined && describeResource(state, guest.name).wantedState === "Online");
+  const mode = guest && ({ mode: "turnOff" } as const);
+  const roles = (isWhole ? [name] : volumeUsers).filter((one) => describeRole(state, one).wantedState === "Online");
+  const own = Object.keys(isWhole ? {} : resources)
+    .filter((one) => !isStorage(resources[one]!) && resources[one]!.type !== VOLUME_SERVER)
+    .filter((one) => describeResource(state, one).wantedState === "Online");
+  const user = (role: string, title: string, stop: Command, start: Command) => ({ role, title, stop, start });
+  return [
+    ...roles.map((group) =>
+      user(group, `role '${group}'`, { verb: "group.offline", group, ...mode }, { verb: "group.online", group }),
+    ),
+    ...own.map((resource) =>
+      user(name, `'${resource}'`, { verb: "resource.offline", resource }, { verb: "resource.online", resource }),
+    ),
+  ];
+}
+
+function storageOf({ resources = {} }: RoleDocument): string[] {
+  return Object.keys(resources).filter((name) => isStorage(resources[name]!));
+}
+
+async function startStorage(work: Work, role: RoleDocument): Promise<void> {
+  const storage = storageOf(role);
+  for (const resource of storage)
+    if (describeResource(work.state, resource).state !== "Online")
+      await work.complete({ verb: "resource.online", resource }, SETTLE_LIMIT_MS);
+  // The nodes mount a volume on CephFS only after its server is online.
+  const isMounted = ({ server, disk, nodes }: VolumeView): boolean =>
+    disk !== null || !storage.includes(server) || nodes.every(({ isPending }) => !isPending);
+  await pollUntil(() => describeVolumes(work.state).every(isMounted), { everyMs: POLL_MS, limitMs: work.limitMs });
+}
+
+/** Starts the disks and volumes of a role. @returns a function that stops again those that were to be off */
+export async function mountStorage(work: Work, role: RoleDocument): Promise<() => Promise<void>> {
+  const off = storageOf(role).filter((name) => describeResource(work.state, name).wantedState !== "Online");
+  const unmount = async (): Promise<void> => {
+    for (const resource of off) await work.complete({ verb: "resource.offline", resource });
+  };
+  work.undo(unmount, "Its disks may still be mounted.");
+  await startStorage(work, role);
+  return unmount;
+}
+
+/** Stops and starts those that use the data at this moment. The storage stays mounted. */
+export function controlOfUsers(work: Work, name: string, role: RoleDocument) {
+  const users = usersOf(work, name, role);
+  const programs = Object.entries(role.resources ?? {}).filter(
+    ([, one]) => !isStorage(one) && one.type !== VOLUME_SERVER,
+  );
+  const isOff = (): boolean =>
+    usersOf(work, name, role).length === 0 &&
+    programs.every(([resource]) => ["Offline", "Failed"].includes(describeResource(work.state, resource).state));
+  const requireStopped = async (): Promise<void> => {
+    await work.refresh();
+    if (!isOff()) throw failed(`'${name}' does not stay stopped.`, `See: muster why ${quoteWord(name)}`);
+  };
+  return {
+    requireStopped,
+    async start(): Promise<void> {
+      for (const user of users.toReversed()) await work.complete(user.start, SETTLE_LIMIT_MS);
+    },
+    async stop(): Promise<void> {
+      for (const user of usersOf(work, name, role)) await work.complete(user.stop, SETTLE_LIMIT_MS);
+      // An administrator's own stop may still be under way.
+      await pollUntil(isOff, { everyMs: POLL_MS, limitMs: work.limitMs });
+      await startStorage(work, role);
+      await requireStopped();
+    },
+  };
+}

@@ -1,0 +1,26 @@
+import { changesBackTo, describeDocument, fork } from "../../../core/index.ts";
+import type { RestoreObstacle } from "../../../model/backup.ts";
+import type { RoleDocument } from "../../../model/cluster-document.ts";
+import type { Work } from "../work.ts";
+import { failed } from "./nodes.ts";
+
+/** Reads and changes the settings of a restored role. These throw MusterError. */
+
+/** The settings of a role now, with its secrets encrypted. */
+export function documentOf(work: Work, role: string): RoleDocument | undefined {
+  return describeDocument(work.state, true).roles?.[role];
+}
+
+/** Gives a role these settings, and creates it if need be. @returns what keeps it from running */
+export async function applyRole(work: Work, role: string, wanted: RoleDocument): Promise<readonly RestoreObstacle[]> {
+  await work.refresh();
+  const state = fork(work.state);
+  const backup = { document: { name: "", roles: { [role]: wanted } }, database: {} };
+  const changes = changesBackTo(state, backup, { deletes: false, role });
+  const { commands, obstacles } = await work.facade.planRestore(state, changes.commands);
+  const refused = [...changes.obstacles, ...obstacles].find(({ outcome }) => outcome.startsWith("not restored"));
+  if (refused !== undefined) throw failed(`The ${refused.what} cannot be restored. ${refused.problem}`);
+  for (const command of commands) await work.command(command);
+  await work.refresh();
+  return obstacles;
+}

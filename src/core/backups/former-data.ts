@@ -1,0 +1,128 @@
+import type { Replacement } from "../../model/backups/contents.ts";
+import { asidePlaceOf, FORGET_FORMER_MS, isOfMember, placeOf } from "../../model/backups/former-data.ts";
+import { usedBytesOfFormer } from "../../model/backups/former-data.ts";
+import type { FormerData, FormerDataView } from "../../model/backups/former-data.ts";
+import { mountPointOf } from "../../model/disks.ts";
+import type { HealthLine } from "../../model/health.ts";
+import type { Command } from "../../model/inputs.ts";
+import { roundedSize } from "../../model/sizes.ts";
+import { utcText } from "../../model/utc-text.ts";
+import { volumesNamedIn } from "../../model/volumes.ts";
+import { quote } from "../context/text.ts";
+import { isNodeUp } from "../state/disk-copies.ts";
+import { allFormerData, isBeingUndone, isRestoreRunning, locateFormerData } from "../state/former-data.ts";
+import { placesOfFormer, roleNameOfFormer } from "../state/former-data.ts";
+import { findNode } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { mountOn, volumeNamed } from "../state/volumes.ts";
+import { whyInUse } from "../storage/ownership.ts";
+import { siteOfFiles } from "./sources.ts";
+
+/** When and where the data that a restore has replaced are deleted, and what people see of them. */
+
+export type FormerSite =
+  /** @param replacements without those whose storage has left the cluster */
+  | { readonly node: string; readonly replacements: readonly Replacement[] }
+  /** @param waitsFor a clause */
+  | { readonly waitsFor: string };
+
+/** A clause if someone has put them to use, for example as a disk of a guest; otherwise null. */
+export function whyFormerInUse(state: ClusterState, former: FormerData): string | null {
+  return whyInUse(state, placesOfFormer(state, former));
+}
+
+/** The node that can reach them now, and may delete them. */
+export function siteOfFormer(state: ClusterState, former: FormerData): FormerSite {
+  const use = whyFormerInUse(state, former);
+  if (use !== null) return { waitsFor: use };
+  const nodes = state.nodeIds().map((id) => state.tables.nodes.get(String(id))!.name);
+  const isEvicted = !nodes.includes(former.node);
+  const volumeOf = (one: Replacement): string | undefined => volumesNamedIn({ place: placeOf(one) })[0];
+  const located = (isEvicted && isOfMember(former) ? [] : locateFormerData(state, former)).filter(
+    ({ disk, replacement: one }) => disk ?? (disk === null && (!volumeOf(one) || volumeNamed(state, volumeOf(one)!))),
+  );
+  const disks = located.flatMap(({ disk }) => disk ?? []);
+  const other = isEvicted ? nodes.find((one) => isNodeUp(state, one)) : undefined;
+  const node = (disks[0] && siteOfFiles(state, disks[0].name)) ?? other ?? former.node;
+  const off = disks.find((disk) => siteOfFiles(state, disk.name) !== node || mountPointOf(disk) === "");
+  if (off !== undefined) return { waitsFor: `the disk '${off.name}' is not mounted` };
+  if (!isNodeUp(state, node)) return { waitsFor: `${node} is not up` };
+  const volume = located
+    .flatMap(({ disk, replacement }) => (disk === null ? (volumeOf(replacement) ?? []) : []))
+    .find((one) => mountOn(state, one, findNode(state, node).id)?.isMounted !== true);
+  if (volume !== undefined) return { waitsFor: `volume '${volume}' is not mounted on ${node}` };
+  return { node, replacements: located.map(({ replacement }) => replacement) };
+}
+
+/** What the orderer is to send: the expiry of kept data, and the end of what an interrupted restore has staged. */
+export function formerDataDuties(state: ClusterState, nowWallMs: number): Command[] {
+  return allFormerData(state).flatMap((former): Command[] => {
+    const { id, phase, untilWallMs = Infinity } = former;
+    if (isRestoreRunning(state, former) || phase === "exchanging") return [];
+    if (phase === "discarding")
+      return nowWallMs >= untilWallMs + FORGET_FORMER_MS ? [{ verb: "formerdata.delete", id }] : [];
+    const isOver = phase === "staging" || (nowWallMs >= untilWallMs && !isBeingUndone(state, former));
+    return isOver ? [{ verb: "formerdata.set", id, phase: "discarding" }] : [];
+  });
+}
+
+function shownFormerData(state: ClusterState): FormerData[] {
+  const isSettled = (one: FormerData): boolean => one.untilWallMs !== undefined || !isRestoreRunning(state, one);
+  return allFormerData(state).filter((one) => one.phase !== "staging" && isSettled(one) && !isBeingUndone(state, one));
+}
+
+export function describeFormerData(state: ClusterState): FormerDataView[] {
+  return shownFormerData(state).map((former) => ({
+    id: former.id,
+    role: roleNameOfFormer(state, former),
+    state: former.phase === "kept" || former.phase === "discarding" ? former.phase : "interrupted",
+    sinceWallMs: former.sinceWallMs,
+    untilWallMs: former.untilWallMs ?? null,
+    usedBytes: usedBytesOfFormer(former),
+    isSpaceShort: former.isSpaceShort === true,
+    places: locateFormerData(state, former).flatMap(({ replacement }, at) =>
+      former.measures?.[at] === null ? [] : asidePlaceOf(replacement, former.id),
+    ),
+  }));
+}
+
+export function discardCommandOf(state: ClusterState, former: FormerData): string {
+  return `muster backup discard ${quote(roleNameOfFormer(state, former))} --id ${former.id}`;
+}
+
+/** For the middle of a sentence: "the data that role 'db' had until TIME (2 GiB)". */
+export function titleOfFormer(state: ClusterState, former: FormerData): string {
+  const bytes = usedBytesOfFormer(former);
+  const size = bytes === null ? "" : ` (${roundedSize(bytes)})`;
+  return `the data that role '${roleNameOfFormer(state, former)}' had until ${utcText(former.sinceWallMs)}${size}`;
+}
+
+export function shortageText(state: ClusterState, former: FormerData): string {
+  return `A restore has kept ${titleOfFormer(state, former)}, and their storage is nearly full.`;
+}
+
+/** For the health of the cluster. */
+export function formerDataProblems(state: ClusterState): HealthLine[] {
+  return shownFormerData(state).flatMap((former) => {
+    const name = roleNameOfFormer(state, former);
+    const text = `A restore of role '${name}' was interrupted, so its data may be half replaced. It gets no backups.`;
+    if (former.phase === "exchanging" && state.tables.groups.has(former.role))
+      return { text, command: `muster backup undo ${quote(name)}` };
+    return former.isSpaceShort ? { text: shortageText(state, former), command: discardCommandOf(state, former) } : [];
+  });
+}
+
+/** No fault, but they take space. */
+export function keptFormerData(state: ClusterState): HealthLine[] {
+  return shownFormerData(state).flatMap((former) => {
+    const { phase, untilWallMs, role } = former;
+    if (former.isSpaceShort === true || (phase === "exchanging" && state.tables.groups.has(role))) return [];
+    const site = phase === "discarding" ? siteOfFormer(state, former) : null;
+    const end =
+      site === null
+        ? `They stay until ${untilWallMs === undefined ? "you discard them" : utcText(untilWallMs)}`
+        : `They are not deleted yet${"waitsFor" in site ? `, because ${site.waitsFor}` : ""}`;
+    const text = `A restore has kept ${titleOfFormer(state, former)}. ${end}.`;
+    return { text, command: discardCommandOf(state, former) };
+  });
+}

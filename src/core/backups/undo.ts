@@ -1,0 +1,68 @@
+import { savedDisksOf } from "../../model/backups/contents.ts";
+import type { Measure, Replacement } from "../../model/backups/contents.ts";
+import { placeOf } from "../../model/backups/former-data.ts";
+import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
+import { invalid } from "../../model/errors.ts";
+import { vmSpecOf } from "../../model/vms.ts";
+import { locateFormerData } from "../state/former-data.ts";
+import type { ClusterState } from "../state/state.ts";
+import { whyFormerInUse } from "./former-data.ts";
+import { hardwareChangeOf } from "./guest-hardware.ts";
+import { databaseOf, databaseServerOf, filesOfRole, resourcesOf } from "./sources.ts";
+
+/** What brings the former data of a role back. These throw MusterError if the role has changed too much for that. */
+
+function cannot(why: string): Error {
+  return invalid("role", `its former data cannot return, because ${why}. For their paths: muster backup status`);
+}
+
+/** The replacements of an earlier exchange, for the role as it is now. */
+export function replacementsNow(state: ClusterState, former: FormerData): Replacement[] {
+  const use = whyFormerInUse(state, former);
+  if (use !== null) throw cannot(use);
+  const databases = resourcesOf(state, former.role).flatMap((one) => (databaseServerOf(one) ? databaseOf(one) : []));
+  return locateFormerData(state, former).map(({ replacement: one, disk }) => {
+    if (disk !== null && disk?.group !== former.role) throw cannot(`it no longer has the disk of ${placeOf(one)}`);
+    if (one.kind === "database" && !databases.some(({ directory }) => directory === one.directory))
+      throw cannot(`its database is no longer in ${one.directory}`);
+    if (one.kind !== "files") return one;
+    const files = filesOfRole(state, former.role).find(({ directory }) => directory === one.directory);
+    if (files === undefined) throw cannot(`it no longer has ${one.directory}`);
+    return { ...one, kept: [...new Set([...one.kept, ...files.excluded])] };
+  });
+}
+
+/**
+ * A guest gets its former hardware. A disk that was moved since returns where it was, and its present file is set
+ * aside like any other.
+ *
+ * @param measures of the former data
+ */
+export function exchangeOfUndo(
+  state: ClusterState,
+  former: FormerData,
+  measures: readonly (Measure | null)[],
+): Exchange {
+  const hardware = former.hardware.map(({ resource, before }) => {
+    const guest = state.tables.resources.get(resource);
+    if (guest?.group !== former.role) throw cannot("it no longer has that virtual machine");
+    return hardwareChangeOf(guest, before);
+  });
+  const attached = hardware.flatMap(({ before }) => savedDisksOf(vmSpecOf(before)));
+  const earlier = replacementsNow(state, former);
+  const replacements = earlier.flatMap((one, at): Replacement[] => {
+    if (one.kind === "files") return [one];
+    const part = measures[at] === null ? null : 0;
+    // A disk that the restore had added is not the role's once it is detached.
+    const isGone = one.kind === "disk" && part === null && !attached.some(({ source }) => source === one.disk.source);
+    return isGone ? [] : [{ ...one, part }];
+  });
+  const moved = attached.filter(
+    ({ name, source }) =>
+      !earlier.some((one) => placeOf(one) === source) &&
+      !hardware.some(({ after }) => vmSpecOf(after).disks.some((one) => one.source === source)) &&
+      earlier.some((one) => one.kind === "disk" && one.disk.name === name),
+  );
+  const setAside = moved.map((disk) => ({ kind: "disk", part: null, disk }) as const);
+  return { replacements: [...replacements, ...setAside], hardware, undoes: former.id };
+}

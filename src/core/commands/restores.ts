@@ -1,0 +1,143 @@
+import type { Measure, Replacement } from "../../model/backups/contents.ts";
+import { FORMER_DATA_MAX, KEEP_FORMER_MS, placeOf, REPLACEMENTS_MAX } from "../../model/backups/former-data.ts";
+import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
+import { BACKUP_ID } from "../../model/backups/records.ts";
+import { diskOf, mountPointOf } from "../../model/disks.ts";
+import { invalid, MusterError } from "../../model/errors.ts";
+import { discardCommandOf, shortageText } from "../backups/former-data.ts";
+import { resourcesOf } from "../backups/sources.ts";
+import { rolesByLastingId } from "../state/backups.ts";
+import { formerDataOf, isBeingUndone, isRestoreRunning, roleNameOfFormer } from "../state/former-data.ts";
+import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
+import type { ClusterState } from "../state/state.ts";
+import { NO_REACTION } from "./handler.ts";
+import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
+
+/** What restores record. The order of the log keeps two restores of a role apart, and an undo from an expiry. */
+
+export const restoresHandlers = {
+  "restore.link": linkRole,
+  "formerdata.create": createFormerData,
+  "formerdata.set": setFormerData,
+  "formerdata.delete": ({ state }, { id }) => {
+    const former = findFormerData(state, id);
+    if (former.phase !== "discarding") throw invalid("id", "those data are not discarded");
+    state.tables.formerData.remove(former.id);
+    return former.isSpaceShort === true ? reportSpace(state, former, false) : NO_REACTION;
+  },
+} satisfies Partial<Handlers>;
+
+/** A restore that fails returns from _kept_ to _exchanging_, and is discarded once it has reversed the exchange. */
+const NEXT_PHASES: Readonly<Record<FormerData["phase"], readonly FormerData["phase"][]>> = {
+  staging: ["exchanging", "discarding"],
+  exchanging: ["kept", "discarding"],
+  kept: ["exchanging", "discarding"],
+  discarding: [],
+};
+
+function linkRole({ state }: Configuring, command: CommandOf<"restore.link">): Reaction {
+  const [role, roleId] = [findGroup(state, command.group), requireText(command.roleId, "roleId")];
+  if (role.instance !== undefined) throw invalid("group", "name the role, and not one of its instances");
+  const other = rolesByLastingId(state).get(roleId);
+  if (other !== undefined && other.id !== role.id) throw invalid("roleId", `it is that of role '${other.name}'`);
+  const backup = command.backup !== undefined && { backup: requireText(command.backup, "backup") };
+  state.tables.groups.put(role.id, { ...role, origin: { roleId, ...backup } });
+  return NO_REACTION;
+}
+
+function findFormerData(state: ClusterState, id: unknown): FormerData {
+  const former = state.tables.formerData.get(requireText(id, "id"));
+  if (former === undefined) throw invalid("id", "no former data have it. See: muster backup status");
+  return former;
+}
+
+function checkExchange(value: unknown): Exchange {
+  const { replacements, hardware, undoes } = requireBag(value, "exchange") as unknown as Exchange;
+  const hasPlace = (one: Replacement | null): boolean =>
+    Boolean(one?.kind === "disk" ? one.disk : one) && typeof placeOf(one!) === "string";
+  const isList = Array.isArray(replacements) && replacements.length <= REPLACEMENTS_MAX;
+  if (!isList || !replacements.every(hasPlace) || !Array.isArray(hardware))
+    throw invalid("exchange", `up to ${REPLACEMENTS_MAX} replacements are required`);
+  return { replacements, hardware, ...(undoes !== undefined && { undoes: requireText(undoes, "undoes") }) };
+}
+
+function createFormerData({ state, stamp }: Configuring, command: CommandOf<"formerdata.create">): Reaction {
+  const { formerData } = state.tables;
+  const [id, role] = [requireText(command.id, "id"), findGroup(state, command.group)];
+  const [exchange, { operation }, earlier] = [checkExchange(command.exchange), command, formerDataOf(state, role.id)];
+  if (!BACKUP_ID.test(id) || formerData.has(id)) throw invalid("id", "eight new hexadecimal digits are required");
+  if (!Number.isSafeInteger(operation)) throw invalid("operation", "a whole number is required");
+  if (earlier.some((one) => one.phase === "exchanging" || (one.phase === "staging" && isRestoreRunning(state, one))))
+    throw invalid("role", `another restore of '${role.name}' is not finished. See: muster operation list`);
+  const undone = earlier.find((one) => one.id === exchange.undoes);
+  if (exchange.undoes !== undefined && (undone?.phase !== "kept" || isBeingUndone(state, undone)))
+    throw invalid("id", "those former data are no longer kept. See: muster backup status");
+  if (formerData.size >= FORMER_DATA_MAX.ofCluster)
+    throw new MusterError("MUSTER_LIMIT", { what: "The number of kept restores", limit: FORMER_DATA_MAX.ofCluster });
+  const disks = resourcesOf(state, role.id).filter((one) => diskOf(one) !== null && mountPointOf(one) !== "");
+  formerData.put(id, {
+    ...exchange,
+    id,
+    role: role.id,
+    roleName: role.name,
+    operation,
+    node: findNode(state, command.node).name,
+    mounts: Object.fromEntries(disks.map((one) => [diskOf(one)!.id, mountPointOf(one)])),
+    phase: "staging",
+    sinceWallMs: stamp.wallTimeMs,
+  });
+  return NO_REACTION;
+}
+
+function checkMeasures(measures: readonly (Measure | null)[], { replacements }: FormerData): (Measure | null)[] {
+  if (!Array.isArray(measures) || measures.length !== replacements.length)
+    throw invalid("measures", "one for each replacement is required");
+  return measures.map((one) => {
+    if (one === null) return null;
+    const { files, sizeBytes, usedBytes } = requireBag(one, "measures") as unknown as Measure;
+    if (![files, sizeBytes, usedBytes].every(Number.isSafeInteger)) throw invalid("measures", "use whole numbers");
+    return { files, sizeBytes, usedBytes };
+  });
+}
+
+function setFormerData({ state, stamp: { wallTimeMs } }: Configuring, command: CommandOf<"formerdata.set">): Reaction {
+  const { formerData } = state.tables;
+  const before = findFormerData(state, command.id);
+  const { phase = before.phase, measures, isSpaceShort = before.isSpaceShort } = command;
+  const isNew = phase !== before.phase;
+  if (isNew && !NEXT_PHASES[before.phase].includes(phase)) throw invalid("phase", `the data are ${before.phase}`);
+  if (isNew && isBeingUndone(state, before)) throw invalid("id", "an undo is bringing those data back");
+  const isFinished = command.isFinished === true && phase === "kept";
+  const former = {
+    ...before,
+    phase,
+    isSpaceShort: isSpaceShort === true,
+    ...(isNew && before.phase === "staging" && { sinceWallMs: wallTimeMs }),
+    ...(isNew && phase === "discarding" && { untilWallMs: wallTimeMs }),
+    ...(isFinished && { untilWallMs: wallTimeMs + KEEP_FORMER_MS }),
+    ...(measures !== undefined && { measures: checkMeasures(measures, before) }),
+  };
+  formerData.put(former.id, former);
+  if (isFinished || (before.phase === "kept" && phase === "discarding")) discardUndone(state, former, wallTimeMs);
+  const isSame = former.isSpaceShort === (before.isSpaceShort ?? false);
+  return isSame ? NO_REACTION : reportSpace(state, former, former.isSpaceShort);
+}
+
+/** Only empty directories are left of the data that an undo has brought back. */
+function discardUndone(state: ClusterState, { undoes = "" }: FormerData, untilWallMs: number): void {
+  const undone = state.tables.formerData.get(undoes);
+  if (undone?.phase !== "kept") return;
+  state.tables.formerData.put(undone.id, { ...undone, phase: "discarding", untilWallMs });
+  discardUndone(state, undone, untilWallMs);
+}
+
+function reportSpace(state: ClusterState, former: FormerData, isShort: boolean): Reaction {
+  const about = { group: roleNameOfFormer(state, former), subject: former.id };
+  return (context) => {
+    const [text, next] = [shortageText(state, former), discardCommandOf(state, former)];
+    const over = `The former data of role '${about.group}' no longer take space that is short.`;
+    if (isShort) context.event("FormerDataSpaceShort", { ...about, text, next });
+    else context.event("FormerDataSpaceFreed", { ...about, text: over });
+    return null;
+  };
+}
