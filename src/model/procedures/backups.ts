@@ -143,7 +143,7 @@ export const backupProcedures = {
       all: optional(flag("restore the configuration, and every role that this cluster lacks, from one run")),
       pool: optional(shownAs("pool", name("create the disks of a new role or guest in this pool"))),
       volume: optional(line("put a new guest on this shared volume")),
-      directory: optional(path("put a new guest, a new replicated database, or the file of --path below it")),
+      directory: optional(as("to", path("the directory for a new guest or replicated database, or for --path"))),
       rbdPool: optional(as("rbd", shownAs("pool", line("create the disks of a new guest in this Ceph pool")))),
       ...cephFields,
       allowIncomplete: optional(flag("continue although the backup lacks files, or some of them are damaged")),

@@ -19,7 +19,7 @@ import type { Work } from "../work.ts";
 export const PLACE_OPTIONS = {
   pool: "--pool",
   volume: "--volume",
-  directory: "--directory",
+  directory: "--to",
   rbdPool: "--rbd",
   cephUser: "--ceph-user",
   cephConf: "--ceph-conf",
@@ -35,7 +35,7 @@ export function givenPlaces(places: Places): PlaceField[] {
 /** The checks that need no backup. */
 export function checkPlaces(work: Work, { pool, volume, directory, rbdPool, cephUser, cephConf }: Places): void {
   if (pool !== undefined) choosePool(work.state, pool);
-  if (volume !== undefined && directory !== undefined) throw invalid("--volume", "give either --volume or --directory");
+  if (volume !== undefined && directory !== undefined) throw invalid("--volume", "give either --volume or --to");
   if (volume !== undefined && !describeVolumes(work.state).some(({ name }) => name === volume))
     throw invalid("--volume", `there is no volume '${volume}'. See: muster volume list`);
   if ((cephUser ?? cephConf) !== undefined && rbdPool === undefined)

@@ -42,7 +42,7 @@ export interface NewRestore {
   readonly isAlone: boolean;
 }
 
-const OTHER_PLACE = "choose another place with --pool, --volume, --directory or --rbd";
+const OTHER_PLACE = "choose another place with --pool, --volume, --to or --rbd";
 
 export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewRestore): Promise<ProcedureOutcome> {
   const { name, isCopy, places } = how;

@@ -43,9 +43,9 @@ export async function restorePath(
   const { path, directory: into, from } = input;
   refuseUnusedPlaces(input, [{ directory: into }]);
   if (NOT_PLAIN.test(path)) throw invalid("--path", "give a plain path, without '.', '..' or a slash at its end");
-  if (into !== undefined) requireRestoreLevel(work, "--directory with --path");
+  if (into !== undefined) requireRestoreLevel(work, "--to with --path");
   const wanted = into === undefined ? path : join(into, basename(path));
-  const { resource, directory, shownAt, role } = storageWith(work, input.role, wanted, into ? "--directory" : "--path");
+  const { resource, directory, shownAt, role } = storageWith(work, input.role, wanted, into ? "--to" : "--path");
   const source = from === undefined ? storageWith(work, input.role, path, "--path") : null;
   const chosen = await chooseBackup(work, { ...input, role: source?.role ?? role });
   const { manifest, reference } = await openBackup(work, chosen, input);
