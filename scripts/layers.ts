@@ -548,6 +548,8 @@ export const layers: Readonly<Record<string, Layer>> = {
       "validation/rules",
       "nlb/core",
       "nlb/host",
+      // Only for `backup prune`, which does a node's cleanup without a cluster.
+      "service/backups",
     ],
     about: "the `muster` command",
   },
