@@ -174,8 +174,13 @@ test(
         await sh(cluster.host(ownerNode!), `test -s ${PLACE}/large; ls -A ${PLACE}`),
         /muster-restore/,
       );
-      await backups.muster("backup run");
+      assert.match(await backups.muster("backup run"), /may share the damaged data/);
+      assert.deepEqual((await backups.idsOf("files")).slice(0, kept.length), kept);
+
+      // The file is still on its disk, so the backup after the repair makes the older ones whole again.
+      assert.match(await backups.muster("backup target repair nas"), /is sound/);
       await backups.untilCleanedUp();
-      assert.deepEqual((await backups.idsOf("files")).slice(0, -1), kept);
+      assert.equal(await backups.problems(), "");
+      await backups.muster("backup restore files --in-place");
     }),
 );

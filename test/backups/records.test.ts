@@ -26,7 +26,10 @@ async function serve(facade: FacadeOfCore, signal: AbortSignal, onIdle: () => vo
   const options = { directory, secrets, nodeName, clusterId: "c", pools: null, state: () => fork(facade.state()) };
   const send = facade.command.bind(facade);
   facade.command = (command, ...rest) => send(sealCommand(facade.state(), secrets, command), ...rest);
-  facade.answers.backupJob = async (_node, { start }) => ({ kind: "done", result: await answerBackupOrder(start!, options, { signal, progress: () => undefined }) });
+  facade.answers.backupJob = async (_node, { start }) => ({
+    kind: "done",
+    result: await answerBackupOrder(start!, options, { signal, progress: () => undefined }),
+  });
   for (; !signal.aborted; await sleepMs(20)) {
     // On the clock of this cluster, no pause after a failure is ever over.
     const next = nextBackupTask(facade.state(), { name: nodeName, isOrderer: true }, 30_000);
@@ -47,13 +50,17 @@ async function openPlace() {
   let isIdle = false;
   const serving = serve(Object.assign(cluster.facade, { directory }), stop.signal, () => (isIdle = true));
   const restic = (...args: string[]): string =>
-    execFileSync("restic", ["--no-cache", `--repo=${repository}`, password, ...args], { input: "{}", encoding: "utf8" });
+    execFileSync("restic", ["--no-cache", `--repo=${repository}`, password, ...args], {
+      input: "{}",
+      encoding: "utf8",
+    });
   return {
     repository,
     password,
     restic,
     ids: () => recordsOf(cluster.facade.state(), "nas").map(({ id }) => id),
-    packs: () => readdirSync(`${repository}/data`, { recursive: true, encoding: "utf8" }).filter((one) => one.length > 2),
+    packs: () =>
+      readdirSync(`${repository}/data`, { recursive: true, encoding: "utf8" }).filter((one) => one.length > 2),
     /** Runs a command, and then all tasks that are due. */
     async expect(line: string, pattern: RegExp): Promise<void> {
       const printed = await cluster.muster(line);
@@ -98,7 +105,10 @@ test("removed snapshots fail the verification, and their data stay until the los
   await expect("backup list", new RegExp(`${id} .* missing .* whole`));
   await expect("backup run --dry-run", /Target 'nas' is damaged/);
   await expect("backup target repair nas --accept-loss --dry-run", new RegExp(`Give up the backup ${id}`));
-  await expect("backup target repair nas", new RegExp(`backup ${id} of the configuration .* is missing.*--accept-loss`));
+  await expect(
+    "backup target repair nas",
+    new RegExp(`backup ${id} of the configuration .* is missing.*--accept-loss`),
+  );
   assert.ok(data.every((one) => packs().includes(one)));
   await expect("backup target repair nas --accept-loss", /1 backup, no damage.*is sound/);
   assert.ok(!data.some((one) => packs().includes(one)));

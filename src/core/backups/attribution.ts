@@ -17,7 +17,7 @@ type Properties = Readonly<Record<string, unknown>>;
 
 /** These are made at random for a guest or a replicated database, and stay with its role. */
 const OF_ROLE = ["Uuid", "DataId"];
-const OF_DISK = ["DiskId"];
+const OF_DISK = ["DiskId", "FileSystemUuid"];
 
 function marksOf(resources: readonly Properties[], names: readonly string[]): string {
   return sortedText(

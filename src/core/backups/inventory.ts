@@ -88,9 +88,11 @@ function conditionOf({ id, isPartial }: StoredBackup, damage: TargetDamage | und
   return { state: "damaged", problem: damage!.reasons[position] ?? "some of its data cannot be read" };
 }
 
-function conditionOfAbsent(entry: CatalogueEntry | undefined): Condition {
+function conditionOfAbsent({ target }: StoredBackup, entry: CatalogueEntry | undefined): Condition {
   if (entry === undefined) return { state: "missing", problem: "its snapshots are no longer in the target" };
-  return { state: "damaged", problem: `some of its snapshots ${entry.backup ? "were replaced" : "are missing"}` };
+  if (entry.backup === null) return { state: "damaged", problem: "some of its snapshots are missing" };
+  const advice = `if they were only copied: muster backup target adopt ${target}`;
+  return { state: "damaged", problem: `some of its snapshots were replaced (${advice})` };
 }
 
 const AMBIGUOUS: Condition = { state: "damaged", problem: "several snapshots claim to be the same part of it" };
@@ -104,7 +106,7 @@ export function describeBackups(state: ClusterState, listing: Listing): ListedBa
     .map(({ record: { snapshots: _ids, isExpiring: _mark, lastName: _name, ...backup }, ...found }) => ({
       ...backup,
       ownership: isDoubtful(backup) ? ("doubtful" as const) : ("own" as const),
-      ...(found.isPresent ? conditionOf(backup, damage) : conditionOfAbsent(found.entry)),
+      ...(found.isPresent ? conditionOf(backup, damage) : conditionOfAbsent(backup, found.entry)),
     }));
   const rest = others.flatMap(({ backup, surplus }) => {
     if (backup === null) return [];

@@ -26,7 +26,10 @@ class Store {
   /** @returns the ids of the snapshots */
   add(given: Pick<StoredBackup, "id" | "atWallMs"> & Partial<StoredBackup>): string[] {
     const backup = { clusterId: "test", job: "nightly", role: "db", ...FIGURES, ...given };
-    const added = [partTags(backup, 0), manifestTags(backup, 1)].map((tags) => ({ id: `${given.id} ${this.#count++}.`, tags }));
+    const added = [partTags(backup, 0), manifestTags(backup, 1)].map((tags) => ({
+      id: `${given.id} ${this.#count++}.`,
+      tags,
+    }));
     this.all.push(...added);
     return added.map(({ id }) => id);
   }
@@ -64,7 +67,14 @@ export class RecordsRig {
   #attempts = 0;
 
   constructor(keepLast: number, appendOnly = false) {
-    this.driver.do({ verb: "backuptarget.create", name: "nas", repository: "/nas", password: "x", verifyDays: 0, appendOnly });
+    this.driver.do({
+      verb: "backuptarget.create",
+      name: "nas",
+      repository: "/nas",
+      password: "x",
+      verifyDays: 0,
+      appendOnly,
+    });
     this.driver.do({ verb: "backupjob.create", name: "nightly", target: "nas", roles: null, at: [], keepLast });
     this.createRole("db");
   }
@@ -115,7 +125,8 @@ export class RecordsRig {
     const { id, sinceWallMs: atWallMs, run } = claim!;
     const report = { verb: "backup.finish", task: taskKey(work), id, outcome: "succeeded" } as const;
     const repository = this.store as unknown as Repository;
-    if (work.kind !== "backup") return { ...report, ...(await runUpkeep(() => this.state, repository, work as UpkeepWork, claim!)) };
+    if (work.kind !== "backup")
+      return { ...report, ...(await runUpkeep(() => this.state, repository, work as UpkeepWork, claim!)) };
     const role = this.state.tables.groups.get(work.role!)!.name;
     const snapshots = this.store.add({ id, atWallMs, run, role, roleId: this.idOf(role), ...more });
     return { ...report, backup: { ...FIGURES, id, snapshots, ...(more.isPartial && { isPartial: more.isPartial }) } };
@@ -162,7 +173,9 @@ export class RecordsRig {
   forgetRecords(level: number): void {
     const rows = core.durableRows(this.state).filter(({ table }) => !/^backup(Records|Inventories)/.test(table));
     const leveled = (value: string): string => JSON.stringify({ ...JSON.parse(value), level });
-    this.driver.state = core.loadState(rows.map((row) => (row.table === "cluster" ? { ...row, value: leveled(row.value) } : row)));
+    this.driver.state = core.loadState(
+      rows.map((row) => (row.table === "cluster" ? { ...row, value: leveled(row.value) } : row)),
+    );
     this.driver.view();
     this.driver.wait(60_000);
     this.driver.do({ verb: "backuptarget.set", target: "nas" });

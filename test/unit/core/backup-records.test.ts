@@ -19,7 +19,10 @@ test("retention follows a renamed role, and not the role that takes its name", a
   rig.createRole("orders");
   const namesake = await rig.backUp("orders");
   await rig.settle();
-  assert.deepEqual(rig.listed.map(({ id, roleNow, hasRole }) => `${id} ${roleNow} ${hasRole}`), [`${renamed} archive false`, `${namesake} orders true`]);
+  assert.deepEqual(
+    rig.listed.map(({ id, roleNow, hasRole }) => `${id} ${roleNow} ${hasRole}`),
+    [`${renamed} archive false`, `${namesake} orders true`],
+  );
 });
 
 test("the backups of one request are a run, and a later request takes over those that wait", async () => {
@@ -41,18 +44,27 @@ test("missing backups are reported, stop the cleanup, and cause one new backup, 
   const [taken, prunes] = [rig.store.all.splice(0), rig.store.prunes];
   rig.driver.do({ verb: "backup.verify", target: "nas" });
   rig.driver.do(await rig.perform(rig.claim()!));
-  assert.match(rig.problems, /^Backup target 'nas' is damaged: 2 backups .* are missing.* muster backup target repair nas$/);
+  assert.match(
+    rig.problems,
+    /^Backup target 'nas' is damaged: 2 backups .* are missing.* muster backup target repair nas$/,
+  );
   assert.equal(core.describeBackupStatus(rig.state).backups.find(({ role }) => role === "db")!.state, "Failed");
   rig.driver.wait(1);
   await rig.settle();
   await rig.run("backup.verify");
-  assert.deepEqual(rig.listed.map(({ state }) => state), ["missing", "missing", "whole"]);
+  assert.deepEqual(
+    rig.listed.map(({ state }) => state),
+    ["missing", "missing", "whole"],
+  );
   assert.deepEqual([rig.store.prunes, rig.eventCount(DAMAGED)], [prunes, 1]);
   rig.store.all.push(...taken);
   rig.driver.wait(DAY_MS);
   await rig.settle();
   assert.deepEqual([rig.problems, rig.eventCount(SOUND)], ["", 1]);
-  assert.deepEqual([first, second].map((id) => rig.store.ids.includes(id)), [false, true]);
+  assert.deepEqual(
+    [first, second].map((id) => rig.store.ids.includes(id)),
+    [false, true],
+  );
 });
 
 test("a backup that has lost a part stays until its loss is accepted", async () => {
@@ -60,7 +72,10 @@ test("a backup that has lost a part stays until its loss is accepted", async () 
   const [whole, damaged] = [await rig.backUp(), await rig.backUp()];
   rig.store.all.splice(2, 1);
   await rig.run("backup.repair");
-  assert.deepEqual(rig.listed.map(({ state }) => state), ["whole", "damaged", "whole"]);
+  assert.deepEqual(
+    rig.listed.map(({ state }) => state),
+    ["whole", "damaged", "whole"],
+  );
   rig.driver.refused({ verb: "backup.repair", target: "nas", lost: [whole] }, "MUSTER_INVALID_ARGUMENT");
   await rig.run("backup.repair", [damaged]);
   assert.deepEqual([rig.problems, rig.store.ids.length, rig.listed.length], ["", 1, 1]);
@@ -73,7 +88,10 @@ test("a backup with a short disk displaces no whole one, and new backups that sh
   await rig.run("backup.verify");
   rig.store.short.add(rig.store.ids.at(-1)!);
   await rig.run("backup.verify");
-  assert.deepEqual(rig.listed.map(({ state }) => state), ["whole", "damaged", "damaged"]);
+  assert.deepEqual(
+    rig.listed.map(({ state }) => state),
+    ["whole", "damaged", "damaged"],
+  );
   assert.ok(core.events(rig.state).some(({ text }) => /has succeeded.*may share the damaged data/.test(text)));
   await rig.run("backup.repair", [...rig.store.short]);
   assert.deepEqual([rig.problems, rig.store.ids.length, rig.store.ids[0]], ["", 2, whole]);
@@ -87,6 +105,18 @@ test("another repository in the place of the target is accepted only on request"
   assert.match(rig.problems, /another repository has taken its place/);
   await rig.run("backup.repair", []);
   assert.equal(rig.problems, "");
+});
+
+test("snapshots that restic has rewritten count as damage, until they are adopted", async () => {
+  const rig = new RecordsRig(9);
+  await rig.backUp();
+  rig.store.all = rig.store.all.map((one) => ({ ...one, id: `copy of ${one.id}` }));
+  await rig.settle();
+  assert.match(rig.problems, /cannot be restored completely/);
+  const { records } = core.adoptionFrom(rig.state, rig.listing, { fromCluster: undefined, nowWallMs: DAY_MS });
+  rig.driver.do({ verb: "backup.adopt", target: "nas", backups: records });
+  await rig.settle();
+  assert.deepEqual([rig.problems, rig.listed.length], ["", 2]);
 });
 
 test("partial backups never make the last whole one expire", async () => {
@@ -114,14 +144,21 @@ test("forged entries are reported, and neither count nor take the place of recor
   const rig = new RecordsRig(2);
   const real = [await rig.backUp(), await rig.backUp()];
   const snapshots = rig.store.all.slice(0, 2).map(({ id }) => id);
-  for (const id of ["f0000001", "f0000002", real[0]!]) rig.store.add({ id, atWallMs: 999 * DAY_MS, roleId: rig.idOf("db") });
+  for (const id of ["f0000001", "f0000002", real[0]!])
+    rig.store.add({ id, atWallMs: 999 * DAY_MS, roleId: rig.idOf("db") });
   rig.store.all.reverse();
   await rig.settle();
-  assert.deepEqual(rig.listed.map(({ ownership }) => ownership), ["own", "own", "unrecorded", "unrecorded"]);
+  assert.deepEqual(
+    rig.listed.map(({ ownership }) => ownership),
+    ["own", "own", "unrecorded", "unrecorded"],
+  );
   assert.deepEqual(core.entryOfBackup(rig.state, rig.listing.catalogue, rig.listed[0]!)!.snapshots, snapshots);
   assert.match(rig.problems, /has 2 backups .* in the name of this cluster/);
   assert.equal(rig.eventCount(UNRECORDED), 1);
-  assert.deepEqual(core.adoptionFrom(rig.state, rig.listing, { fromCluster: undefined, nowWallMs: DAY_MS }).records, []);
+  assert.deepEqual(
+    core.adoptionFrom(rig.state, rig.listing, { fromCluster: undefined, nowWallMs: DAY_MS }).records,
+    [],
+  );
 });
 
 test("lost reports of a backup and of a cleanup cause no alarm", async () => {
@@ -151,7 +188,8 @@ test("a listing that a backup and a cleanup overtake shows nothing as lost", asy
 
 test("inherited backups neither expire nor are missed until they are adopted", async () => {
   const rig = new RecordsRig(2);
-  for (const at of [1, 2, 3]) rig.store.add({ id: `a000000${at}`, atWallMs: at, clusterId: "o", clusterName: "old", roleId: rig.idOf("db") });
+  for (const at of [1, 2, 3])
+    rig.store.add({ id: `a000000${at}`, atWallMs: at, clusterId: "o", clusterName: "old", roleId: rig.idOf("db") });
   const own = await rig.backUp();
   await rig.settle();
   rig.store.lose("a0000002");
@@ -185,10 +223,14 @@ test("backups of release 0.5 stay at level 6, and are recorded once at level 7",
 test("a manifest of release 0.5 proves a renamed role, but not one that has only got its disk", () => {
   const rig = new RecordsRig(1);
   rig.driver.do({ verb: "disk.add", name: "data", id: "lun", driver: "scsi" });
-  rig.driver.do({ verb: "resource.set", resource: "data", group: "db" });
+  rig.driver.do({ verb: "resource.move", resource: "data", group: "db" });
   const { resources } = core.describeDocument(rig.state, true).roles!["db"]!;
   const ownerOf = (role: string, saved: unknown) =>
-    core.ownerByManifest(rig.state, { id: "a", role } as StoredBackup, { role: { document: { resources: saved } } } as BackupManifest);
+    core.ownerByManifest(
+      rig.state,
+      { id: "a", role } as StoredBackup,
+      { role: { document: { resources: saved } } } as BackupManifest,
+    );
   assert.equal(ownerOf("former", resources), rig.idOf("db"));
   assert.equal(ownerOf("other", { data: resources!["data"] }), undefined);
   assert.equal(ownerOf("db", { ...resources, data: { properties: { DiskId: "another" } } }), undefined);
@@ -233,5 +275,8 @@ test("on the server, neither forged dates nor a flood expire a real backup", () 
 
 test("the server keeps a backup that the cluster counts for the day before", () => {
   const entries = [received("a", 100.5), received("b", 101.5), received("c", 102.01, 101.99)];
-  assert.deepEqual(core.expiredOnServer(entries, { keepLast: 0, keepDaily: 2, keepWeekly: 0, keepMonthly: 0 }, 200 * DAY_MS), []);
+  assert.deepEqual(
+    core.expiredOnServer(entries, { keepLast: 0, keepDaily: 2, keepWeekly: 0, keepMonthly: 0 }, 200 * DAY_MS),
+    [],
+  );
 });

@@ -91,11 +91,13 @@ function adviceFor({ state }: Work, target: BackupTarget, lost: readonly ListedB
     return advice(`Repeat the command after this, on its server: ${ON_SERVER} --repair`);
   if (target.appendOnly && damaged.length > 0) {
     const command = `${ON_SERVER} --delete ${damaged.map(({ id }) => id).join()}`;
-    return advice(`To give them up, repeat the command with --accept-loss after this, on its server: ${command}`);
+    return advice(
+      `To give up what is lost, repeat the command with --accept-loss after this, on its server: ${command}`,
+    );
   }
   if (replacedBy !== undefined || lost.some((one) => canGiveUp(target, one)))
     return advice(
-      `To give them up, and delete what is left of them: muster backup target repair ${target.name} --accept-loss`,
+      `To give up what is lost, and delete its remains: muster backup target repair ${target.name} --accept-loss`,
     );
   if (lost.length === 0) return "When that is fixed, repeat the command.";
   const command = `muster backup delete ${lost[0]!.id} --from-cluster ${quoteWord(lost[0]!.clusterId)}`;
