@@ -2,6 +2,7 @@ import * as Type from "typebox";
 import { describeAudit } from "../../core/index.ts";
 import type { ApiServer } from "../../http/http-server.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import { namePeriodsOf } from "../role-history.ts";
 import { responses } from "../schemas/common.ts";
 import { beforeReading } from "./answers.ts";
 
@@ -31,7 +32,8 @@ export function auditRoutes(server: ApiServer, facade: ServiceFacade): void {
     async ({ query: { who, role, sinceMs = 0, untilMs = Infinity, limit = LIMIT_DEFAULT } }) => {
       await beforeReading(facade, {});
       const numbers = { sinceMs: Number(sinceMs), untilMs: Number(untilMs), limit: Math.max(1, Number(limit)) };
-      return describeAudit(facade.state(), { who, role, ...numbers });
+      const periods = role === undefined ? undefined : await namePeriodsOf(facade, role);
+      return describeAudit(facade.state(), { who, role, ...numbers }, periods);
     },
   );
 }

@@ -8,10 +8,12 @@ import type { ApiServer } from "../../http/http-server.ts";
 import { choice } from "../../http/schemas.ts";
 import { EVENT_LEVELS, isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
-import { compareOrdinalIds } from "../../model/identifiers.ts";
+import { compareOrdinalIds, same } from "../../model/identifiers.ts";
+import { namingOf } from "../../model/role-names.ts";
 import type { EventRequest } from "../../service/events/event-log.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import { missingHeader } from "../missing.ts";
+import { listEvents } from "../role-history.ts";
 import { responses } from "../schemas/common.ts";
 
 /** The limit for one response. Clients page with `before` and `after`. */
@@ -52,7 +54,7 @@ export function eventRoutes(server: ApiServer, facade: ServiceFacade): void {
       },
     },
     async ({ query }, reply) => {
-      const { events, missing } = await facade.history.events.list({
+      const { events, missing } = await listEvents(facade, {
         ...requestOf(query),
         before: query.before,
         limit: Math.min(EVENTS_MAX, Number(query.limit ?? EVENTS_MAX)),
@@ -93,21 +95,23 @@ function isKnown(id: string, last: string | undefined): boolean {
 }
 
 /** First what came after the event that the reader has seen last, then what happens. */
-function stream({ history }: ServiceFacade, request: EventRequest, response: ServerResponse): void {
+function stream(facade: ServiceFacade, request: EventRequest, response: ServerResponse): void {
   openEventStream(response, ({ send }) => {
     const { after, before: _, ...filter } = request;
     /** Events that arrive while the backlog is being sent; null = the backlog is done. */
     let waiting: ClusterEvent[] | null = after === undefined ? null : [];
     const post = (event: ClusterEvent): void => send(event.id, event.level, event);
-    const stop = history.events.listen((event) => {
-      if (!fits(event, filter) || isKnown(event.id, after)) return;
+    let { group } = filter;
+    const stop = facade.history.events.listen((event) => {
+      if (group !== undefined && same(namingOf(event)?.formerName ?? "", group)) group = event.group ?? group;
+      if (!fits(event, { ...filter, group }) || isKnown(event.id, after)) return;
       if (waiting === null) post(event);
       else waiting.push(event);
     });
     const sendPast = async (): Promise<void> => {
       const reported = new Set<string>();
       for (let last = after, isWhole = false; !isWhole && !response.destroyed;) {
-        const { events } = await history.events.list({ ...filter, after: last });
+        const { events } = await listEvents(facade, { ...filter, group, after: last });
         for (const event of events) {
           reported.add(event.id);
           post(event);

@@ -2,6 +2,7 @@ import { auditKey, auditText } from "../../model/audit.ts";
 import type { AuditEntry, AuditQuery } from "../../model/audit.ts";
 import type { Command } from "../../model/inputs.ts";
 import { quoteWord } from "../../model/quote.ts";
+import type { NamePeriod } from "../../model/role-names.ts";
 import { isRevoked } from "../../model/session.ts";
 import type { BrowserLogin } from "../../model/session.ts";
 import { roleOf } from "../state/instances.ts";
@@ -10,8 +11,12 @@ import { findGroup, findResource } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { shownLine } from "./command-values.ts";
 
-/** Changes, refusals and counted batches that match, oldest first. */
-export function describeAudit({ tables }: ClusterState, query: AuditQuery): AuditEntry[] {
+/** Changes, refusals and counted batches that match, oldest first. @param periods the names of `query.role` */
+export function describeAudit(
+  { tables }: ClusterState,
+  query: AuditQuery,
+  periods?: readonly NamePeriod[],
+): AuditEntry[] {
   const { who, role, sinceMs = 0, untilMs = Infinity, limit } = query;
   const changes = tables.auditRange.keys().flatMap((user) => {
     const { first, next } = tables.auditRange.get(user)!;
@@ -22,8 +27,11 @@ export function describeAudit({ tables }: ClusterState, query: AuditQuery): Audi
   });
   const matches = (name: string | null, wanted?: string): boolean =>
     wanted === undefined || foldName(name ?? "") === foldName(wanted);
+  const isOfRole = ({ role: name, atMs }: AuditEntry): boolean =>
+    periods?.some((one) => matches(name, one.name) && atMs >= (one.sinceMs ?? 0) && atMs < (one.untilMs ?? Infinity)) ??
+    matches(name, role);
   return [...changes, ...tables.auditCounted.keys().flatMap((user) => tables.auditCounted.get(user)!.entries)]
-    .filter((one) => matches(one.who, who) && matches(one.role, role) && one.atMs >= sinceMs && one.atMs < untilMs)
+    .filter((one) => matches(one.who, who) && isOfRole(one) && one.atMs >= sinceMs && one.atMs < untilMs)
     .sort((left, right) => left.atMs - right.atMs)
     .slice(-limit);
 }

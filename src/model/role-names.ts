@@ -1,0 +1,25 @@
+import { EventCatalogue } from "./events.ts";
+import type { ClusterEvent } from "./events.ts";
+
+/** Events and the audit log name a role as it was called then. The events of its renames connect those names. */
+
+/** A time in which a role had a name. An absent limit is open, and `untilMs` is exclusive. */
+export interface NamePeriod {
+  readonly name: string;
+  readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+}
+
+/**
+ * Reads the sentences of core/commands/groups.ts, so that it also works for the events of earlier releases.
+ *
+ * @returns undefined unless the event gave its role the name; `formerName` null = the role was created
+ */
+export function namingOf({ code, group, text }: ClusterEvent): { readonly formerName: string | null } | undefined {
+  if (code !== EventCatalogue.ConfigurationChanged.code) return undefined;
+  if (text === `Role '${group}' was created.`) return { formerName: null };
+  const [start, end] = ["Role '", `' was changed. Its name is now '${group}'.`];
+  return text.startsWith(start) && text.endsWith(end)
+    ? { formerName: text.slice(start.length, -end.length) }
+    : undefined;
+}
