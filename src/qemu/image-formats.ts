@@ -85,6 +85,10 @@ export async function formatOf(file: ImageFile): Promise<ImageFormat> {
   if (header.sizeBytes !== null) return { driver: "qcow2", sizeBytes: header.sizeBytes, mayEndEarly: true };
   if (/\.vhd$/i.test(path)) throw truncated(path, "it lacks the footer of a VHD");
   if (sizeBytes === 0) throw truncated(path, "it is empty");
+  if (/^\s*<(!doctype html|html)/i.test(text)) throw truncated(path, "it is a web page");
+  // The -flat file of a VMDK is raw.
+  const stated = /\.(qcow2?|vhdx|vdi|ova|(?<!-flat\.)vmdk)$/i.exec(path)?.[0];
+  if (stated !== undefined) throw truncated(path, `it lacks the header of a ${stated} file (name a raw disk .raw)`);
   if (endOfPartitions(head) > sizeBytes) throw truncated(path, "it is shorter than its partition table requires");
   return { driver: "raw", sizeBytes };
 }

@@ -60,3 +60,11 @@ test("an OVA has one disk, which its manifest names", async () => {
   await assert.rejects(diskIn(fileOf(tar({ ...members, "b.vmdk": VMDK }))), /2 disks \(a.vmdk, b.vmdk\)/);
   await assert.rejects(diskIn(fileOf(tar(members).subarray(0, -1))), /cut off within a.vmdk/);
 });
+
+test("a file that lacks the format of its name, or is a web page, is not taken for a raw disk", async () => {
+  for (const name of ["qcow2", "QCOW", "vmdk", "vhdx", "vdi", "ova"])
+    await assert.rejects(formatOf(fileOf(sector("Not found"), `/a.${name}`)), /lacks the header/);
+  await assert.rejects(formatOf(fileOf(sector("\n<!DOCTYPE HTML>"), "/a.img")), /web page/);
+  for (const path of ["/a-flat.vmdk", "/a.ova:a.img", "/a.qcow2.raw"])
+    assert.equal((await formatOf(fileOf(sector("data"), path))).driver, "raw");
+});
