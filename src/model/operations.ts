@@ -74,6 +74,8 @@ export interface ProcedurePlan {
   readonly withValue?: string | undefined;
   /** The id of a role that it has created. While that exists, the recovery also deletes it. */
   readonly role?: string | undefined;
+  /** The files and images that the recovery removes. It is withheld while another role has one of them. */
+  readonly removes?: readonly string[] | undefined;
   /** Its steps can be undone. */
   readonly isCancellable?: boolean | undefined;
 }

@@ -1,6 +1,11 @@
+import { RBD_PREFIX } from "./rbd.ts";
 import { COORDINATOR_ROOT, VOLUMES_ROOT } from "./volumes.ts";
 
 /** A place is where data are stored: an absolute path, or `rbd:POOL/IMAGE`. */
+
+export function isPlace(text: string): boolean {
+  return text.startsWith("/") || text.startsWith(RBD_PREFIX);
+}
 
 /** One spelling for each place. A coordinator's own mount of a volume becomes the volume. Links are not resolved. */
 export function normalPlace(place: string): string {

@@ -165,6 +165,8 @@ export interface VmOrders {
 }
 
 export type VmOrderName = keyof VmOrders;
+/** These replace or remove data, and are sent only after the check of ownership. */
+export type DataOrderName = "remove" | "snapshot" | "resize";
 /** The problem of an order that was cancelled, and has left nothing. */
 export const CANCELLED = "it was cancelled";
 /** These may copy a whole disk. */

@@ -11,6 +11,7 @@ import type { StepContext } from "../context/context.ts";
 import { retryDrains } from "../nodes/drain.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { damageOf, diskRecord } from "../state/disks.ts";
+import { requireConfiguredOwnership } from "../state/ownership.ts";
 import { findResource, groupOf, requireBag, requireText } from "../state/resolve.ts";
 import { claimedRole, requiresFencing } from "../state/role-claims.ts";
 import { ONLY } from "../state/state.ts";
@@ -71,6 +72,7 @@ export function addDisk(
       : []),
     resourcesHandlers["resource.create"](configuring, resourceOfDisk(command, newUuid(state, stamp), copies)),
   ];
+  if (command.uuid === undefined) requireConfiguredOwnership(state, state.groupIdNamed(AVAILABLE_STORAGE), [id]);
   const format = command.force === true ? "force" : "ifEmpty";
   state.tables.disks.put(id, { ...diskRecord(state, id), consent: command.uuid === undefined ? { format } : {} });
   return (context) => {
@@ -91,6 +93,7 @@ function giveConsent({ state }: Configuring, command: CommandOf<"disk.consent">)
   const disk = diskOf(resource);
   if (disk === null) throw invalid("resource", `'${resource.name}' is a ${resource.type}, not a disk`);
   const { format, force, takeOver, withdraw, repair } = command;
+  if (format === true || (repair ?? "none") !== "none") requireConfiguredOwnership(state, resource.group, [disk.id]);
   if (repair !== undefined) return allowRepair(state, resource, command);
   if ((format === true || takeOver === true) === (withdraw === true))
     throw invalid("format", "give format or takeOver, or else withdraw");

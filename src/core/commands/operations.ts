@@ -7,6 +7,7 @@ import {
   RECOVERY_LENGTH_MAX,
 } from "../../model/operations.ts";
 import type { OperationOutcome, OperationRecord } from "../../model/operations.ts";
+import { DEVICE_SLOTS } from "../../model/vms.ts";
 import type { StepContext } from "../context/context.ts";
 import { allOperations, findOperation, operationTitle, runningOperations } from "../operations/steps.ts";
 import { callOff } from "../roles/queued-moves.ts";
@@ -71,7 +72,9 @@ export function addOperation(
 function beginProcedure(configuring: Configuring, command: CommandOf<"procedure.begin">): Reaction {
   const text = (field: keyof typeof command): string =>
     requireText(command[field], field).slice(0, RECOVERY_LENGTH_MAX);
-  const { incarnation } = command;
+  const { incarnation, removes } = command;
+  if (removes !== undefined && (!Array.isArray(removes) || removes.length > DEVICE_SLOTS.last))
+    throw invalid("removes", "a list of the disks of one machine is required");
   if (!Number.isSafeInteger(incarnation)) throw invalid("incarnation", "a whole number is required");
   const procedure = {
     token: text("token"),
@@ -81,6 +84,9 @@ function beginProcedure(configuring: Configuring, command: CommandOf<"procedure.
     ...(command.creates !== undefined && { creates: text("creates") }),
     ...(command.withValue !== undefined && { withValue: text("withValue") }),
     ...(command.role !== undefined && { role: text("role") }),
+    ...(removes !== undefined && {
+      removes: removes.map((one) => requireText(one, "removes").slice(0, RECOVERY_LENGTH_MAX)),
+    }),
     isCancellable: command.isCancellable === true,
   };
   addOperation(configuring, { kind: "procedure", resource: null, node: text("node"), title: text("title"), procedure });

@@ -14,6 +14,7 @@ import { nodeAvailable } from "../roles/failback.ts";
 import { touchReplicaSet } from "../roles/replicas.ts";
 import { isOfPrimary } from "../state/instances.ts";
 import { foldName } from "../state/order.ts";
+import { requireConfiguredOwnership } from "../state/ownership.ts";
 import { membersOf, replicaSetOf, replicaSets } from "../state/replicas.ts";
 import type { Member, ReplicaSet } from "../state/replicas.ts";
 import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
@@ -73,6 +74,7 @@ function rebuildReplica({ state }: Configuring, command: CommandOf<"replica.rebu
   if (ledger.node === null) throw invalid("group", `role '${role.name}' has no primary to copy from`);
   if (ledger.node === node)
     throw invalid("node", `${node} is the primary. Move that first: muster role move ${quote(role.name)}`);
+  requireConfiguredOwnership(state, role.id, [`${set.resource.privateProperties["Directory"]}/data`]);
   const follow = putLedger(state, set, { ...ledger, rebuilds: [...new Set([...ledger.rebuilds, node])] });
   return (context) => {
     logChanged(context, role.name, `The replica of '${role.name}' on ${node} gets a fresh copy.`);

@@ -2,6 +2,7 @@ import type { HealthLine } from "../../model/health.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { OperationRecord } from "../../model/operations.ts";
 import { incarnationOf } from "../state/incarnations.ts";
+import { otherOwnerOf } from "../state/ownership.ts";
 import type { ClusterState } from "../state/state.ts";
 
 /**
@@ -20,12 +21,22 @@ function mayBeHalfDone(state: ClusterState, { procedure }: OperationRecord): boo
   return subject === undefined || (state.groupIdNamed(subject) ?? state.resourceIdNamed(subject)) !== undefined;
 }
 
+/** A recovery may be pasted days later. @returns a sentence after a space; "" = it removes nothing of another role */
+function whyWithheld(state: ClusterState, { procedure }: OperationRecord): string {
+  const { removes = [], creates = "", role } = procedure!;
+  const own = role ?? state.tables.resources.get(state.resourceIdNamed(creates) ?? "")?.group;
+  const [other] = removes.flatMap((place) => otherOwnerOf(state, own, place) ?? []);
+  return other === undefined ? "" : ` Its files must stay, because ${other.problem}.`;
+}
+
 /** For an operation that was interrupted: the shell command that resolves that. */
-export function recoveryOf(state: ClusterState, { id, procedure }: OperationRecord): string {
+export function recoveryOf(state: ClusterState, operation: OperationRecord): string {
+  const { id, procedure } = operation;
   const { recovery, role = "" } = procedure!;
   // By its id, because a later role may have its name.
   const deletion = state.tables.groups.has(role) ? [`muster role delete ${role} --force`] : [];
-  return [recovery, ...deletion, `muster operation dismiss ${id}`].join(" && ");
+  const repair = whyWithheld(state, operation) === "" ? [recovery] : [];
+  return [...repair, ...deletion, `muster operation dismiss ${id}`].join(" && ");
 }
 
 /** What the orderer is to record. @param all every operation of the state */
@@ -46,7 +57,9 @@ export function interruptedProcedures(state: ClusterState, all: readonly Operati
   return all
     .filter((operation) => operation.procedure?.isInterrupted === true && mayBeHalfDone(state, operation))
     .map((operation) => ({
-      text: `Operation ${operation.id} (${operation.title}) may be half done. ${operation.result}`,
+      text:
+        `Operation ${operation.id} (${operation.title}) may be half done. ${operation.result}` +
+        whyWithheld(state, operation),
       command: recoveryOf(state, operation),
     }));
 }

@@ -29,6 +29,12 @@ export const operationCommands = {
       withValue: optional(text("what a private property of that resource contains then", RECOVERY_LENGTH_MAX)),
       role: optional(name("the id of a role that it has created")),
       recovery: text("the command that finishes or removes its work after an interruption", RECOVERY_LENGTH_MAX),
+      removes: optional(
+        data<readonly string[]>("the files and images that the recovery removes", {
+          type: "array",
+          items: { type: "string" },
+        }),
+      ),
       isCancellable: optional(flag("its steps can be undone")),
     },
   }),

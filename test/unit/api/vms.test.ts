@@ -101,3 +101,13 @@ test("a deletion checks the disks first, and removes only those that Muster has 
   assert.match((await remove()).warnings.join(), /are kept.*vm1-disk1, rbd:p\/vm1-disk2/);
   assert.deepEqual(removed, ["rbd:p/vm1-disk0"]);
 });
+
+test("the clone of a guest with cloud-init warns of its machine id", async (context) => {
+  const { facade, client } = await open(context);
+  const { machineQuery } = facade.answers;
+  facade.answers.machineQuery = (node, asked) =>
+    asked.name === "readSeed" ? ({ result: { "meta-data": "{}" } } as never) : machineQuery!(node, asked);
+  await client.procedure("vm create", { ...INPUT, userData: "#cloud-config\n" });
+  const { warnings } = await client.procedure("vm clone", { group: "vm1", name: "vm2" }, { dryRun: true });
+  assert.match(warnings.join(), /machine-id.*DHCP/);
+});

@@ -16,7 +16,7 @@ import { createImage, inspectImage, scanDevices } from "../../devices.ts";
 import type { PlannedDisk } from "../pools/disks.ts";
 import { planDisk } from "../pools/disks.ts";
 import type { Work } from "../work.ts";
-import { requireSize, seenCopy, warnOfErasure } from "./losses.ts";
+import { requireSize, seenCopy, checkErasure } from "./losses.ts";
 
 /** New cluster disks: `disk add` and `disk create`. */
 
@@ -63,7 +63,7 @@ function checkedCommand(work: Work, nodes: readonly DisksOfNode[], input: AddInp
   if (command.uuid !== undefined) return command;
   const seen = findShared(nodes, command.id).sightings[0]!;
   requireSize("--file-system", command.fileSystem, seen.sizeBytes);
-  warnOfErasure(work, command.id, seen);
+  checkErasure(work, command.id, seen);
   return command;
 }
 
@@ -101,7 +101,7 @@ export async function createDisk(work: Work, input: CreateInput): Promise<Proced
   const copies = copiesToCreate(seen, wanted, force === true);
   // The smaller copy sets the size.
   requireSize("--file-system", fileSystem, seenCopy(seen.nodes, copies[0]!).sizeBytes - METADATA_BYTES);
-  for (const copy of copies) warnOfErasure(work, copy, seenCopy(seen.nodes, copy));
+  for (const copy of copies) checkErasure(work, copy, seenCopy(seen.nodes, copy));
   const rest = { ...(network && { network }), ...(fileSystem && { fileSystem }), ...(force && { force }) };
   const outcome = await addAndFormat(work, { verb: "disk.create", name, copies, ...rest });
   const show = `muster disk show ${quoteWord(name)}`;

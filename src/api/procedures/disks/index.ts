@@ -12,7 +12,7 @@ import { createSnapshot, deleteSnapshot } from "../pools/snapshots.ts";
 import type { Work } from "../work.ts";
 import { addDisk, createDisk, scan } from "./add.ts";
 import { growDisk } from "./grow.ts";
-import { seenCopy, warnOfErasure } from "./losses.ts";
+import { seenCopy, checkErasure } from "./losses.ts";
 import { repairDisk } from "./repair.ts";
 
 export const diskHandlers: Handlers<keyof typeof diskProcedures> = {
@@ -41,7 +41,7 @@ async function replaceCopy(work: Work, input: InputOf<"disk replace">): Promise<
   const isInPlace = copy === `${node}:${old.device}`;
   if (isInPlace) work.warn(`The copy on ${node} is erased. It ${old.text}.`);
   // Unless DRBD has it attached, the path of the old copy may name another device by now.
-  if (!isInPlace || (force === true && device.problem === null)) warnOfErasure(work, copy, device);
+  if (!isInPlace || (force === true && device.problem === null)) checkErasure(work, copy, device);
   if (old.isComplete) work.warn(`Disk '${name}' cannot fail over until the new copy is complete.`);
   const { plan } = await work.command({ verb: "disk.replace", resource: name, node, copy, ...(force && { force }) });
   if (work.dryRun) {

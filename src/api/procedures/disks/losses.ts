@@ -1,5 +1,6 @@
+import { requireOwnership } from "../../../core/index.ts";
 import { deviceOfCopy } from "../../../model/disk-ledger.ts";
-import { describeContent } from "../../../model/disks.ts";
+import { AVAILABLE_STORAGE, describeContent } from "../../../model/disks.ts";
 import type { DisksOfNode, FileSystem, SeenDisk } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
 import { nodeOfCopy } from "../../../model/ledger.ts";
@@ -22,7 +23,8 @@ export function seenCopy(nodes: readonly DisksOfNode[], copy: string): SeenDisk 
   return nodes.find(({ node }) => node === nodeOfCopy(copy))!.disks!.find(({ id }) => id === deviceOfCopy(copy))!;
 }
 
-/** Names what the device holds, unless it is empty. */
-export function warnOfErasure(work: Work, name: string, { content }: SeenDisk): void {
+/** Names what the device holds, unless it is empty. @throws MusterError if a role has it, as the disk of a guest */
+export function checkErasure(work: Work, name: string, { id, device, links = [], content }: SeenDisk): void {
+  requireOwnership(work.state, work.state.groupIdNamed(AVAILABLE_STORAGE), [id, device, ...links]);
   if (content.kind !== "empty") work.warn(`Everything on ${name} is erased. It holds ${describeContent(content)}.`);
 }

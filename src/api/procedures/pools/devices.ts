@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { allPools, describeDisks, describePool, findPool } from "../../../core/index.ts";
+import { allPools, describeDisks, describePool, findPool, requireOwnership } from "../../../core/index.ts";
 import { deviceOfCopy } from "../../../model/disk-ledger.ts";
 import { invalid } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
@@ -37,6 +37,7 @@ async function inspectAll(work: Work, args: readonly string[], force: boolean, p
       if (name === "" || device === "") throw invalid(FIELD, `write '${word}' as NODE:DEVICE, such as n1:/dev/sdb`);
       const node = work.nodes.find((one) => same(one, name));
       if (node === undefined) throw invalid(FIELD, `there is no node '${name}'. See: muster node list`);
+      requireOwnership(work.state, undefined, [device]);
       const label = labelOf(randomBytes(13).toString("hex"));
       return { ...(await askNode(work, FIELD, node, "inspect", { device })), node, label };
     }),
@@ -72,6 +73,7 @@ function checkDevice(
     ),
   );
   if (disk !== undefined) throw invalid(FIELD, `${where} belongs to the cluster disk '${disk.name}'`);
+  requireOwnership(work.state, undefined, [path]);
   for (const pool of allPools(work.state)) {
     const member = pool.members.find((one) => one.devices.includes(physicalVolume));
     const isReplaced = pool.name === replacedIn?.name && member?.node === node && member.report?.fault === "missing";

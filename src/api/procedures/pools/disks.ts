@@ -1,5 +1,6 @@
 import { choosePool, contentsOf, describeDisks, describePool, placeCopies, pooledDisk } from "../../../core/index.ts";
 import { diskSpecNamed, incarnationOf, poolOfDisk, replicatedDisks, userOfDisk } from "../../../core/index.ts";
+import { requireOwnership } from "../../../core/index.ts";
 import type { PooledDisk } from "../../../core/index.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { recordOfCopy } from "../../../model/disk-ledger.ts";
@@ -230,6 +231,7 @@ export async function eraseDisk(work: Work, view: DiskView): Promise<ProcedureOu
   const pool = poolOfDisk(work.state, view);
   if (pool === undefined)
     throw invalid("--erase", `'${name}' is not in a pool. Muster erases only what it has created`);
+  requireOwnership(work.state, work.state.groupIdNamed(view.role), [id]);
   const { settings } = diskSpecNamed(work.state, name);
   const command = { verb: pool.ceph === undefined ? "disk.erase" : "resource.delete", resource: name } as const;
   const plan = await work.rehearse([command], { examine: false });

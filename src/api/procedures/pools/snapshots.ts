@@ -1,5 +1,5 @@
 import { findDisk } from "../../../client/disk-choice.ts";
-import { describePool, diskSpecNamed } from "../../../core/index.ts";
+import { describePool, diskSpecNamed, requireOwnership } from "../../../core/index.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import {
   MEMBER_SNAPSHOTS_MAX,
@@ -80,6 +80,7 @@ export async function deleteSnapshot(work: Work, { resource, snapshot }: Input):
   const pool = requirePool(work.state, disk);
   if (!(await snapshotsOf(work.facade, disk)).some(({ name }) => name === snapshot))
     throw invalid("snapshot", `'${snapshot}' does not exist. See: muster disk snapshot list ${quoteWord(disk.name)}`);
+  requireOwnership(work.state, work.state.groupIdNamed(disk.role), [disk.id]);
   work.step(`Delete the snapshot '${snapshot}' of disk '${disk.name}'`);
   const { id, settings } = diskSpecNamed(work.state, disk.name);
   if (pool.ceph === undefined) {

@@ -18,6 +18,7 @@ import { hardwareDigest } from "../../../qemu/hardware-digest.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, clusterDisksOf, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
 import { filesRemain, imageStep, removalCommand } from "./create.ts";
+import { changeData } from "./data.ts";
 import { refuseDiskMove, refuseMoving, whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, hasRecords, requireKnownHardware, unmountedDisksOf, withFiles } from "./files.ts";
 import { findVm, newMac, orderOn, refused, tryOrderOn } from "./nodes.ts";
@@ -162,6 +163,7 @@ async function createImages(work: Work, vm: ValidVm, node: string, images: reado
     creates: vm.resource,
     withValue: created[0]!.source,
     recovery: removalCommand(created, null),
+    removes: created.map(({ source }) => source),
     isCancellable: true,
   });
   await orderOn(work, node, "create", { directory: null, images, dryRun: false });
@@ -171,7 +173,7 @@ async function createImages(work: Work, vm: ValidVm, node: string, images: reado
     const unused = created.filter(({ source }) => !hardware.disks.some((disk) => disk.source === source));
     // A cluster disk that was mounted for the change is offline again.
     if (unused.length > 0 && unmountedDisksOf(work, vm).length > 0) return filesRemain(unused);
-    return orderOn(work, node, "remove", { directory: null, disks: unused });
+    return changeData(work, vm.name, node, "remove", { directory: null, disks: unused });
   }, filesRemain(created));
 }
 

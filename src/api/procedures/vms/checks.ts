@@ -4,6 +4,7 @@ import { describeVms, describeResources, describeVolumes } from "../../../core/i
 import { PHYSICAL_DISK } from "../../../model/disks.ts";
 import { invalid } from "../../../model/errors.ts";
 import { pathsOffVolumes } from "../../../model/guest-mounts.ts";
+import { normalPlace } from "../../../model/places.ts";
 import { roundedSize, writeSize } from "../../../model/sizes.ts";
 import { hardwareValues } from "../../../model/vm-plans.ts";
 import type { VmPlan } from "../../../model/vm-plans.ts";
@@ -69,7 +70,10 @@ export function checkNotShared(work: Work, spec: VmSpec): void {
   for (const { name, hardware } of describeVms(work.state)) {
     if (hardware === null || hardware.uuid === spec.uuid) continue;
     const disk = spec.disks.find(({ source, kind, media }) =>
-      hardware.disks.some((one) => one.source === source && kind !== "iscsi" && [media, one.media].includes("disk")),
+      hardware.disks.some(
+        (one) =>
+          normalPlace(one.source) === normalPlace(source) && kind !== "iscsi" && [media, one.media].includes("disk"),
+      ),
     );
     if (disk !== undefined) throw invalid("disk", `${disk.source} belongs to the machine '${name}'`);
     const network = spec.networks.find(({ mac }) => hardware.networks.some((one) => one.mac === mac));

@@ -40,7 +40,8 @@ export async function cloneVm(work: Work, input: Input): Promise<ProcedureOutcom
     removalCommand(disks, directory),
   ];
   const [title, recovery] = [`Clone '${vm.name}' as '${name}'`, `{ ${commands.join("; ")}; }`];
-  const operation = { title, recovery, creates: `${name} machine`, isCancellable: true };
+  const removes = disks.map(({ source }) => source);
+  const operation = { title, recovery, removes, creates: `${name} machine`, isCancellable: true };
   await (clone.order.isRunning ? whileInPlace : whileStopped)(work, vm, operation, () =>
     withFiles(work, vm, (node) => copy(work, vm, input, { ...clone, node })),
   );
@@ -125,6 +126,10 @@ async function imagesOf(work: Work, input: Input, { spec, copies, snapshot, node
   }
   if (!spec.disks.some(isSeed))
     work.warn("The guest keeps the host name, keys and static addresses of the original. Change them inside it.");
+  work.warn(
+    "A Linux guest that has booted keeps its /etc/machine-id, so DHCP may give both machines the same address. " +
+      "Before both run, do this in the copy: truncate -s 0 /etc/machine-id; rm -f /var/lib/dbus/machine-id; reboot",
+  );
   return images;
 }
 

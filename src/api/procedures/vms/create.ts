@@ -19,8 +19,9 @@ import type { VmDisk } from "../../../model/vms.ts";
 import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
+import { changeData } from "./data.ts";
 import { hasRecords, requireKnownHardware } from "./files.ts";
-import { newMac, orderOn, refused, tryOrderOn } from "./nodes.ts";
+import { newMac, orderOn, refused } from "./nodes.ts";
 import { prepareForGuest, withPool } from "./pool.ts";
 
 /** A VM to be, with its role. */
@@ -152,14 +153,15 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
     title: `Create the virtual machine '${name}'`,
     creates: resource.name,
     recovery: removalCommand(created, directory),
+    removes: created.map(({ source }) => source),
     role: describeRole(work.state, name).id,
     isCancellable: true,
   });
   await orderOn(work, node, "create", { directory, images, dryRun: false });
-  work.undo(async () => {
-    const answer = await tryOrderOn(work, node, "remove", { directory, disks: created });
-    return answer !== null && "result" in answer ? null : filesRemain(created);
-  }, filesRemain(created));
+  work.undo(
+    () => changeData(work, name, node, "remove", { directory, disks: created }).catch(() => filesRemain(created)),
+    filesRemain(created),
+  );
   // The role goes before the files unless it holds them: after a timeout, the resource may exist.
   if (disks.length === 0) undoRole();
   await beforeResource?.();

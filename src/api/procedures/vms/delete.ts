@@ -1,15 +1,16 @@
-import { describeResources, describeVms } from "../../../core/index.ts";
+import { describeResources } from "../../../core/index.ts";
 import { PHYSICAL_DISK } from "../../../model/disks.ts";
 import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import { quoteWord } from "../../../model/quote.ts";
-import type { DiskContents } from "../../../model/vm-requests.ts";
+import type { DiskContents, VmOrder } from "../../../model/vm-requests.ts";
 import type { VmDisk } from "../../../model/vms.ts";
 import { VOLUME_ACCESS } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
+import { changeData, whyNotOwn } from "./data.ts";
 import { whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, examineDisks, withFiles } from "./files.ts";
-import { findVm, orderOn } from "./nodes.ts";
+import { findVm } from "./nodes.ts";
 import { withdraw } from "./shared-disks.ts";
 
 /**
@@ -22,11 +23,16 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
   const vm = await findVm(work, name);
   const { hardware, name: group, resource } = vm;
   const command: Command = { verb: "group.delete", group, force: true };
-  const others = describeVms(work.state).flatMap((one) => (one.name === group ? [] : (one.hardware ?? [])));
-  const used = others.flatMap(({ disks, stateDirectory }) => [stateDirectory, ...disks.map(({ source }) => source)]);
-  const own = deleteFiles ? createdFilesOf(work, vm).filter((one) => !used.includes(one)) : [];
-  const disks = hardware.disks.filter(({ source }) => own.includes(source));
-  const directory = own.find((one) => one === hardware.stateDirectory) ?? null;
+  const created = deleteFiles ? createdFilesOf(work, vm) : [];
+  const isOwn = (place: string | null, files: VmOrder<"remove">): boolean => {
+    if (place === null || !created.includes(place)) return false;
+    const why = whyNotOwn(work, group, files);
+    if (why !== null) work.warn(`${why}.`);
+    return why === null;
+  };
+  const { stateDirectory } = hardware;
+  const disks = hardware.disks.filter((disk) => isOwn(disk.source, { directory: null, disks: [disk] }));
+  const directory = isOwn(stateDirectory, { directory: stateDirectory, disks: [] }) ? stateDirectory : null;
   // Cluster disks return to Available Storage.
   const parts = describeResources(work.state)
     .filter((one) => one.group === group && one.name !== resource && ![PHYSICAL_DISK, VOLUME_ACCESS].includes(one.type))
@@ -36,7 +42,7 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
     await work.rehearse([command], { examine: false });
     const remove = async (node: string): Promise<DiskContents | null> => {
       const contents = await examineDisks(work, node, { uuid: hardware.uuid, isRunning: false, disks, directory });
-      if (!work.dryRun) await orderOn(work, node, "remove", { directory, disks });
+      await changeData(work, group, node, "remove", { directory, disks });
       return contents;
     };
     const contents = disks.length > 0 || directory !== null ? await withFiles(work, vm, remove) : null;

@@ -7,6 +7,7 @@ import type { VmDisk } from "../../../model/vms.ts";
 import { refuseNameOfBackups } from "../snapshot-names.ts";
 import type { Work } from "../work.ts";
 import { warnOfCapacity } from "./checks.ts";
+import { changeData } from "./data.ts";
 import { refuseDiskMove, refuseMoving, whileInPlace, whileStopped } from "./disk-lock.ts";
 import { examineDisks, unmountedDisksOf, withFiles } from "./files.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
@@ -89,7 +90,7 @@ export async function changeSnapshot(
     const disks = order.disks.filter((disk) => found?.disks.includes(disk.name) ?? true);
     const doomed = { ...order, disks, snapshot: action === "delete" ? name : "" };
     const contents = action === "create" ? null : await examineDisks(work, node, doomed);
-    if (!work.dryRun) await orderOn(work, node, "snapshot", { ...order, disks, action, name });
+    await changeData(work, vm.name, node, "snapshot", { ...order, disks, action, name });
     if (action === "revert") work.warn(lossOfRevert(disks, found!, contents?.isSaved === true));
     return disks;
   };
@@ -138,7 +139,7 @@ export async function resizeDisk(
       if (poolOfPath(work, disks[0]!.source) !== undefined)
         await reserveForGuests(work, vm.hardware, sizeBytes - (await orderOn(work, node, "sizes", { disks })));
       await warnOfCapacity(work, node, [[disks[0]!, sizeBytes]]);
-      await orderOn(work, node, "resize", order);
+      await changeData(work, vm.name, node, "resize", order);
     }),
   );
   work.step(`Grow ${namesOf(disks)} to ${writeSize(sizeBytes)}`);

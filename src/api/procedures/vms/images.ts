@@ -13,6 +13,7 @@ import { roundedSize } from "../../../model/sizes.ts";
 import type { VmDisk } from "../../../model/vms.ts";
 import { activeVolumes, listImages } from "../../image-list.ts";
 import type { Work } from "../work.ts";
+import { changeData } from "./data.ts";
 import { requireRecords } from "./files.ts";
 import { orderOn, refused } from "./nodes.ts";
 import { poolOfPath, prepareVolume } from "./pool.ts";
@@ -103,7 +104,7 @@ export async function removeImage(work: Work, { image, volume }: InputOf<"image 
           : `muster vm set ${quoteWord(vm.name)} --remove-disk ${drive.name}`,
       );
   }
-  if (!work.dryRun) await orderOn(work, work.here, "remove", { directory: null, disks: [fileAt(path)] });
+  await changeData(work, null, work.here, "remove", { directory: null, disks: [fileAt(path)] });
   work.step(`Delete ${path}`);
   return work.outcome(name);
 }

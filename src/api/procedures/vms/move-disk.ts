@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import { choosePool, describeResource, describeRunningVm } from "../../../core/index.ts";
 import { quoteCommandLine } from "../../../model/command-line.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
+import { normalPlace } from "../../../model/places.ts";
 import { guestVolumeOf } from "../../../model/pools.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -17,6 +18,7 @@ import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import { sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, clusterDisksOf, warnOfCapacity } from "./checks.ts";
+import { changeData, whyNotOwn } from "./data.ts";
 import { refuseDiskMove, whileInPlace, whileStopped } from "./disk-lock.ts";
 import { chooseDisk, orderFor, takesSnapshots } from "./disks.ts";
 import { createdFilesOf, requireRecords, withFiles } from "./files.ts";
@@ -46,6 +48,8 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
     await removeLeftovers(work, vm, to, input.keepSource === true);
     return work.outcome(vm.name, { message: `'${from.name}' is ${to.source} already.` });
   }
+  const taken = diskAt(work, vm, to.source);
+  if (taken !== undefined) throw refused(`'${vm.name}' cannot take ${to.source}, which is its disk ${taken.name}`);
   const order = orderFor(work, vm, [from]);
   const spec = { ...vm.hardware, disks: vm.hardware.disks.map((disk) => (disk === from ? to : disk)) };
   checkNotShared(work, spec);
@@ -86,6 +90,12 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
   return work.outcome(vm.name);
 }
 
+/** The disk with this source that the VM has, or still runs with. */
+function diskAt(work: Work, { hardware, resource }: ValidVm, source: string): VmDisk | undefined {
+  const disks = [...hardware.disks, ...(describeRunningVm(work.state, resource).spec?.disks ?? [])];
+  return disks.find((disk) => normalPlace(disk.source) === normalPlace(source));
+}
+
 function targetOf(work: Work, { name: vm, hardware }: ValidVm, from: VmDisk, input: Input): VmDisk {
   const { pool: poolName, volume, path, rbdPool } = input;
   if ([poolName, volume, path, rbdPool].filter((one) => one !== undefined).length !== 1)
@@ -120,7 +130,7 @@ async function prepare(work: Work, vm: ValidVm, parts: { spec: VmSpec; node: str
   await addVolumes(work, vm, spec);
   // A move that was interrupted has left it.
   const isLeftOver = createdFilesOf(work, vm).includes(disk.source);
-  if (isLeftOver && !work.dryRun) await orderOn(work, node, "remove", { directory: null, disks: [disk] });
+  if (isLeftOver) await changeData(work, vm.name, node, "remove", { directory: null, disks: [disk] });
   if (!isLeftOver) await orderOn(work, node, "create", { directory: null, images: [image], dryRun: true });
   await warnOfCapacity(work, node, [[disk, (image.content as { sizeBytes: number }).sizeBytes]]);
   if (work.dryRun) return false;
@@ -168,10 +178,10 @@ async function mirror(work: Work, vm: ValidVm, to: VmDisk): Promise<void> {
 
 async function removeIfUnused(work: Work, { name }: ValidVm, disk: VmDisk): Promise<void> {
   const vm = await findVm(work, name);
-  const isUsed = vm.hardware.disks.some(({ source }) => source === disk.source);
+  const isUsed = diskAt(work, vm, disk.source) !== undefined;
   if (isUsed || describeRunningVm(work.state, vm.resource).move !== null) throw new Error("it may be current");
   // The node that made the copy may be gone.
-  await withFiles(work, vm, (node) => orderOn(work, node, "remove", { directory: null, disks: [disk] }));
+  await withFiles(work, vm, (node) => changeData(work, name, node, "remove", { directory: null, disks: [disk] }));
   await record(work, vm, "CreatedFiles-", disk);
   await leaveVolumeOf(work, vm, disk.source);
 }
@@ -189,12 +199,14 @@ async function removeLeftovers(work: Work, vm: ValidVm, like: VmDisk, isKept: bo
 
 async function discard(work: Work, vm: ValidVm, old: VmDisk, isKept: boolean): Promise<void> {
   const isOwn = createdFilesOf(work, vm).includes(old.source);
-  if (isOwn && !isKept) {
+  const why = whyNotOwn(work, vm.name, { directory: null, disks: [old] });
+  if (isOwn && !isKept && why === null) {
     work.step(`Delete ${old.source}`);
     if (work.dryRun) return;
     return removeIfUnused(work, vm, old).catch(({ message }: Error) => work.warn(`${old.source} remains. ${message}`));
   }
-  work.warn(`${old.source} is kept${isOwn ? "" : ", because Muster did not create it"}. It is out of date afterwards.`);
+  const kept = `${old.source} is kept${isOwn ? "" : ", because Muster did not create it"}`;
+  work.warn(why === null ? `${kept}. It is out of date afterwards.` : `${why}, so it is kept.`);
   if (work.dryRun) return;
   if (isOwn) await record(work, vm, "CreatedFiles-", old);
   await leaveVolumeOf(work, await findVm(work, vm.name), old.source);

@@ -3,7 +3,7 @@ import { describeVm, describeVms } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { CANCELLED, LONG_ORDERS } from "../../../model/vm-requests.ts";
-import type { VmAnswer, VmOrder, VmOrderName } from "../../../model/vm-requests.ts";
+import type { DataOrderName, VmAnswer, VmOrder, VmOrderName } from "../../../model/vm-requests.ts";
 import type { VmResult, VmView } from "../../../model/vm-requests.ts";
 import type { VmSpec } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
@@ -21,8 +21,15 @@ export async function findVm(work: Work, name: string): Promise<ValidVm> {
   return { ...view, hardware };
 }
 
+/** The others are sent by data.ts. */
+type HarmlessOrder = Exclude<VmOrderName, DataOrderName>;
+
 /** @returns null if the node does not answer */
-export function tryOrderOn<Name extends VmOrderName>(work: Work, node: string, name: Name, order: VmOrder<Name>) {
+export function tryOrderOn<Name extends HarmlessOrder>(work: Work, node: string, name: Name, order: VmOrder<Name>) {
+  return send(work, node, name, order);
+}
+
+function send<Name extends VmOrderName>(work: Work, node: string, name: Name, order: VmOrder<Name>) {
   const { rpc } = work.facade;
   const isLong = LONG_ORDERS.includes(name);
   const isJob = isLong && !work.dryRun && work.hasOperations;
@@ -34,13 +41,18 @@ export function tryOrderOn<Name extends VmOrderName>(work: Work, node: string, n
 }
 
 /** @throws MusterError MUSTER_MACHINE_REFUSED with the node's reason */
-export async function orderOn<Name extends VmOrderName>(
+export function orderOn<Name extends HarmlessOrder>(work: Work, node: string, name: Name, order: VmOrder<Name>) {
+  return uncheckedOrderOn(work, node, name, order);
+}
+
+/** As {@link orderOn}. Only for data.ts, which checks the ownership first. */
+export async function uncheckedOrderOn<Name extends VmOrderName>(
   work: Work,
   node: string,
   name: Name,
   order: VmOrder<Name>,
 ): Promise<VmResult<Name>> {
-  const answer = await tryOrderOn(work, node, name, order);
+  const answer = await send(work, node, name, order);
   if (answer === null) throw refused(`${node} does not answer`, `muster why ${quoteWord(node)}`);
   if ("result" in answer) return answer.result;
   if (answer.problem === CANCELLED) throw new MusterError("MUSTER_CANCELLED", {});

@@ -4,18 +4,19 @@ import { isFileServer, readShareConfiguration } from "../../model/file-servers.t
 import type { GroupId } from "../../model/identifiers.ts";
 import { diskFile, ISCSI_TARGET_SERVER, iscsiDirectory, readIscsiSettings } from "../../model/iscsi.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { isAtOrBelow, normalPlace } from "../../model/places.ts";
+import { isAtOrBelow, isPlace, normalPlace } from "../../model/places.ts";
 import { POSTGRESQL_SERVER } from "../../model/postgresql.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { DATA_DIRECTORY } from "../../model/references.ts";
 import { diskSourcesOf, isVm } from "../../model/vms.ts";
 import { isOnVolume } from "../../model/volumes.ts";
-import { backupTargets } from "../state/backups.ts";
-import { allProviders } from "../state/dependency.ts";
-import { roleOf } from "../state/instances.ts";
-import { groupOf } from "../state/resolve.ts";
-import { asRunning } from "../state/started-values.ts";
-import type { ClusterState } from "../state/state.ts";
+import { backupTargets } from "./backups.ts";
+import { allProviders } from "./dependency.ts";
+import { roleOf } from "./instances.ts";
+import { replicaSetOf } from "./replicas.ts";
+import { groupOf } from "./resolve.ts";
+import { asRunning } from "./started-values.ts";
+import type { ClusterState } from "./state.ts";
 
 /**
  * The check before everything that replaces or removes data (docs/safety.md, "Whose data"). Only the present
@@ -54,12 +55,24 @@ interface Claim extends Use {
  * @param place an absolute path of a file or a directory tree, or `rbd:POOL/IMAGE`
  */
 export function otherOwnerOf(state: ClusterState, role: GroupId | undefined, place: string): OtherOwner | null {
-  return findOwner(claimsOf(state), role, place);
+  return findOwner(claimsOf(state, role), role, place);
 }
 
 /** @throws MusterError MUSTER_DATA_IN_USE if one of the places has an {@link otherOwnerOf} */
 export function requireOwnership(state: ClusterState, role: GroupId | undefined, places: readonly string[]): void {
-  const claims = claimsOf(state);
+  refuseOwners(claimsOf(state, role), role, places);
+}
+
+/** As {@link requireOwnership}, for the configure phase of a command, which must not read what runs. */
+export function requireConfiguredOwnership(
+  state: ClusterState,
+  role: GroupId | undefined,
+  places: readonly string[],
+): void {
+  refuseOwners(claimsOf(state, role, false), role, places);
+}
+
+function refuseOwners(claims: readonly Claim[], role: GroupId | undefined, places: readonly string[]): void {
   for (const place of places) {
     const other = findOwner(claims, role, place);
     if (other !== null) throw new MusterError("MUSTER_DATA_IN_USE", { problem: other.problem, command: other.command });
@@ -73,6 +86,7 @@ export function whyInUse(state: ClusterState, places: readonly string[]): string
 }
 
 function findOwner(claims: readonly Claim[], role: GroupId | undefined, given: string): OtherOwner | null {
+  if (!isPlace(given)) return null;
   const place = normalPlace(given);
   const around = claims.filter((one) => one.isOpen !== true && isAtOrBelow(place, one.place));
   const innermost = Math.max(...around.map((one) => one.place.length));
@@ -87,16 +101,24 @@ function findOwner(claims: readonly Claim[], role: GroupId | undefined, given: s
     role: found.name,
     what: found.what,
     problem: `${given} ${relation} ${found.what}`,
-    command: found.owner === null ? "muster backup target list" : `muster role show ${quoteWord(found.name)}`,
+    command: found.owner === null ? "muster backup status" : `muster role show ${quoteWord(found.name)}`,
   };
 }
 
-function claimsOf(state: ClusterState): Claim[] {
+/** Replicas are on the nodes' own disks, so two roles without a common member can have the same directory. */
+function areApart(state: ClusterState, role: GroupId | undefined, other: GroupId): boolean {
+  const [own, theirs] = [role, other].map((id) => replicaSetOf(state, state.tables.groups.get(id ?? ""))?.members);
+  return own !== undefined && theirs?.some(({ id }) => own.some((member) => member.id === id)) === false;
+}
+
+function claimsOf(state: ClusterState, role?: GroupId, includesRunning = true): Claim[] {
   const { groups, resources } = state.tables;
   const ofRoles = resources.keys().flatMap((id) => {
     const resource = resources.get(id)!;
     const { id: owner, name } = groups.get(roleOf(groupOf(state, resource)))!;
-    const uses = [...new Set([resource, asRunning(state, resource)])].flatMap((one) => usesOf(state, one));
+    if (resource.type === POSTGRESQL_SERVER && areApart(state, role, owner)) return [];
+    const versions = new Set([resource, includesRunning ? asRunning(state, resource) : resource]);
+    const uses = [...versions].flatMap((one) => usesOf(state, one));
     return uses.map((use) => ({ ...use, what: `${use.what} of '${name}'`, owner, name }));
   });
   const ofTargets = backupTargets(state).map(({ name, repository }) => ({
@@ -106,7 +128,7 @@ function claimsOf(state: ClusterState): Claim[] {
     name,
   }));
   return [...ofRoles, ...ofTargets]
-    .filter(({ place }) => /^(\/|rbd:)/.test(place))
+    .filter(({ place }) => isPlace(place))
     .map((claim) => ({ ...claim, place: normalPlace(claim.place) }));
 }
 
