@@ -20,6 +20,7 @@ import { withNearest } from "./nearest.ts";
 import { realmSessions } from "./realm-sessions.ts";
 import { alertRoutes } from "./routes/alerts.ts";
 import { auditRoutes } from "./routes/audit.ts";
+import { backupFileRoutes } from "./routes/backup-files.ts";
 import { backupRoutes } from "./routes/backup.ts";
 import { batchRoutes } from "./routes/batches.ts";
 import { changeRoutes } from "./routes/changes.ts";
@@ -130,6 +131,7 @@ export async function createApi(facade: ServiceFacade, options: ApiOptions): Pro
       queryRoutes(routes as ApiServer, facade);
       typeRoutes(routes as ApiServer, facade);
       diskRoutes(routes as ApiServer, facade);
+      backupFileRoutes(routes as ApiServer, facade);
       vmRoutes(routes as ApiServer, facade);
       vmConsoleRoutes(routes as ApiServer, facade, token);
       for (const addRoutes of INSPECTION_ROUTES) addRoutes(routes as ApiServer, facade);

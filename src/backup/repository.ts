@@ -195,17 +195,21 @@ export class Repository {
     }
   }
 
-  /** @param directory only it and its own entries are listed; default: everything, at any depth */
-  async list(snapshot: string, onEntry: (entry: SnapshotEntry) => void, directory?: string): Promise<void> {
+  /** @param directory only it and its own entries, unless `isRecursive`; default: everything, at any depth */
+  async list(
+    snapshot: string,
+    onEntry: (entry: SnapshotEntry) => void,
+    directory?: string,
+    isRecursive = false,
+  ): Promise<void> {
     const onLine = (line: string): boolean => {
       if (!line.startsWith('{"name"') || !line.endsWith("}")) return false;
       const { path, type, size = 0, mtime } = JSON.parse(line);
       onEntry({ path, type, sizeBytes: size, modifiedAtWallMs: Date.parse(mtime) });
       return true;
     };
-    await this.restic(["ls", "--json", "--no-lock", snapshot, ...(directory === undefined ? [] : [directory])], {
-      onLine,
-    });
+    const scope = directory === undefined ? [] : [directory, ...(isRecursive ? ["--recursive"] : [])];
+    await this.restic(["ls", "--json", "--no-lock", snapshot, ...scope], { onLine });
   }
 
   /** Stores the output of a program as one file. */

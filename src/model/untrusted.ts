@@ -1,3 +1,5 @@
+import { quoteWord } from "./quote.ts";
+
 /** Values that a guest, a program or a client controls. */
 
 /** Control characters, and those that reverse the direction of the text after them. */
@@ -15,6 +17,13 @@ export function printable(text: string, lengthMax = CLAUSE_MAX): string {
 /** The same without a limit, and with its tabs and line breaks. */
 export function printableLines(text: string): string {
   return text.replace(COLOURS, "").replace(CONTROLS, (control) => ("\t\n".includes(control) ? control : " "));
+}
+
+/** The text as one word that bash reads back, with escapes for its controls. */
+export function printableWord(text: string): string {
+  if (text.search(CONTROLS) < 0) return quoteWord(text);
+  const escapeOf = (control: string): string => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return `$'${text.replace(/['\\]/g, "\\$&").replace(CONTROLS, escapeOf)}'`;
 }
 
 /** The fields of a parsed JSON value. Anything but an object has none. */

@@ -3,6 +3,7 @@ import type { AnswerOf, QueryName } from "../../client/queries.ts";
 import type { AlertTrial } from "../../model/alerts.ts";
 import type { AuditEntry } from "../../model/audit.ts";
 import type { ClusterBackup, RestorePlan } from "../../model/backup.ts";
+import type { BackupFiles } from "../../model/backups/files.ts";
 import type { DocumentChanges } from "../../model/cluster-document.ts";
 import type { DisksOfNode } from "../../model/disks.ts";
 import type { DomainOutcome } from "../../model/domain.ts";
@@ -50,6 +51,7 @@ interface OtherAnswers {
   rbdImages: readonly ImageOfNode[];
   shareSessions: readonly ShareSession[];
   domainOutcome: DomainOutcome;
+  backupFiles: BackupFiles;
   vmSnapshots: readonly VmSnapshot[];
 }
 

@@ -17,6 +17,7 @@ import { data, list, printNote, table } from "../output.ts";
 import { defineOptions, printResult, procedureCommands, runProcedure } from "../procedures.ts";
 import type { Adaptation, Options } from "../procedures.ts";
 import { readSecret } from "../secrets.ts";
+import { backupFilesCommand } from "./backup-files.ts";
 import { backupPruneCommand } from "./backup-prune.ts";
 
 const PROGRESS_MS = 5_000;
@@ -44,6 +45,7 @@ export function backupCommands(program: Program): void {
   asking(backup.command("list").argument("[role]", "only its backups"))
     .description("list the backups in all targets, and those that are missing")
     .action(listBackups);
+  backupFilesCommand(backup);
   const run = backup.command("run").argument("[job]", "default: all jobs");
   const readOptions = defineOptions(run, "backup run");
   run.action((job: string | undefined, options: Options) => runBackups({ job, ...readOptions(options) }, options));

@@ -1,0 +1,36 @@
+import type { BackupPart } from "./contents.ts";
+import type { ListedBackup } from "./views.ts";
+
+/** The contents of one backup, as `backup files` and the console show them. */
+
+export const BACKUP_FILES_PATH = "/backup-files";
+export const BACKUP_FILES_MAX = 10_000;
+/** How long clients wait for the answer. It is longer than the limits of the node, so that its reason arrives. */
+export const BACKUP_FILES_LIMIT_MS = 660_000;
+
+export interface BackupFile {
+  /** As `backup restore --path` takes it. It may contain control characters. */
+  readonly path: string;
+  readonly type: "file" | "directory" | "link" | "other";
+  /** null = it is not a file. */
+  readonly sizeBytes: number | null;
+  /** null = not known. */
+  readonly modifiedAtWallMs: number | null;
+}
+
+export interface BackupFiles {
+  readonly backup: ListedBackup;
+  /** The mount points of its disks, or the path of its volume. */
+  readonly roots: readonly string[];
+  /** What is listed; null = the roots. */
+  readonly path: string | null;
+  readonly files: readonly BackupFile[];
+  /** There are more files than one answer has. */
+  readonly isTruncated: boolean;
+  /** What it has of guests and databases. These are restored only as a whole. */
+  readonly parts: readonly Pick<BackupPart, "kind" | "resource" | "name" | "sizeBytes">[];
+  /** What it lacks at or below the path, each with a clause. */
+  readonly omitted: readonly { readonly path: string; readonly why: string }[];
+  /** Sentences. */
+  readonly notes: readonly string[];
+}
