@@ -128,6 +128,12 @@ export interface Input {
   readonly preset?: string | undefined;
   /** The choices or suggestions. */
   readonly options?: readonly Option[] | undefined;
+  /** A value that is not among the options counts as empty, so it is neither shown nor sent. */
+  readonly isStrict?: boolean;
+  /** The keys of the values that are forgotten when this one is edited. */
+  readonly clears?: readonly string[];
+  /** Its value is a path, which can be chosen among the files of this backup. */
+  readonly browses?: { readonly role: string; readonly backup: string; readonly target: string } | undefined;
   readonly isRequired?: boolean;
   /** It is folded away under this heading. */
   readonly group?: string | undefined;

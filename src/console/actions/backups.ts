@@ -1,10 +1,10 @@
 import { KEEP_RULES } from "../../model/backups/records.ts";
-import { withoutCoreRoles } from "../../model/core-roles.ts";
 import type { BackupPasswordOutcome } from "../../model/procedures/backups.ts";
 import { writeList } from "../../model/property-lists.ts";
 import type { Input, Outcome, Request } from "./action.ts";
 import { changed, MORE, namesIn } from "./inputs.ts";
 import type { ProcedureForm, ProcedureForms } from "./procedures.ts";
+import { restoreInputs } from "./restore.ts";
 
 /** The forms for the backups of roles, and for their targets and jobs. */
 
@@ -52,28 +52,6 @@ function forAll(label: string, field: "job" | "target", choice: string): Procedu
       });
     },
   };
-}
-
-async function restoreInputs(inputs: readonly Input[], { api, values }: Request): Promise<Input[]> {
-  const [{ targets }, roles, pools] = await Promise.all([
-    api.ask("backup status"),
-    api.ask("role list"),
-    api.ask("pool list"),
-  ]);
-  return changed(inputs, {
-    role: {
-      label: "Role",
-      hint: "Its name in the backup.",
-      options: namesIn(withoutCoreRoles(roles)),
-      isRequired: !values["all"],
-    },
-    backup: { hint: "Default: the newest." },
-    target: { label: "Target", options: namesIn(targets), group: MORE },
-    "in-place": { group: undefined },
-    as: { label: "As a copy" },
-    all: { label: "Whole cluster", group: undefined },
-    pool: { control: "select", options: namesIn(pools), group: MORE },
-  });
 }
 
 const showPassword = ({ password }: BackupPasswordOutcome): Outcome => (password === "" ? {} : { toCopy: password });

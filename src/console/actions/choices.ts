@@ -2,7 +2,6 @@ import { unusedDisks, whyUnavailable } from "../../client/disk-choice.ts";
 import type { DisksOfNode } from "../../model/disks.ts";
 import type { NodeInventory } from "../../model/node-inventory.ts";
 import { roundedSize } from "../../model/sizes.ts";
-import { utcText } from "../../model/utc-text.ts";
 import type { Input, Option, Request } from "./action.ts";
 import { namesIn, nodeNames, optionsOf, roleNames } from "./inputs.ts";
 import { SLOW } from "./steps.ts";
@@ -34,13 +33,6 @@ async function emptyDisks({ api }: Request): Promise<Option[]> {
   return unusedDisks(seen, await api.ask("disk list"))
     .filter((disk) => whyUnavailable(disk) === null && disk.sightings[0]!.content.kind === "empty")
     .map(({ id, sightings }) => ({ value: id, label: `${id} (${roundedSize(sightings[0]!.sizeBytes)})` }));
-}
-
-async function backups({ api, values }: Request): Promise<Option[]> {
-  const stored = (await api.ask("backup list")).backups.filter(({ role }) => role === (values["role"] || null));
-  return stored
-    .toReversed()
-    .map(({ id, atWallMs, target }) => ({ value: id, label: `${utcText(atWallMs)}, ${target}` }));
 }
 
 async function siblings({ api, subject, values }: Request): Promise<Option[]> {
@@ -84,7 +76,6 @@ const OPTIONS: Readonly<Record<string, Source>> = {
   "disk create: network": several(listed("network list")),
   "volume add: network": several(listed("network list")),
   "disk snapshot delete: snapshot": one(async ({ api, subject }) => namesIn(await api.ask("disk snapshots", subject))),
-  "backup restore: backup": one(backups),
   "pool erase: volume": suggested(async (request) =>
     optionsOf((await poolOf(request)).unusedVolumes.map(({ volume }) => volume)),
   ),

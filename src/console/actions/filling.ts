@@ -11,6 +11,7 @@ import type { Action, Choice, Filled, Input, Values } from "./action.ts";
 /** The text shown in the field. */
 export function textOf(input: Input, values: Values): string {
   const text = values[keyOf(input)] ?? input.preset ?? input.current ?? "";
+  if (input.isStrict === true && !input.options?.some(({ value }) => value === text)) return "";
   // The cluster's advice has flags as they are stored.
   return input.property !== undefined && isFlag(input.property) ? ({ 0: "no", 1: "yes" }[text] ?? text) : text;
 }
@@ -42,7 +43,7 @@ export function givenOf(inputs: readonly Input[], values: Values): Pick<Filled, 
 
 function wordOf(input: Input, values: Values): string {
   const text = textOf(input, values);
-  if (input.control === "password" || input.control === "file") return text;
+  if (input.control === "password" || input.control === "file" || input.browses !== undefined) return text;
   if (input.control === "names") return writeList(namesOf(text)) || (input.empty ?? "");
   return text.trim() || (input.empty ?? "");
 }

@@ -6,6 +6,7 @@ import type { Input } from "../actions/action.ts";
 import { namesOf, textOf } from "../actions/filling.ts";
 import { propertyText, sentenceCase } from "../actions/inputs.ts";
 import { StateIcon } from "../parts/StateMark.tsx";
+import { BackupBrowser } from "./BackupBrowser.tsx";
 import type { Form } from "./use-form.ts";
 
 /** More suggestions than these are not buttons, but a list that opens while typing. */
@@ -34,6 +35,7 @@ export function Field({ form, input }: { readonly form: Form; readonly input: In
       </label>
       <div class="control">
         <Control id={id} input={input} text={text} set={set} isInvalid={problem !== null} />
+        {input.browses && <BackupBrowser key={input.browses.role} backup={input.browses} chosen={text} choose={set} />}
       </div>
       <div id={`${id}-about`} class="about-field">
         {problem !== null && (

@@ -196,7 +196,9 @@ export function useForm(choice: Choice, onDone: (outcome: Outcome) => void): For
     set(key, text) {
       hasTyped.current = true;
       if (isSettings(name) && !seen.has(key)) seen.set(key, all.find((one) => keyOf(one) === key)?.current);
-      setValues((before) => ({ ...before, [key]: text }));
+      const { clears = [] } = all.find((one) => keyOf(one) === key) ?? {};
+      const kept = (before: Values) => Object.entries(before).filter(([other]) => !clears.includes(other));
+      setValues((before) => ({ ...Object.fromEntries(kept(before)), [key]: text }));
     },
     submit: () => void (next !== null && perform(next === "preview")),
   };

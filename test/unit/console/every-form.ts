@@ -21,6 +21,12 @@ const VARIANTS: Readonly<Record<string, readonly Values[]>> = {
     template,
     size: "1G",
   })),
+  "backup restore": [
+    { all: "yes", rbd: "one" },
+    { role: "files", path: "" },
+    { role: "files", as: "" },
+    { role: "gone" },
+  ],
   "disk create": [{ storage: "rbd" }, { storage: "drbd" }],
   "vm create": [{ storage: "volume" }, { storage: "path" }, { storage: "cluster-disk" }],
   "vm move-disk": [{ storage: "volume" }, { storage: "path" }, { storage: "rbd" }],

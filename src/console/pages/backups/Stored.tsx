@@ -1,17 +1,18 @@
 import { useState } from "preact/hooks";
-import { queries } from "../../../client/queries.ts";
-import type { BackupList, StoredBackup } from "../../../model/backups/views.ts";
+import type { ListedBackup } from "../../../model/backups/views.ts";
+import { sentenceCase } from "../../actions/inputs.ts";
+import { originOf, readBackupList } from "../../actions/restore.ts";
 import { useFresh } from "../../data/answers.ts";
 import { call } from "../../data/api.ts";
 import { ActionButton } from "../../parts/Actions.tsx";
 import { Card } from "../../parts/Card.tsx";
+import { reasonColumn } from "../../parts/columns.tsx";
 import { Notice } from "../../parts/Notice.tsx";
+import { Badge } from "../../parts/StateMark.tsx";
 import { Table } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
-import { CONFIGURATION, sizeColumn, timeColumn } from "./tasks.tsx";
-
-/** Longer than a node waits for a target, so that its reason arrives. */
-const LIST_MS = 35_000;
+import { sizeColumn, timeColumn } from "./columns.ts";
+import { CONFIGURATION } from "./tasks.tsx";
 
 /** They are read only on request, because that runs restic for each target. */
 export function Stored() {
@@ -28,18 +29,35 @@ export function Stored() {
   );
 }
 
-function buttonsOf({ id, role, target }: StoredBackup) {
-  const values = { backup: id, target, ...(role === null ? { all: "yes" } : { role }) };
+const VARIANTS = { whole: "good", partial: "warn", damaged: "bad", missing: "bad" } as const;
+
+function notesOf(backup: ListedBackup): string {
+  const { role, roleNow, hasRole, ownership, problem } = backup;
+  const isDeleted = ownership === "own" && role !== null && !hasRole;
+  const notes = [
+    originOf(backup),
+    isDeleted && "its role was deleted",
+    role !== roleNow && `then named ${role}`,
+    problem,
+  ];
+  return notes.flatMap((note) => (note ? `${sentenceCase(note)}.` : [])).join(" ");
+}
+
+function buttonsOf({ id, roleNow: role, target, state, ownership, clusterId }: ListedBackup) {
+  if (state === "missing") return null;
+  const values = { backup: id, ...(role === null ? { mode: "cluster" } : { role }) };
+  const adoption = { name: "backup target adopt", subjects: [target], values: { "from-cluster": clusterId } };
   return (
     <div class="actions">
       <ActionButton choice={{ name: "backup restore", values }} variant="small" />
+      {ownership === "inherited" && <ActionButton choice={adoption} text="Adopt" variant="small" />}
       <ActionButton choice={{ name: "backup delete", subjects: [id] }} text="Delete" variant="small" />
     </div>
   );
 }
 
 function Listed() {
-  const answer = useFresh(() => call<BackupList>("GET", queries["backup list"].path, { timeoutMs: LIST_MS }), "", {});
+  const answer = useFresh(() => readBackupList({ call }), "", {});
   if (answer.value === null) return <Waiting of={answer} />;
   const { backups, problems } = answer.value;
   return (
@@ -49,20 +67,26 @@ function Listed() {
           {problem}
         </Notice>
       ))}
-      <Table<StoredBackup>
+      <Table<ListedBackup>
         name="Stored backups"
         rows={backups.toReversed()}
-        keyOf={({ target, id }) => `${target} ${id}`}
+        keyOf={({ target, clusterId, id }) => `${target} ${clusterId} ${id}`}
         isPart
         empty="No complete backup was found."
         columns={[
           { name: "Id", value: ({ id }) => id, cell: ({ id }) => <code>{id}</code>, isMinor: true },
-          { name: "Role", value: ({ role }) => role ?? CONFIGURATION },
+          { name: "Role", value: ({ roleNow }) => roleNow ?? CONFIGURATION },
           timeColumn("Time", ({ atWallMs }) => atWallMs),
+          {
+            name: "State",
+            value: ({ state }) => state,
+            cell: ({ state }) => <Badge variant={VARIANTS[state]} word={sentenceCase(state)} />,
+          },
           sizeColumn(({ sizeBytes }) => sizeBytes),
           { name: "Consistency", value: ({ consistency }) => consistency, isMinor: true },
           { name: "Target", value: ({ target }) => target, isMinor: true },
           { name: "Job", value: ({ job }) => job, isMinor: true },
+          { ...reasonColumn(notesOf), name: "Notes" },
           { name: "Actions", isAction: true, value: () => "", cell: buttonsOf },
         ]}
       />

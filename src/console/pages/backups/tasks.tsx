@@ -6,11 +6,12 @@ import { ActionButton } from "../../parts/Actions.tsx";
 import { Card } from "../../parts/Card.tsx";
 import { reasonColumn } from "../../parts/columns.tsx";
 import { Link } from "../../parts/links.tsx";
-import { momentText } from "../../parts/moments.ts";
 import { Badge } from "../../parts/StateMark.tsx";
 import type { Variant } from "../../parts/StateMark.tsx";
 import { Table } from "../../parts/Table.tsx";
 import type { Column } from "../../parts/Table.tsx";
+import { sizeColumn, timeColumn } from "./columns.ts";
+import { FormerData } from "./FormerData.tsx";
 
 /** The state of a backup is in no change of the cluster. */
 export const FOLLOWING = { on: ["role"], everyMs: 3_000 } as const;
@@ -29,15 +30,6 @@ export function TaskMark({ task: { state } }: { readonly task: BackupTaskView })
   return <Badge variant={VARIANTS[state]} word={state === "None" ? "None yet" : state} />;
 }
 
-export function timeColumn<Row>(name: string, timeOf: (row: Row) => number | null): Column<Row> {
-  return { name, value: (row) => timeOf(row) ?? 0, cell: (row) => (timeOf(row) ? momentText(timeOf(row)!) : "–") };
-}
-
-export function sizeColumn<Row>(sizeOf: (row: Row) => number | undefined): Column<Row> {
-  const cell = (row: Row): string => (sizeOf(row) === undefined ? "–" : roundedSize(sizeOf(row)!));
-  return { name: "Size", value: (row) => sizeOf(row) ?? -1, cell, isMinor: true };
-}
-
 const ROLE_COLUMN: Column<RoleBackupView> = {
   name: "Role",
   value: ({ role }) => role ?? CONFIGURATION,
@@ -49,7 +41,7 @@ function buttonsOf({ role, job, last }: RoleBackupView) {
   return (
     <div class="actions">
       <ActionButton choice={{ name: "backup run", values: { job, roles: role } }} text="Back up" variant="small" />
-      {last && <ActionButton choice={{ name: "backup restore", values: { role, backup: last.id } }} variant="small" />}
+      {last && <ActionButton choice={{ name: "backup restore", values: { role } }} variant="small" />}
     </div>
   );
 }
@@ -88,8 +80,11 @@ export function BackupsOfRole({ role }: { readonly role: string }) {
   const backups = status?.backups.filter((one) => one.role === role) ?? [];
   if (backups.length === 0 && status?.unprotected.includes(role) !== true) return null;
   return (
-    <Card title="Backups" tools={<a href={kinds.backup.list}>All backups</a>}>
-      <LastBackups backups={backups} isOfOne />
-    </Card>
+    <>
+      <Card title="Backups" tools={<a href={kinds.backup.list}>All backups</a>}>
+        <LastBackups backups={backups} isOfOne />
+      </Card>
+      <FormerData kept={status?.formerData?.filter((one) => one.role === role) ?? []} />
+    </>
   );
 }

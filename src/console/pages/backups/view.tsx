@@ -6,18 +6,21 @@ import { ActionButton, Toolbar } from "../../parts/Actions.tsx";
 import { Card } from "../../parts/Card.tsx";
 import { reasonColumn } from "../../parts/columns.tsx";
 import { Empty } from "../../parts/Empty.tsx";
+import { Fix } from "../../parts/Fix.tsx";
 import { Links } from "../../parts/links.tsx";
 import { Notice } from "../../parts/Notice.tsx";
 import { Table } from "../../parts/Table.tsx";
 import type { Column } from "../../parts/Table.tsx";
 import { Waiting } from "../../parts/Waiting.tsx";
+import { timeColumn } from "./columns.ts";
+import { FormerData } from "./FormerData.tsx";
 import { Stored } from "./Stored.tsx";
-import { FOLLOWING, LastBackups, TaskMark, timeColumn } from "./tasks.tsx";
+import { FOLLOWING, LastBackups, TaskMark } from "./tasks.tsx";
 
 export function View() {
   const answer = useAnswer("backup status", "", FOLLOWING);
   if (answer.value === null) return <Waiting of={answer} />;
-  const { targets, jobs, backups, unprotected } = answer.value;
+  const { targets, jobs, backups, unprotected, formerData = [] } = answer.value;
   const warning = unprotected.length > 0 && (
     <Notice variant="warn">
       <p>
@@ -29,6 +32,7 @@ export function View() {
     return (
       <>
         {warning}
+        <FormerData kept={formerData} />
         <Empty icon={Archive} title="No backups yet" next={{ name: "backup target add" }}>
           Replication copies mistakes too. Add a target outside the cluster, and then a job that backs up roles to it.
         </Empty>
@@ -38,6 +42,15 @@ export function View() {
     <>
       <Toolbar kinds={["backup"]} />
       {warning}
+      {targets.flatMap(({ problems = [], isDamaged }) =>
+        problems.map(({ text, command }) => (
+          <Notice key={text} variant={isDamaged === true ? "bad" : "warn"}>
+            <p>{text}</p>
+            <Fix command={command} />
+          </Notice>
+        )),
+      )}
+      <FormerData kept={formerData} />
       <Card title="Last backups">
         <LastBackups backups={backups} />
       </Card>
