@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import { RESTORE_MARK } from "../model/backups/contents.ts";
 import type { FilesSource } from "../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX, snapshotNameOf } from "../model/backups/records.ts";
+import { EXPORTS_FILE } from "../model/file-servers.ts";
 import { rbdImageOf } from "../model/rbd.ts";
 import { roundedSize } from "../model/sizes.ts";
 import { hangSignal } from "../platform/clock.ts";
@@ -23,7 +24,7 @@ const MOUNTS = "/run/muster-backup";
 const MOUNT_OPTIONS = { ext4: "ro,noload", xfs: "ro,norecovery,nouuid" } as const;
 const CLEANUP_LIMIT_MS = 60_000;
 /** The files with which Muster checks, serves and restores a disk: exact names at its top. */
-export const OWN_FILES: readonly string[] = [".muster-check", ".muster-nfs", RESTORE_MARK];
+export const OWN_FILES: readonly string[] = [".muster-check", ".muster-nfs", EXPORTS_FILE, RESTORE_MARK];
 
 export { mountsBelow };
 

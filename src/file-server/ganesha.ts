@@ -6,6 +6,7 @@ import { wildcardPorts } from "../platform/listening-ports.ts";
 import { isInstalled } from "../platform/run.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import { Daemon } from "./daemon.ts";
+import type { ExportNumbers } from "./export-numbers.ts";
 import { ganeshaConf, NFS_PORT } from "./ganesha-conf.ts";
 import type { GaneshaSite } from "./ganesha-conf.ts";
 import type { Layout } from "./layout.ts";
@@ -29,18 +30,26 @@ export class Ganesha {
   readonly #context: ResourceContext;
   readonly #layout: Layout;
   readonly #site: GaneshaSite;
+  readonly #numbers: ExportNumbers;
   #daemon: Daemon | null = null;
   #written = "";
   #served: readonly Share[] = [];
 
-  constructor(context: ResourceContext, layout: Layout, site: GaneshaSite) {
+  constructor(context: ResourceContext, layout: Layout, site: GaneshaSite, numbers: ExportNumbers) {
     this.#context = context;
     this.#layout = layout;
     this.#site = site;
+    this.#numbers = numbers;
+  }
+
+  /** @param identities of the directories, as in SharePaths @param closing after it, no server is started */
+  async serve(shares: readonly Share[], identities: ReadonlyMap<number, string>, closing: AbortSignal): Promise<void> {
+    const numbered = await this.#numbers.assign(shares, identities);
+    if (!closing.aborted) await this.#export(numbered);
   }
 
   /** It starts with all its exports, because a client that finds one missing gets "Stale file handle". */
-  async serve(shares: readonly Share[]): Promise<void> {
+  async #export(shares: readonly Share[]): Promise<void> {
     const text = ganeshaConf(this.#site, shares);
     if (text === this.#written || (this.#daemon === null && shares.length === 0)) return;
     const { ganeshaConf: file, run } = this.#layout;
@@ -64,8 +73,8 @@ export class Ganesha {
   }
 
   /** Stops exporting a share. The next {@link serve} opens its directory again. */
-  async withdraw({ id, name }: Share): Promise<void> {
-    await this.serve(this.#served.filter((share) => share.id !== id));
+  async withdraw({ name }: Share): Promise<void> {
+    await this.#export(this.#served.filter((share) => share.name !== name));
     await pollUntil(async () => !(await hasExport(this.#site.address, name)), {
       everyMs: RELOAD_POLL_MS,
       limitMs: RELOAD_LIMIT_MS,

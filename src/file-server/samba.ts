@@ -100,6 +100,7 @@ export class Samba {
       administrators,
       mode: modes.get(share.id) ?? PRIVATE,
       keepsPermissions: keepsPermissions(mounts, share),
+      hasMounts: mounts.some(({ path }) => `${path}/`.startsWith(`${share.path}/`)),
     }));
     this.#write(layout.smbConf, smbConf(this.#site, this.#options, shares), READABLE);
     if (this.#smbd !== null) {

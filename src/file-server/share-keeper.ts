@@ -113,7 +113,7 @@ export class ShareKeeper {
         values["Passwords"] as readonly string[],
         modes,
       );
-      await ganesha?.serve(served("nfs"));
+      await ganesha?.serve(served("nfs"), identities, this.#closing.signal);
       this.#applied = { values, found };
     }
     for (const { id } of (await ganesha?.missing(served("nfs"))) ?? []) problems.set(id, "export");

@@ -1,3 +1,4 @@
+import { RESTORE_MARK } from "../model/backups/contents.ts";
 import { invalid } from "../model/errors.ts";
 import { EVERYONE } from "../model/file-servers.ts";
 import type { Share } from "../model/file-servers.ts";
@@ -26,6 +27,8 @@ export interface ServedShare extends Share {
   readonly mode: number;
   /** Whether its file system can store the permissions of Windows. */
   readonly keepsPermissions: boolean;
+  /** Something is mounted in it. Otherwise the top of every disk, with the former data of restores, is outside. */
+  readonly hasMounts?: boolean;
   /** Users and `@groups` to whom the permissions of its files do not apply. */
   readonly administrators: readonly string[];
 }
@@ -124,9 +127,16 @@ export function smbConf(site: SambaSite, more: readonly SambaOptions[], shares: 
     section(share.name, [
       ...Object.entries({ ...(!hasMasks && masksOf(share)), ...shareOptions(share, modules) }),
       ...optionsFor(share.name.toLowerCase()),
+      ...(share.hasMounts === true ? [vetoOf([...global, ...optionsFor(share.name.toLowerCase())])] : []),
     ]),
   );
   return [section("global", global), ...sections].join("\n");
+}
+
+/** Adds the former data of restores to an administrator's own list. A veto also applies to "admin users". */
+function vetoOf(options: readonly (readonly [string, string])[]): readonly [string, string] {
+  const own = options.findLast(([name]) => keyOf(name) === "vetofiles")?.[1] ?? "";
+  return ["veto files", `/${RESTORE_MARK}/${own.replace(/^"(.*)"$/, "$1").replace(/^\//, "")}`];
 }
 
 function section(name: string, options: readonly (readonly [string, string])[]): string {

@@ -22,6 +22,8 @@ export type ShareProtocol = (typeof SHARE_PROTOCOLS)[number];
 export const EVERYONE = "everyone";
 /** Below the mount point of the first disk. It holds the server's identity, and cannot be shared. */
 export const STATE_FOLDER = ".file-server";
+/** At the top of a disk or volume: the numbers of its NFS exports. */
+export const EXPORTS_FILE = ".muster-exports";
 /** The group that owns the files of SMB shares. Local users and groups have the numbers after it. */
 export const SHARE_GROUP_ID = 70_000;
 /** Shares, users and groups count together, including removed ones. */

@@ -1,5 +1,6 @@
 import { chmod, mkdir } from "node:fs/promises";
 import { DomainNames } from "../file-server/domain-names.ts";
+import { ExportNumbers } from "../file-server/export-numbers.ts";
 import { Ganesha, whyNoGanesha } from "../file-server/ganesha.ts";
 import { IdRecord } from "../file-server/id-record.ts";
 import { layoutOf } from "../file-server/layout.ts";
@@ -57,7 +58,8 @@ export const fileServer = defineResourceType<FileServer>({
     const [name, stateDirectory] = [text(context.values, "ServerName"), text(context.values, "StateDirectory")];
     const addresses = addressesOf(context.providers, false);
     if (addresses.length === 0) throw new Error("it depends on no address that is online");
-    if (!rootsOf(context).some((root) => isBelow(stateDirectory, root)))
+    const root = rootsOf(context).find((one) => isBelow(stateDirectory, one));
+    if (root === undefined)
       throw new Error(`StateDirectory ${stateDirectory} is not on a disk that it depends on. See: muster disk list`);
     await mkdir(stateDirectory, { recursive: true });
     await chmod(stateDirectory, 0o700);
@@ -66,7 +68,7 @@ export const fileServer = defineResourceType<FileServer>({
     const sidRecord = `${stateDirectory}/sid`;
     const samba = new Samba(context, { layout, name, addresses, stateDirectory, joinNote, sidRecord });
     const nfs = { owner: name, address: addresses[0]!, recoveryRoot: `${stateDirectory}/nfs` };
-    const ganesha = new Ganesha(context, layout, nfs);
+    const ganesha = new Ganesha(context, layout, nfs, new ExportNumbers(root, name));
     const warnings = new Warnings(context);
     const [ids, names] = [new IdRecord(`${stateDirectory}/last-id`), new DomainNames(context, layout)];
     const shares = new ShareKeeper(context, { roots: () => rootsOf(context), samba, ganesha, warnings, ids, names });
