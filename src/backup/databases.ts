@@ -1,10 +1,10 @@
 import { chown, mkdtemp, statfs } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import type { DatabaseSource } from "../model/backups/contents.ts";
 import { roundedSize } from "../model/sizes.ts";
 import { sleepMs } from "../platform/clock.ts";
 import { findUser } from "../platform/users.ts";
-import { REPLICATION_USER } from "../postgresql/session.ts";
+import { openClients } from "./postgresql-clients.ts";
 import { requirePrograms, run, script } from "./programs.ts";
 import type { Program } from "./programs.ts";
 import type { Capture, Reading } from "./reading.ts";
@@ -25,11 +25,11 @@ async function freeBytesIn(directory: string): Promise<number> {
 /** Runs `work` with a new directory of the user. It is stopped when half of the node's free space is gone. */
 async function withSpool<Result>(
   reading: Reading,
-  user: string | undefined,
+  user: string,
   work: (directory: string, signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const directory = await mkdtemp(`${reading.spool}/database-`);
-  const owner = user === undefined ? null : await findUser(user);
+  const owner = await findUser(user);
   if (owner !== null) await chown(directory, owner.userId, owner.groupId);
   const [over, freeBytes] = [new AbortController(), await freeBytesIn(directory)];
   const check = async (): Promise<void> => {
@@ -62,18 +62,10 @@ async function storeArchive(
   if (bytes === 0 || bytes % TAR_BLOCK_BYTES !== 0) throw new Error(`its archive is cut off after ${bytes} bytes`);
 }
 
-/** The clients of a running server. A replicated one admits root as its replication user. */
-async function clientsOf(source: DatabaseSource, name: string, directory: string, signal: AbortSignal) {
-  const { directory: data, programs, isReplicated } = source;
-  const lock = await run({ command: ["sed", "-n", "4,5p", `${data}/postmaster.pid`], user: source.user }, signal);
-  const [PGPORT = "", PGHOST = ""] = lock.split("\n");
-  const environment = { PGPORT, PGHOST, PGDATABASE: "postgres", ...(isReplicated && { PGUSER: REPLICATION_USER }) };
-  const place = { user: isReplicated ? undefined : source.user, directory, environment };
-  const tool = (program: string, ...args: string[]): Program => ({
-    ...place,
-    command: [join(programs, program), "--no-password", ...args],
-  });
-  const query = async (text: string): Promise<string> => (await run(tool("psql", "-XAtc", text), signal)).trim();
+/** The clients of a running server. */
+async function clientsOf(source: DatabaseSource, name: string, directory: string, reading: Reading) {
+  const { tool, query } = await openClients(source, directory, reading);
+  const place = { user: source.user, directory };
   return {
     place,
     tool,
@@ -84,11 +76,11 @@ async function clientsOf(source: DatabaseSource, name: string, directory: string
     },
     receiver: {
       ...tool("pg_receivewal", "--directory=.", "--no-loop", "--no-sync", "--status-interval=1"),
-      environment: { ...environment, PGAPPNAME: name },
+      environment: { PGAPPNAME: name },
     },
     slotHolder: {
       ...place,
-      command: script('exec "$1" -Xw -o /dev/null <<< "$2"', join(programs, "psql"), slotScript(name)),
+      command: script('exec "${@:2}" <<< "$1"', slotScript(name), ...tool("psql", "-X", "-o", "/dev/null").command),
     },
   };
 }
@@ -113,11 +105,10 @@ function slotScript(name: string): string {
 export function capturePostgresql(source: DatabaseSource, reading: Reading): Capture {
   const store = async (spool: string, signal: AbortSignal): Promise<void> => {
     const name = `backup_${reading.id}`;
-    const { place, tool, query, until, receiver, slotHolder } = await clientsOf(source, name, spool, signal);
+    const clients = await clientsOf(source, name, spool, { ...reading, signal });
+    const { place, tool, query, until, receiver, slotHolder } = clients;
     if ((await query("select count(*) from pg_tablespace where oid >= 16384")) !== "0")
       throw new Error("the database has tablespaces, which pg_basebackup cannot write to a stream");
-    // pg_basebackup sends nothing during its own, which would look like a stall if it took long.
-    await query("checkpoint");
     const finished = new AbortController();
     const keepRunning = (program: Program): Promise<never> =>
       run(program, AbortSignal.any([signal, finished.signal])).then(() =>
@@ -144,8 +135,7 @@ export function capturePostgresql(source: DatabaseSource, reading: Reading): Cap
     const archive = script(String.raw`exec tar --create --transform='s/\.partial$//' -- *`);
     await storeArchive(reading, source, "log", { ...place, command: archive });
   };
-  const user = source.isReplicated ? undefined : source.user;
-  return { consistency: "application", isFixed: false, store: () => withSpool(reading, user, store) };
+  return { consistency: "application", isFixed: false, store: () => withSpool(reading, source.user, store) };
 }
 
 /** mariadb-backup blocks commits while it writes its last files, so it writes to the node, and not to the target. */

@@ -1,7 +1,7 @@
 import { parseCommandLine } from "./command-line.ts";
+import { connectionString, socketOf } from "./postgresql-sessions.ts";
 import { SERVICE_NAME } from "./properties/generic-service.ts";
 import type { PropertyBag } from "./property-definition.ts";
-import { DATA_DIRECTORY, PORT } from "./references.ts";
 import { serviceTemplateOf } from "./service-templates.ts";
 
 /**
@@ -73,17 +73,7 @@ export function unappliedSettingsOf(values: PropertyBag): string[] | null {
 function psql(values: PropertyBag, query: string): string[] {
   const [program = ""] = parseCommandLine(String(values["CommandLine"]));
   const client = program.endsWith("postgres") ? program.replace(/postgres$/, "psql") : "psql";
-  return [
-    client,
-    "-XAtw",
-    "-h",
-    String(values[DATA_DIRECTORY]),
-    "-p",
-    String(values[PORT] ?? 5432),
-    "-c",
-    query,
-    "postgres",
-  ];
+  return [client, "-XAtw", "-c", query, connectionString(socketOf(GENERIC_APPLICATION, values))];
 }
 
 /** @returns null if the resource cannot reload */

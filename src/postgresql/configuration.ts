@@ -1,13 +1,13 @@
 import { chmodSync, chownSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodeOfCopy } from "../model/ledger.ts";
+import { backupAccessOf, connectionString, REPLICATION_USER } from "../model/postgresql-sessions.ts";
 import { configurationDigest, MATCHED_SETTINGS, settingsOf } from "../model/postgresql-settings.ts";
 import { runtimeDirectory } from "../model/postgresql.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import type { AssignedMember } from "../model/replicas.ts";
 import type { SystemUser } from "../platform/users.ts";
 import type { Setting } from "./rules/primary.ts";
-import { REPLICATION_USER } from "./session.ts";
 
 /**
  * The files that a server reads. They are in memory and outside its data: pg_rewind would replace them there, and a
@@ -145,7 +145,7 @@ export class ConfigurationFiles {
   connectionTo(address: string, name: string): string {
     const file = this.#path("credential.pem");
     return (
-      `host=${address} port=${this.#port} user=${REPLICATION_USER} dbname=postgres application_name=${name} ` +
+      `${connectionString({ host: address, port: this.#port }, { user: REPLICATION_USER, application_name: name })} ` +
       `sslmode=verify-ca sslrootcert=${file} sslcert=${file} sslkey=${file} gssencmode=disable ` +
       "connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
     );
@@ -155,8 +155,11 @@ export class ConfigurationFiles {
     const own = (kind: string, method: string): string[] =>
       ["all", "replication"].map((database) => `${kind} ${database} ${REPLICATION_USER} ${method}`);
     const rules = [...own("local", "peer map=muster"), ...own("hostssl", "all cert"), ...own("host", "all reject")];
-    this.#write("pg_hba.conf", [...rules, ...configured.accessRules, ""].join("\n"));
-    this.#write("pg_ident.conf", [`muster root ${REPLICATION_USER}`, ...configured.userMaps, ""].join("\n"));
+    const backup = backupAccessOf(this.#user.name);
+    // The server's user creates the role for backups. It can read the credential anyway.
+    const maps = ["root", `"${this.#user.name}"`].map((user) => `muster ${user} ${REPLICATION_USER}`);
+    this.#write("pg_hba.conf", [...rules, backup.rule, ...configured.accessRules, ""].join("\n"));
+    this.#write("pg_ident.conf", [...maps, backup.map, ...configured.userMaps, ""].join("\n"));
     const lines = [
       Object.entries(defaults(local)),
       configured.settings,

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { lchown, lstat, mkdir, readFile, readlink, realpath, statfs } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { REPLICATION_USER } from "../model/postgresql-sessions.ts";
 import { programsOf } from "../model/postgresql.ts";
 import { quoteWord } from "../model/quote.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
@@ -9,7 +10,6 @@ import { TOOL_PATH } from "../platform/run.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { entriesOf, inspectDirectory, MARK_FILE, readControl } from "./inspection.ts";
 import type { Contents, Control, Mark } from "./inspection.ts";
-import { REPLICATION_USER } from "./session.ts";
 
 /** Makes the role, or takes its password away if an adopted database has one of that name. */
 const CREATE_USER =

@@ -1,25 +1,12 @@
 import type { Client, ClientConfig } from "pg";
+import { REPLICATION_USER, sessionOptions } from "../model/postgresql-sessions.ts";
+import type { ServerAddress } from "../model/postgresql-sessions.ts";
 import { withinMs } from "../platform/clock.ts";
 
-/** The role that members log in as, locally and with each other. */
-export const REPLICATION_USER = "muster_replication";
+/** These sessions stay open, and poll. */
+const OPTIONS = sessionOptions({ idle_session_timeout: "0", log_statement: "none", log_min_duration_statement: "-1" });
 
-/** They override what an administrator has set for all roles or databases. */
-const OPTIONS = Object.entries({
-  search_path: "pg_catalog",
-  synchronous_commit: "local",
-  statement_timeout: "0",
-  idle_session_timeout: "0",
-  default_transaction_read_only: "off",
-  default_transaction_isolation: "read\\ committed",
-  log_statement: "none",
-  log_min_duration_statement: "-1",
-}).map(([name, value]) => `-c ${name}=${value}`);
-
-export interface Endpoint {
-  /** An address, or the directory of a socket. */
-  readonly host: string;
-  readonly port: number;
+export interface Endpoint extends ServerAddress {
   /** The role's key and certificate as PEM; absent = it is a socket. */
   readonly credential?: string;
   /** For the commands of the replication protocol. */
@@ -112,7 +99,7 @@ function configOf({ host, port, credential, isReplication }: Endpoint): ClientCo
     user: REPLICATION_USER,
     database: "postgres",
     application_name: "muster",
-    options: OPTIONS.join(" "),
+    options: OPTIONS,
     ssl: credential === undefined ? false : tls,
     ...(isReplication && { replication: "true" }),
   };

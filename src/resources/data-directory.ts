@@ -5,6 +5,7 @@ import { parseCommandLine, quoteWord } from "../model/command-line.ts";
 import type { DatabaseServer } from "../model/database-templates.ts";
 import { PHYSICAL_DISK } from "../model/disks.ts";
 import { invalid } from "../model/errors.ts";
+import { backupAccessOf } from "../model/postgresql-sessions.ts";
 import { DATA_DIRECTORY } from "../model/references.ts";
 import type { PrivateValues, ResourceContext } from "../monitor/resource-type.ts";
 import type { SystemUser } from "../platform/users.ts";
@@ -83,6 +84,30 @@ export async function prepareDataDirectory(context: ResourceContext, user: Syste
     await run(context, null, ["chown", "-hR", `${user.userId}:${user.groupId}`, `${directory}/`]);
   }
   for (const name of entries ?? []) if (server.lockFiles?.test(name) === true) await removeIfStale(directory, name);
+  if (server !== SERVERS.postgresql) return;
+  await run(context, user, admitBackups(directory, user.name)).catch(() =>
+    context.log("the rule for backups could not be added to pg_hba.conf"),
+  );
+}
+
+/** The first rule that matches counts. A link leads to a file that something else manages. */
+const PREPEND = String.raw`cd "$1"; shift
+while [ $# -gt 0 ]; do
+  if [ -f "$1" ] && [ ! -L "$1" ] && ! grep -qxF -- "$2" "$1"; then
+    cp -p "$1" "$1.next"
+    { printf '%s\n' "# For the backups of Muster" "$2"; cat "$1"; } > "$1.next"
+    sync "$1.next"; mv -T "$1.next" "$1"
+  fi
+  shift 2
+done`;
+
+/**
+ * The command that lets backups log in to PostgreSQL without superuser rights. It runs before a start, because a reload
+ * would also apply an administrator's unfinished changes.
+ */
+export function admitBackups(directory: string, user: string): [string, ...string[]] {
+  const { rule, map } = backupAccessOf(user);
+  return ["sh", "-ec", PREPEND, "sh", directory, "pg_ident.conf", map, "pg_hba.conf", rule];
 }
 
 /** Without its disk, the program would write to the machine's own file system, and find nothing after a failover. */

@@ -120,13 +120,19 @@ async function run(site: Site, backups: Backups, kind: Kind): Promise<void> {
 
   // Neither the writes nor a move wait for a slow target.
   await backups.startSlowly("db");
+  const isPostgresql = kind.remote.includes("psql");
+  if (isPostgresql) {
+    const roles = `select distinct usename, usesuper from pg_stat_replication join pg_user using (usename)
+      where application_name not like 'muster%'`;
+    assert.equal(await local("db", roles), "muster_backup|f");
+    assert.equal(await sh(cluster.host("n1"), "ps -o user= -C pg_basebackup,pg_receivewal | sort -u"), "postgres");
+  }
   await writer.untilMore();
   await backups.muster("role move db --to n2");
   await backups.until("db", "is repeated", ({ state }) => state === "Succeeded");
   assert.equal((await backups.idsOf("db")).length, 1);
   await writer.untilMore();
   const acknowledged = writer.count;
-  const isPostgresql = kind.remote.includes("psql");
   let isOver = false;
   const recycle = async (): Promise<void> => {
     // Each round removes the log that was written before it.

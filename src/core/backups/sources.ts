@@ -11,6 +11,7 @@ import { copyOn } from "../../model/ledger.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { isAtOrBelow } from "../../model/places.ts";
 import { USE_PERCENT } from "../../model/pools.ts";
+import { socketOf } from "../../model/postgresql-sessions.ts";
 import { POSTGRESQL_SERVER, programsOf } from "../../model/postgresql.ts";
 import { DATA_DIRECTORY } from "../../model/references.ts";
 import { isVm } from "../../model/vms.ts";
@@ -94,7 +95,9 @@ export function sourcesOf(state: ClusterState, role: GroupId, node: string): Bac
   return resourcesOf(state, role).flatMap((configured): BackupSource[] => {
     const resource = asRunning(state, configured);
     if (hasFiles(resource)) return [filesOf(state, resource, node)];
-    if (databaseServerOf(resource) !== null) return [{ resource: resource.name, ...databaseOf(resource) }];
+    const server = databaseServerOf(resource);
+    const address = server === "postgresql" && { socket: socketOf(resource.type, resource.privateProperties) };
+    if (server !== null) return [{ resource: resource.name, ...databaseOf(resource), ...address }];
     const spec = isVm(resource) ? runningSpecOf(state, resource) : null;
     const isRunning = state.tables.resourceRuntime.get(resource.id)?.state === "Online";
     return spec === null ? [] : [{ kind: "guest", resource: resource.name, spec, isRunning }];

@@ -2,6 +2,7 @@ import type { ClusterBackup } from "../backup.ts";
 import type { RoleDocument } from "../cluster-document.ts";
 import type { DatabaseServer } from "../database-templates.ts";
 import type { DiskSpec, FileSystem } from "../disks.ts";
+import type { ServerAddress } from "../postgresql-sessions.ts";
 import type { VmDisk, VmSpec } from "../vms.ts";
 import type { BackupTarget, Consistency } from "./records.ts";
 
@@ -46,6 +47,8 @@ export interface DatabaseSource {
   readonly user: string;
   /** It is a member of a replicated role. */
   readonly isReplicated: boolean;
+  /** Only for a backup of PostgreSQL. */
+  readonly socket?: ServerAddress;
 }
 
 export type BackupSource = FilesSource | GuestSource | DatabaseSource;

@@ -8,6 +8,7 @@ import { POSTGRESQL_ROOT } from "../../../model/database-templates.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import { installAdvice } from "../../../model/metapackages.ts";
+import { REPLICATION_USER } from "../../../model/postgresql-sessions.ts";
 import { DEFAULT_ACCESS_RULES } from "../../../model/postgresql-settings.ts";
 import {
   connectionString,
@@ -28,7 +29,6 @@ import { installedVersions } from "../../../platform/installed-versions.ts";
 import { findUser } from "../../../platform/users.ts";
 import { inspectAdoptable } from "../../../postgresql/adoption.ts";
 import type { Adoptable } from "../../../postgresql/adoption.ts";
-import { REPLICATION_USER } from "../../../postgresql/session.ts";
 import { createSharedIdentity } from "../../../security/certificates.ts";
 import type { Work } from "../work.ts";
 import { whyNoCopyOn } from "./members.ts";
