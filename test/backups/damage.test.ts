@@ -120,6 +120,8 @@ test("a lost directory damages all backups that share it, although the node's ca
     backups.map(({ problem }) => problem),
     Array(2).fill("the target has lost data of whole directories"),
   );
+  // A newer restic would salvage them from there.
+  await bench.sh("rm -r cache");
   await repairRepository(repository);
   await assert.rejects(bench.restore(second, { parts }), /is damaged: the target has lost directories/);
   assert.match(await bench.restore(second, { parts, skipsDamage: true }), /1 damaged path \(old\)/);
@@ -142,8 +144,8 @@ for (const kind of ["index", "snapshots"])
   });
 
 test("a cleanup fails if the target keeps a snapshot", ALL, async (t) => {
-  const bench = await Bench.open(t);
+  const bench = await Bench.open(t, "chattr -i repo/snapshots");
   const { snapshots } = await bench.backUp();
-  await bench.sh("mount --bind -o ro repo/snapshots repo/snapshots");
+  await bench.sh("chattr +i repo/snapshots");
   await assert.rejects(bench.repository.prune(snapshots.slice(1)), /refused to delete 1 snapshot|restic failed/);
 });
