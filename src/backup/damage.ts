@@ -70,7 +70,7 @@ function problemOf({ missingPacks, badPacks, badSnapshots }: Findings, foreign: 
   const count = new Set([...missingPacks, ...badPacks, ...badSnapshots].map((id) => id.slice(0, 8))).size;
   if (count > 0) return `it has ${counted(count, "damaged or missing file")}`;
   if (foreign.length === 0) return null;
-  return `snapshots of other programs have lost data. Remove them with: restic forget ${foreign.slice(0, 20).join(" ")}`;
+  return `snapshots of other programs have lost data. Remove them: restic forget ${foreign.slice(0, 20).join(" ")}`;
 }
 
 function withLostData(id: string, paths: readonly (string | null)[]): DamagedBackup {

@@ -28,7 +28,8 @@ export function countedPaths(
   limits = IN_SENTENCE,
 ): string {
   const shown = paths.slice(0, limits.paths).map((path) => shownPath(path, limits.length));
-  return `${counted(count, noun)} (${shown.join(", ")}${count > shown.length ? ` and ${count - shown.length} more` : ""})`;
+  const more = count > shown.length ? ` and ${count - shown.length} more` : "";
+  return `${counted(count, noun)} (${shown.join(", ")}${more})`;
 }
 
 /** Whether the path is one of the others, or below one. */

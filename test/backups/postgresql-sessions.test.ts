@@ -16,10 +16,11 @@ const AS_USER = `runuser -u postgres -- ${programs}`;
 const SHADOWS = `create view pg_tablespace as select 1 shadow; create view pg_hba_file_rules as select 1 shadow;
   alter database postgres set search_path = public, pg_catalog; revoke connect on database postgres from public`;
 
-test("a backup ignores the objects of users and postmaster.pid, and needs a superuser only until the next start", async (t) => {
+test("a backup ignores users' objects and postmaster.pid, and needs no superuser after a restart", async (t) => {
   const bench = await Bench.open(t, `${AS_USER}/pg_ctl -D "the data" -m immediate stop`);
   const directory = `${bench.top}/the data`;
-  const control = `${AS_USER}/pg_ctl -D "the data" -l socket/log -o "-h '' -k $PWD/socket -p 5544 -c log_connections=on"`;
+  const options = "-h '' -k $PWD/socket -p 5544 -c log_connections=on";
+  const control = `${AS_USER}/pg_ctl -D "the data" -l socket/log -o "${options}"`;
   const sql = (text: string) => bench.sh(`${AS_USER}/psql -XAt -h $PWD/socket -p 5544 -c "${text}"`);
   await bench.sh(`install -d -o postgres "the data" socket
     ${AS_USER}/initdb --no-sync --auth-local=peer "the data"; ${control} start`);

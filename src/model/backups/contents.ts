@@ -2,7 +2,6 @@ import type { ClusterBackup } from "../backup.ts";
 import type { RoleDocument } from "../cluster-document.ts";
 import type { DatabaseServer } from "../database-templates.ts";
 import type { DiskSpec, FileSystem } from "../disks.ts";
-import type { ServerAddress } from "../postgresql-sessions.ts";
 import type { VmDisk, VmSpec } from "../vms.ts";
 import type { BackupTarget, Consistency } from "./records.ts";
 
@@ -47,8 +46,8 @@ export interface DatabaseSource {
   readonly user: string;
   /** It is a member of a replicated role. */
   readonly isReplicated: boolean;
-  /** Only for a backup of PostgreSQL. */
-  readonly socket?: ServerAddress;
+  /** Only for a backup of PostgreSQL. `host` is a directory. */
+  readonly socket?: { readonly host: string; readonly port: number };
 }
 
 export type BackupSource = FilesSource | GuestSource | DatabaseSource;
