@@ -162,7 +162,14 @@ async function run(site: Site, backups: Backups, kind: Kind): Promise<void> {
   }
 
   await local("db", "drop table orders");
+  await local("db", "create table later (n int); insert into later values (7)");
   await backups.muster("backup restore db --in-place");
+  await checkRows("db");
+  await cluster.until("the cluster is healthy", async () => (await backups.problems()) === "");
+  await backups.muster("backup undo db");
+  assert.equal(await local("db", "select n from later"), "7");
+  await backups.muster("backup undo db");
+  await backups.muster("backup discard db");
   await checkRows("db");
   await sh(cluster.lab.client, `${kind.remote} "insert into orders values (0)"`);
   await cluster.until("the cluster is healthy", async () => (await backups.problems()) === "");
@@ -212,7 +219,7 @@ test("MariaDB returns in a new cluster without a pool, and after its role was de
     await checkRow();
     await backups.muster("role stop db");
     await backups.muster("role delete db --force");
-    await backups.refused("backup restore db", /mariadb exists already.*add --in-place/);
+    await backups.refused("backup restore db", /mariadb exists already.*restore db --in-place/);
     await backups.muster("backup restore db --in-place");
     await checkRow();
   });

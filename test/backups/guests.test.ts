@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { test } from "node:test";
+import { CEPH_POOL } from "../../src/lab/kernel/ceph.ts";
 import type { VmSnapshot, VmView } from "../../src/model/vm-requests.ts";
 import { vmSockets } from "../../src/model/vms.ts";
 import { checkSafety } from "../support/safety.ts";
@@ -58,9 +59,12 @@ async function backUpAndRestore(site: VmSite, backups: Backups, vm: TestVm): Pro
   lines.stop();
   await guest.run("echo later > /data/later; sync");
 
-  await backups.muster(`backup restore ${name} --as ${name}-old`);
+  // The copy goes to the other kind of storage.
+  const place = vm.source.startsWith("/") ? `--rbd ${CEPH_POOL}` : `--volume ${basename(PATH)}`;
+  await backups.muster(`backup restore ${name} --as ${name}-old ${place}`);
   const copy = await site.cluster.json<VmView>("n3", "vm", "show", `${name}-old`);
   assert.deepEqual([copy.hardware!.networks, copy.hardware!.uuid === vm.uuid], [[], false]);
+  assert.equal(copy.hardware!.disks[0]!.kind, vm.source.startsWith("/") ? "rbd" : "file");
   await backups.muster(`vm start ${name}-old`);
   await backups.muster(`vm stop ${name}-old --turn-off`);
   await backups.muster(`vm delete ${name}-old --delete-files`);
@@ -69,6 +73,12 @@ async function backUpAndRestore(site: VmSite, backups: Backups, vm: TestVm): Pro
   await guest.run("kill -STOP $(pidof dd)");
   await backups.muster(`vm set ${name} --memory 128M`);
   assert.match(await backups.muster(`backup restore ${name} --in-place`), /Set Memory of/);
+  await checkLines(vm, acknowledged);
+  await backups.muster(`backup undo ${name}`);
+  await guest.untilReady();
+  assert.equal(await guest.run("cat /data/later"), "later");
+  await backups.muster(`backup undo ${name}`);
+  await backups.muster(`backup discard ${name}`);
   await checkLines(vm, acknowledged);
   if (vm.source.startsWith("/")) {
     const mebibytes = Number(await sh(site.lab.host("n1"), `stat --format=%s ${vm.source}`)) / 1024 ** 2;

@@ -144,7 +144,7 @@ export async function discardFormerData(
 }
 
 /** Their storage must be mounted. */
-export async function discardAll(work: Work, all: readonly FormerData[]): Promise<void> {
+async function discardAll(work: Work, all: readonly FormerData[]): Promise<void> {
   for (const former of all) {
     work.step(`Delete ${titleOfFormer(work.state, former)}`);
     await work.command({ verb: "formerdata.set", id: former.id, phase: "discarding" });

@@ -1,0 +1,23 @@
+import type { NamedOrder } from "../../../src/service/peers/payloads.ts";
+
+/** The guests' disks and the repository of one sequence: in memory, or real. A disk is filled with one byte value. */
+export interface Storage {
+  /** The repository is `repository` in it. */
+  readonly root: string;
+  /** @returns the path */
+  directory(name: string): string;
+  fill(disk: string, value: number): void;
+  /** @returns null if it does not exist */
+  read(disk: string): number | null;
+  /** The paths of all files of guests. */
+  files(): string[];
+  /** The ids of restic's snapshots. */
+  snapshots(): string[];
+  /** As a cleanup rule of the target's server would. */
+  removeSnapshot(id: string): void;
+  answerVmOrder(order: NamedOrder): Promise<unknown>;
+  close(): void;
+}
+
+export const DISK_BYTES = 1024 ** 2;
+export const PASSWORD = "open sesame";
