@@ -32,7 +32,7 @@ export function removalFrom(state: ClusterState, listing: Listing, isSound: bool
   const expires = isSound && mayExpire(state, name);
   const present = recorded.flatMap(({ record, isPresent }) => (isPresent ? record : []));
   const expired = new Set(expiredRecords(state, name, present));
-  const due = recorded.filter(({ record, isPresent }) => record.isExpiring && (!isPresent || expired.has(record)));
+  const due = recorded.filter(({ record, isPresent }) => record.expiredBy && (!isPresent || expired.has(record)));
   const ids = [...new Set([...deletions, ...(expires ? due : []).map((one) => one.record.id)])].slice(0, REPORTED_MAX);
   const { attempts } = inventoryOf(state, name);
   const kept = present.filter(({ id, isPartial }) => !isPartial && !ids.includes(id));

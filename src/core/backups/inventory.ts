@@ -17,6 +17,8 @@ export interface Listing {
   readonly catalogue: readonly CatalogueEntry[];
   /** The state from before it was read, if a backup or a cleanup may have run meanwhile. */
   readonly before?: ClusterState;
+  /** The id of the cleanup or verification that has read it, before it changed anything. */
+  readonly attempt?: string;
 }
 
 export interface Compared {
@@ -39,10 +41,10 @@ function isPresent({ snapshots }: BackupRecord, entry: CatalogueEntry | undefine
 }
 
 /** @returns each record with its entry, and the entries that have no record and are not being written */
-export function matchRecords(state: ClusterState, { target, catalogue, before = state }: Listing) {
+export function matchRecords(state: ClusterState, { target, catalogue, before = state, attempt }: Listing) {
   const entries = new Map(catalogue.map((entry) => [entryKey(entry), entry]));
   const [records, earlier] = [recordsOf(state, target), new Set(recordsOf(before, target).map(entryKey))];
-  const mayVanish = idsThatMayVanish(state, target);
+  const mayVanish = idsThatMayVanish(state, target, attempt);
   const recorded = records.map((record): Compared => {
     const entry = entries.get(entryKey(record));
     const mayBeAbsent = mayVanish.has(record.id) || !earlier.has(entryKey(record));
@@ -103,7 +105,7 @@ export function describeBackups(state: ClusterState, listing: Listing): ListedBa
   const { damage } = inventoryOf(state, listing.target);
   const own = recorded
     .filter((one) => one.isPresent || !one.mayBeAbsent)
-    .map(({ record: { snapshots: _ids, isExpiring: _mark, lastName: _name, ...backup }, ...found }) => ({
+    .map(({ record: { snapshots: _ids, expiredBy: _mark, lastName: _name, ...backup }, ...found }) => ({
       ...backup,
       ownership: isDoubtful(backup) ? ("doubtful" as const) : ("own" as const),
       ...(found.isPresent ? conditionOf(backup, damage) : conditionOfAbsent(backup, found.entry)),

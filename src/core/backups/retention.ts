@@ -85,13 +85,16 @@ export function mayExpire(state: ClusterState, target: string): boolean {
   );
 }
 
-/** The backups whose absence is not a loss. */
-export function idsThatMayVanish(state: ClusterState, target: string): Set<string> {
+/**
+ * The backups whose absence is not a loss.
+ *
+ * @param attempt a cleanup that has removed nothing yet. What it is about to expire must still be there
+ */
+export function idsThatMayVanish(state: ClusterState, target: string, attempt?: string): Set<string> {
   const { deletions = [], appendOnly = false } = state.tables.backupTargets.get(target) ?? {};
-  const records = recordsOf(state, target);
+  const [records, { missing, incomplete }] = [recordsOf(state, target), inventoryOf(state, target)];
+  const reported = new Set([...missing, ...incomplete]);
+  const byCleanup = records.filter(({ id, expiredBy }) => expiredBy && expiredBy !== attempt && !reported.has(id));
   const byServer = appendOnly ? expiredRecords(state, target, records) : [];
-  return new Set([
-    ...deletions,
-    ...[...records.filter(({ isExpiring }) => isExpiring), ...byServer].map(({ id }) => id),
-  ]);
+  return new Set([...deletions, ...[...byCleanup, ...byServer].map(({ id }) => id)]);
 }

@@ -3,7 +3,7 @@ import type { Measure, Replacement } from "../../model/backups/contents.ts";
 import { placeOf } from "../../model/backups/former-data.ts";
 import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
 import { invalid } from "../../model/errors.ts";
-import { vmSpecOf } from "../../model/vms.ts";
+import { isVm, vmSpecOf } from "../../model/vms.ts";
 import { locateFormerData } from "../state/former-data.ts";
 import type { ClusterState } from "../state/state.ts";
 import { whyFormerInUse } from "./former-data.ts";
@@ -43,7 +43,10 @@ export function exchangeOfUndo(
   former: FormerData,
   measures: readonly (Measure | null)[],
 ): Exchange {
-  const hardware = former.hardware.map(({ resource, before }) => {
+  // A restore that has created its role has changed no hardware.
+  const unchanged = resourcesOf(state, former.role).filter((one) => isVm(one) && former.hardware.length === 0);
+  const changes = [...former.hardware, ...unchanged.map((one) => hardwareChangeOf(one, one.privateProperties))];
+  const hardware = changes.map(({ resource, before }) => {
     const guest = state.tables.resources.get(resource);
     if (guest?.group !== former.role) throw cannot("it no longer has that virtual machine");
     return hardwareChangeOf(guest, before);
@@ -57,12 +60,21 @@ export function exchangeOfUndo(
     const isGone = one.kind === "disk" && part === null && !attached.some(({ source }) => source === one.disk.source);
     return isGone ? [] : [{ ...one, part }];
   });
+  const wanted = hardware.flatMap(({ after }) => vmSpecOf(after).disks.map(({ source }) => source));
+  const isStray = (one: Replacement): boolean => one.kind === "disk" && one.part !== null && !wanted.includes(placeOf(one));
+  const stray = unchanged.length > 0 ? replacements.find(isStray) : undefined;
+  if (stray !== undefined) throw cannot(`${placeOf(stray)} is no longer one of its disks`);
+  // A disk that was lost before the restore has nothing to return to, and the guest needs it.
+  const isNeeded = (one: Replacement): boolean => one.part === null && wanted.includes(placeOf(one));
+  const exchanged = replacements.filter((one) => !isNeeded(one));
+  const isChanged = hardware.some(({ before, after }) => String(before["Disks"]) !== String(after["Disks"]));
+  if (!isChanged && exchanged.every(({ part }) => part === null)) throw cannot("it had none before the restore");
   const moved = attached.filter(
     ({ name, source }) =>
       !earlier.some((one) => placeOf(one) === source) &&
-      !hardware.some(({ after }) => vmSpecOf(after).disks.some((one) => one.source === source)) &&
+      !wanted.includes(source) &&
       earlier.some((one) => one.kind === "disk" && one.disk.name === name),
   );
   const setAside = moved.map((disk) => ({ kind: "disk", part: null, disk }) as const);
-  return { replacements: [...replacements, ...setAside], hardware, undoes: former.id };
+  return { replacements: [...exchanged, ...setAside], hardware, undoes: former.id };
 }

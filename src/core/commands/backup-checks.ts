@@ -37,7 +37,7 @@ export function checkBackup(value: unknown, id: string): MadeBackup {
 }
 
 export function checkRecord(value: unknown): BackupRecord {
-  const { isExpiring: _mark, ...record } = requireBag(value, "backups") as unknown as BackupRecord;
+  const { expiredBy: _mark, ...record } = requireBag(value, "backups") as unknown as BackupRecord;
   if (!isStoredBackup(record)) throw invalid("backups", "it is not the description of a backup");
   return { ...record, id: checkId(record.id), snapshots: checkSnapshots(record.snapshots) };
 }

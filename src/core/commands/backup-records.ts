@@ -40,14 +40,14 @@ export function recordIntent(state: ClusterState, work: BackupWork, id: string):
   if (work.kind === "backup") changeInventory(state, target, { attempts: [...attempts, id].slice(-ATTEMPTS_KEPT) });
   if (work.kind !== "cleanup" || !mayExpire(state, target)) return;
   for (const record of expiredRecords(state, target))
-    if (!record.isExpiring) putRecord(state, { ...record, isExpiring: true });
+    if (!record.expiredBy) putRecord(state, { ...record, expiredBy: id });
 }
 
 /** After a cleanup has succeeded: a backup that the rules keep again must exist again. */
 export function keepUnexpired(state: ClusterState, target: string): void {
   const expired = new Set(expiredRecords(state, target).map(({ id }) => id));
-  for (const { isExpiring, ...record } of recordsOf(state, target))
-    if (isExpiring && !expired.has(record.id)) putRecord(state, record);
+  for (const { expiredBy, ...record } of recordsOf(state, target))
+    if (expiredBy && !expired.has(record.id)) putRecord(state, record);
 }
 
 /** @param task its `last` is the backup that the claim has made */

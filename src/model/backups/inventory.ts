@@ -18,8 +18,8 @@ export interface BackupRecord extends StoredBackup {
   readonly snapshots: readonly string[];
   /** The name that its role had when it was deleted. */
   readonly lastName?: string;
-  /** It had expired when a cleanup began, so it may vanish without a report. */
-  readonly isExpiring?: true;
+  /** The id of the first cleanup that may have removed it. It may then vanish without a report. */
+  readonly expiredBy?: string;
 }
 
 /** What restic cannot read. */

@@ -29,9 +29,9 @@ export async function runUpkeep(
   stateNow: () => ClusterState,
   repository: Repository,
   { kind, target }: UpkeepWork,
-  { sinceWallMs }: BackupClaim,
+  { id, sinceWallMs }: BackupClaim,
 ): Promise<Pick<CommandOf<"backup.finish">, "outcome" | "problem" | "findings">> {
-  const comparison = await compare(stateNow, repository, target);
+  const comparison = await compare(stateNow, repository, target, id);
   const { state } = comparison;
   const more = kind === "verification" ? await verify(comparison) : await cleanUp(comparison, sinceWallMs);
   const findings = { ...comparison.findings, ...more };
@@ -42,12 +42,12 @@ export async function runUpkeep(
   return { outcome: "failed", problem, ...report };
 }
 
-async function compare(stateNow: () => ClusterState, repository: Repository, target: string): Promise<Comparison> {
+async function compare(stateNow: () => ClusterState, repository: Repository, target: string, attempt: string): Promise<Comparison> {
   const before = fork(stateNow());
   const repositoryId = await repository.id();
   const { repository: address } = findBackupTarget(before, target);
   if (repositoryId === null) throw new Error(`there is no repository in ${address}. Check that its storage is mounted`);
-  const listing = { target, catalogue: await repository.catalogue(), before };
+  const listing = { target, catalogue: await repository.catalogue(), before, attempt };
   const state = fork(stateNow());
   return { state, repository, listing, findings: { repositoryId, ...differencesOf(state, listing) } };
 }

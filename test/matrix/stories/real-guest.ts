@@ -22,7 +22,8 @@ import { formCluster, report, VM } from "./migration-rounds.ts";
 
 /**
  * A Linux guest on each kind of storage that `vm create` accepts, except a pool, which the tutorial has. It boots from
- * its disk, makes a file system, writes and trims. Its disk grows, and it is moved, backed up and restored.
+ * its disk, makes a file system, writes and trims. Its disk grows, and it is moved, backed up and restored, and
+ * that is undone.
  */
 
 const ADDRESS = "10.79.0.100";
@@ -67,6 +68,7 @@ async function runGuest({ lab, shared }: Place, { options, migration, isDevice =
   const saved = await files.stored();
   await muster(`backup run ${TIMEOUT}`);
   await use(bootId);
+  const beforeRestore = [...files.acknowledged];
   const restoring = muster(`backup restore ${VM} --in-place ${TIMEOUT}`);
   if (isDevice) {
     await assert.rejects(restoring, /is a device/);
@@ -80,6 +82,10 @@ async function runGuest({ lab, shared }: Place, { options, migration, isDevice =
   await files.verify();
   assert.deepEqual(await files.stored(), saved, "the guest has files from after its backup");
   await use(restoredId);
+  await muster(`backup undo ${VM} ${TIMEOUT}`);
+  files.acknowledged = beforeRestore;
+  await use(await files.untilBooted(restoredId));
+  await muster(`backup discard ${VM}`);
 }
 
 /** Two nodes with their own kernels. */
