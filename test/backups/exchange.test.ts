@@ -28,7 +28,14 @@ function openDisk(t: TestContext, replacementIn: (directory: string) => Replacem
 const tree = (directory: string): Replacement => ({ kind: "files", part: 0, directory, kept: [] });
 const FILL = `mkdir -p ${NEW}; for name in a b.muster-restore-plan; do echo 1 > $name; echo 2 > ${NEW}/$name; done`;
 const [OLD_FILES, NEW_FILES] = [1, 2].map((value) => `a:${value} b.muster-restore-plan:${value}`);
-const STEPS = [`mkdir ${FORMER}`, `mv a ${FORMER}`, `mv b.* ${FORMER}`, `touch ${FORMER}.complete`, `mv ${NEW}/a .`, `mv ${NEW}/b.* .`];
+const STEPS = [
+  `mkdir ${FORMER}`,
+  `mv a ${FORMER}`,
+  `mv b.* ${FORMER}`,
+  `touch ${FORMER}.complete`,
+  `mv ${NEW}/a .`,
+  `mv ${NEW}/b.* .`,
+];
 
 test("an exchange of files is completed or reversed from any point", async (t) => {
   for (const step of ["resume", "revert"] as const)

@@ -87,33 +87,38 @@ test("files return with their owners, ACLs and attributes: in place, as a copy, 
     assert.equal(await sh(owner, describe("/var/lib/alone/files")), before);
   }));
 
-test("kept files follow their role, are in no backup, and raise an alert when space is short", { skip: IS_SAMPLE }, () =>
-  withFiles("directory", async (backups, { cluster }) => {
-    const [first, second] = [cluster.host("n1"), cluster.host("n2")];
-    await backups.setUp("--roles files");
-    await backups.muster("backup run");
-    await backups.muster("role rename files office");
-    await backups.muster(`backup restore office --path ${PLACE}/hr/plain/file --to ${PLACE}/found/here`);
-    assert.equal(await sh(first, `cat ${PLACE}/found/here/file`), "plain");
-    await sh(first, `head -c 5M /dev/urandom > ${PLACE}/later`);
-    await backups.muster("backup restore office --in-place --before 1s");
-    assert.match((await backups.try("status")).text, /A restore has kept[^]*5(\.\d)?\s+MiB/);
-    await backups.muster("backup status");
-    await backups.muster("role move office --to n2");
-    await backups.muster("backup run");
-    assert.doesNotMatch(await backups.restic("ls latest --tag part=0"), /later|muster-restore/);
+test(
+  "kept files follow their role, are in no backup, and raise an alert when space is short",
+  { skip: IS_SAMPLE },
+  () =>
+    withFiles("directory", async (backups, { cluster }) => {
+      const [first, second] = [cluster.host("n1"), cluster.host("n2")];
+      await backups.setUp("--roles files");
+      await backups.muster("backup run");
+      await backups.muster("role rename files office");
+      await backups.muster(`backup restore office --path ${PLACE}/hr/plain/file --to ${PLACE}/found/here`);
+      assert.equal(await sh(first, `cat ${PLACE}/found/here/file`), "plain");
+      await sh(first, `head -c 5M /dev/urandom > ${PLACE}/later`);
+      await backups.muster("backup restore office --in-place --before 1s");
+      assert.match((await backups.try("status")).text, /A restore has kept[^]*5(\.\d)?\s+MiB/);
+      await backups.muster("backup status");
+      await backups.muster("role move office --to n2");
+      await backups.muster("backup run");
+      assert.doesNotMatch(await backups.restic("ls latest --tag part=0"), /later|muster-restore/);
 
-    await sh(second, `fallocate -l $(($(df --output=avail -m ${PLACE} | tail -1) - 8))M ${PLACE}/filler`);
-    await cluster.until("the space is reported", async () => /has kept .* nearly full/.test(await backups.problems()));
-    assert.match(await backups.muster("events"), /nearly\s+full/);
-    await sh(second, `rm ${PLACE}/filler; truncate -s 1M ${PLACE}/.muster-restore/*/later`);
-    await backups.refused("backup undo office", /add --allow-incomplete/);
-    await backups.muster("role stop office");
-    await backups.muster("backup undo office --allow-incomplete");
-    await backups.muster("backup discard office");
-    await backups.muster("role start office --node n2");
-    assert.equal(await sh(second, `cd ${PLACE}; test ! -e .muster-restore; stat --format=%s later`), "1048576");
-  }),
+      await sh(second, `fallocate -l $(($(df --output=avail -m ${PLACE} | tail -1) - 8))M ${PLACE}/filler`);
+      await cluster.until("the space is reported", async () =>
+        /has kept .* nearly full/.test(await backups.problems()),
+      );
+      assert.match(await backups.muster("events"), /nearly\s+full/);
+      await sh(second, `rm ${PLACE}/filler; truncate -s 1M ${PLACE}/.muster-restore/*/later`);
+      await backups.refused("backup undo office", /add --allow-incomplete/);
+      await backups.muster("role stop office");
+      await backups.muster("backup undo office --allow-incomplete");
+      await backups.muster("backup discard office");
+      await backups.muster("role start office --node n2");
+      assert.equal(await sh(second, `cd ${PLACE}; test ! -e .muster-restore; stat --format=%s later`), "1048576");
+    }),
 );
 
 test(

@@ -202,13 +202,18 @@ test("a second restore, and an expiry, keep out of one that runs", async (t) => 
 test("a guest that is started during the exchange keeps its data", async (t) => {
   const { cluster, after, read, leftovers } = await withGuest(t);
   after("commit", () => cluster.facade.command({ verb: "group.online", group: "web" }));
-  await assert.rejects(cluster.run("backup restore", IN_PLACE), ({ next }: MusterError) => /its former data/.test(next));
+  await assert.rejects(cluster.run("backup restore", IN_PLACE), ({ next }: MusterError) =>
+    /its former data/.test(next),
+  );
   assert.deepEqual([read(), leftovers()], [[2, 2], []]);
 });
 
 test("an interrupted restore or undo is reported, never expires, and can be completed or undone", async (t) => {
   const { cluster, interrupt, read, leftovers } = await withGuest(t);
-  const [restore, undo] = [() => cluster.run("backup restore", IN_PLACE), () => cluster.run("backup undo", { role: "web" })];
+  const [restore, undo] = [
+    () => cluster.run("backup restore", IN_PLACE),
+    () => cluster.run("backup undo", { role: "web" }),
+  ];
   await interrupt("stage", restore);
   await cluster.doDueWork();
   assert.deepEqual([read(), leftovers()], [[2, 2], []]);

@@ -12,10 +12,10 @@ import { quote } from "../context/text.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { allFormerData, isBeingUndone, isRestoreRunning, locateFormerData } from "../state/former-data.ts";
 import { placesOfFormer, roleNameOfFormer } from "../state/former-data.ts";
+import { whyInUse } from "../state/ownership.ts";
 import { findNode } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { mountOn, volumeNamed } from "../state/volumes.ts";
-import { whyInUse } from "../state/ownership.ts";
 import { siteOfFiles } from "./sources.ts";
 
 /** When and where the data that a restore has replaced are deleted, and what people see of them. */

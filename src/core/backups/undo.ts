@@ -61,7 +61,8 @@ export function exchangeOfUndo(
     return isGone ? [] : [{ ...one, part }];
   });
   const wanted = hardware.flatMap(({ after }) => vmSpecOf(after).disks.map(({ source }) => source));
-  const isStray = (one: Replacement): boolean => one.kind === "disk" && one.part !== null && !wanted.includes(placeOf(one));
+  const isStray = (one: Replacement): boolean =>
+    one.kind === "disk" && one.part !== null && !wanted.includes(placeOf(one));
   const stray = unchanged.length > 0 ? replacements.find(isStray) : undefined;
   if (stray !== undefined) throw cannot(`${placeOf(stray)} is no longer one of its disks`);
   // A disk that was lost before the restore has nothing to return to, and the guest needs it.

@@ -42,7 +42,12 @@ export async function runUpkeep(
   return { outcome: "failed", problem, ...report };
 }
 
-async function compare(stateNow: () => ClusterState, repository: Repository, target: string, attempt: string): Promise<Comparison> {
+async function compare(
+  stateNow: () => ClusterState,
+  repository: Repository,
+  target: string,
+  attempt: string,
+): Promise<Comparison> {
   const before = fork(stateNow());
   const repositoryId = await repository.id();
   const { repository: address } = findBackupTarget(before, target);

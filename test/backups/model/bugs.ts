@@ -31,14 +31,20 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   "history-by-name": {
     harm: /is no backup of role|without a backup has succeeded|other bytes/,
     patches: {
-      "core/backups/choice.ts": ["({ roleId }) => roleId === lastingIdOf(state, role)", "(one) => one.role === role.name"],
+      "core/backups/choice.ts": [
+        "({ roleId }) => roleId === lastingIdOf(state, role)",
+        "(one) => one.role === role.name",
+      ],
     },
   },
   /** An id is enough if no role has the name in that backup. */
   "unnamed-source": {
     harm: /not named has succeeded/,
     patches: {
-      "core/backups/choice.ts": ["if (hasName(allowed[0]!, source))", "if (hasName(allowed[0]!, source) || !roleNamed(state, role))"],
+      "core/backups/choice.ts": [
+        "if (hasName(allowed[0]!, source))",
+        "if (hasName(allowed[0]!, source) || !roleNamed(state, role))",
+      ],
     },
   },
 };

@@ -40,7 +40,10 @@ export class Cluster {
     answers.examine = () => ({ before: null, after: null });
     answers.machineQuery = (_node, order) =>
       (order.name === "support" ? { result: SUPPORT } : storage.answerVmOrder(order)) as never;
-    answers.vmJob = async (_node, { start }) => ({ kind: "done", result: (await storage.answerVmOrder(start!)) as never });
+    answers.vmJob = async (_node, { start }) => ({
+      kind: "done",
+      result: (await storage.answerVmOrder(start!)) as never,
+    });
     answers.backupJob = async (_node, { start }) => ({
       kind: "done",
       result: await answerBackupOrder(start!, facade, CONTROL),
@@ -64,7 +67,10 @@ export class Cluster {
 
   /** What `muster status` reports as broken. */
   get problems(): string {
-    return core.describeHealth(this.state, null).broken.map(({ text }) => text).join(" ");
+    return core
+      .describeHealth(this.state, null)
+      .broken.map(({ text }) => text)
+      .join(" ");
   }
 
   run<Name extends ProcedureName>(name: Name, input: InputOf<Name>, dryRun = false): Promise<OutcomeOf<Name>> {
@@ -79,7 +85,12 @@ export class Cluster {
   }
 
   async createGuest(name: string, directory: string): Promise<void> {
-    await this.run("vm create", { name, path: this.#storage.directory(directory), sizeBytes: DISK_BYTES, start: false });
+    await this.run("vm create", {
+      name,
+      path: this.#storage.directory(directory),
+      sizeBytes: DISK_BYTES,
+      start: false,
+    });
   }
 
   /** The paths of a guest's disks, by their names. */
@@ -95,7 +106,8 @@ export class Cluster {
       const report = await tendFormerData(state, former, "n1", CONTROL.signal);
       if (report !== null) await facade.command(report);
     }
-    for (let count = 0; await this.#doNextTask(); count++) assert.ok(count < TASKS_MAX, "tasks follow each other forever");
+    for (let count = 0; await this.#doNextTask(); count++)
+      assert.ok(count < TASKS_MAX, "tasks follow each other forever");
   }
 
   async #doNextTask(): Promise<boolean> {

@@ -8,7 +8,7 @@ import { sequences, WEIGHTS } from "./steps.ts";
 /**
  * The model-based test of backups and restores. SEED=n draws other sequences.
  *
- *   node test/backups/model/main.ts [--sequences 5000] [--real] [--bug NAME]
+ * node test/backups/model/main.ts [--sequences 5000] [--real] [--bug NAME]
  */
 
 /** From this many sequences on, every kind of step must have had an effect. */
@@ -36,7 +36,12 @@ if (bug !== undefined) {
   throw result.errorInstance;
 } else {
   console.log(`${result.numRuns} sequences of seed ${result.seed}, none failed, ${seconds} s`);
-  console.log([...counts].map(([what, times]) => `${what} ${times}`).sort().join(", "));
+  console.log(
+    [...counts]
+      .map(([what, times]) => `${what} ${times}`)
+      .sort()
+      .join(", "),
+  );
   const never = [...Object.keys(WEIGHTS), "expiry", "repair"].filter((what) => !counts.has(what));
   if (result.numRuns >= COVERING) assert.deepEqual(never, [], "these never happened");
 }

@@ -11,8 +11,8 @@ import { DISK_BYTES } from "./storage.ts";
 import type { Storage } from "./storage.ts";
 
 /**
- * Takes the place of the modules that only move data (`MOVERS` in modules.ts), and of the calls of restic. Everything that
- * decides is the real code.
+ * Takes the place of the modules that only move data (`MOVERS` in modules.ts), and of the calls of restic. Everything
+ * that decides is the real code.
  */
 
 const disks = new Map<string, number>();
@@ -43,7 +43,11 @@ function answerVmOrder({ name, order }: NamedOrder) {
   for (const { disk, content } of dryRun === false ? images : [])
     disks.set(disk.source, content.kind === "disk" ? disks.get(content.from.source)! : 0);
   for (const { source } of name === "remove" ? named : []) disks.delete(source);
-  const results = { sizes: DISK_BYTES, snapshots: [], examineDisks: { isSaved: false, missing, snapshots: [] } };
+  const results = {
+    sizes: DISK_BYTES * (named.length - missing.length),
+    snapshots: [],
+    examineDisks: { isSaved: false, missing, snapshots: [] },
+  };
   return { result: results[name as keyof typeof results] ?? null };
 }
 

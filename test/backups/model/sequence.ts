@@ -125,7 +125,10 @@ class Sequence {
     }
     nowMs += 25 * HOUR_MS;
     for (const { cluster } of this.#sites) await cluster.doDueWork();
-    assert.deepEqual(this.#storage.files().filter((path) => path.includes(".muster-restore")), []);
+    assert.deepEqual(
+      this.#storage.files().filter((path) => path.includes(".muster-restore")),
+      [],
+    );
   }
 
   #newDirectory(): string {
@@ -139,7 +142,10 @@ class Sequence {
   }
 
   #freeName({ roles }: Site, at: number): string | undefined {
-    return pick(NAMES.filter((name) => !roles.some((one) => one.name === name)), at);
+    return pick(
+      NAMES.filter((name) => !roles.some((one) => one.name === name)),
+      at,
+    );
   }
 
   #disturb(role: Role): void {
@@ -196,11 +202,18 @@ class Sequence {
 
   /** A data disk gets newer data, and goes to another guest if there is one. */
   async handOver(site: Pair, { first, second }: Step) {
-    const role = pick(site.roles.filter(({ disks }) => Object.keys(disks).length > 1), first);
+    const role = pick(
+      site.roles.filter(({ disks }) => Object.keys(disks).length > 1),
+      first,
+    );
     if (!role) return false;
     const name = Object.keys(role.disks).at(-1)!;
     this.#fill(site, role, name);
-    const [path, disk, successor] = [site.cluster.disksOf(role.name)[name]!, role.disks[name]!, pick(site.roles, second)!];
+    const [path, disk, successor] = [
+      site.cluster.disksOf(role.name)[name]!,
+      role.disks[name]!,
+      pick(site.roles, second)!,
+    ];
     await site.cluster.run("vm set", { group: role.name, removeDisk: name });
     delete role.disks[name];
     for (const one of [role, successor]) this.#disturb(one);
@@ -211,7 +224,10 @@ class Sequence {
 
   async moveDisk(site: Pair, { first }: Step) {
     const role = pick(site.roles, first);
-    return role !== undefined && site.cluster.run("vm move-disk", { group: role.name, disk: "disk0", path: this.#newDirectory() });
+    return (
+      role !== undefined &&
+      site.cluster.run("vm move-disk", { group: role.name, disk: "disk0", path: this.#newDirectory() })
+    );
   }
 
   /** The roles continue to write afterwards. */
@@ -235,7 +251,10 @@ class Sequence {
     const model = this.#model;
     // An older one has expired, or would have. Its absence is no loss.
     const needed = model.backups.filter((one) => model.historyOf(site, one.role).slice(-KEEP_LAST).includes(one));
-    const backup = pick(needed.filter(({ isLost }) => !isLost), first);
+    const backup = pick(
+      needed.filter(({ isLost }) => !isLost),
+      first,
+    );
     if (!backup) return false;
     backup.isLost = true;
     this.#wasDamaged.add(site);
@@ -262,14 +281,19 @@ class Sequence {
     if (!role) return false;
     const beforeMs = second % 2 === 0 ? undefined : pick(this.#model.backups, second)?.afterMs;
     const backup = this.#model.historyOf(site, role).findLast(({ afterMs }) => afterMs <= (beforeMs ?? Infinity));
-    return this.#restoreInPlace(site, role, backup, { before: beforeMs ? new Date(beforeMs).toISOString() : undefined });
+    return this.#restoreInPlace(site, role, backup, {
+      before: beforeMs ? new Date(beforeMs).toISOString() : undefined,
+    });
   }
 
   /** In place, from any backup of this cluster, or one of the other cluster that has the role's name. */
   async restoreById(site: Pair, { first, second }: Step) {
     const role = pick(site.roles, first);
     const isNamesake = (one: Backup): boolean => this.#sites.indexOf(one.site as Pair) < 2 && one.label === role?.name;
-    const backup = pick(this.#model.backups.filter((one) => one.role && (one.site === site || isNamesake(one))), second);
+    const backup = pick(
+      this.#model.backups.filter((one) => one.role && (one.site === site || isNamesake(one))),
+      second,
+    );
     if (!role || !backup) return false;
     const isDeleted = !site.roles.includes(backup.role!);
     if (backup.role!.name === role.name || (isDeleted && backup.label === role.name))
@@ -308,7 +332,11 @@ class Sequence {
   async undo(site: Pair, { first }: Step) {
     await site.cluster.doDueWork();
     this.#compare(site);
-    const role = pick(site.roles.filter(({ formers }) => formers.length > 0), first) ?? site.roles[0];
+    const role =
+      pick(
+        site.roles.filter(({ formers }) => formers.length > 0),
+        first,
+      ) ?? site.roles[0];
     if (!role) return false;
     const [former, action] = [role.formers.at(-1), site.cluster.run("backup undo", { role: role.name })];
     if (!former) return refused(action, /has no former data/, "an undo without former data").then(() => false);
@@ -318,7 +346,10 @@ class Sequence {
   }
 
   async discard(site: Pair, { first }: Step) {
-    const role = pick(site.roles.filter(({ formers }) => formers.length > 0), first);
+    const role = pick(
+      site.roles.filter(({ formers }) => formers.length > 0),
+      first,
+    );
     if (!role) return false;
     role.formers = [];
     return site.cluster.run("backup discard", { role: role.name });

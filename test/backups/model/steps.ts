@@ -30,7 +30,14 @@ export interface Step {
   readonly second: number;
 }
 
-const kinds = Object.entries(WEIGHTS).flatMap(([kind, weight]) => Array.from({ length: weight }, () => kind as Step["kind"]));
-const step = fc.record({ kind: fc.constantFrom(...kinds), site: fc.constantFrom(0, 0, 0, 1), first: fc.nat(11), second: fc.nat(11) });
+const kinds = Object.entries(WEIGHTS).flatMap(([kind, weight]) =>
+  Array.from({ length: weight }, () => kind as Step["kind"]),
+);
+const step = fc.record({
+  kind: fc.constantFrom(...kinds),
+  site: fc.constantFrom(0, 0, 0, 1),
+  first: fc.nat(11),
+  second: fc.nat(11),
+});
 
 export const sequences = fc.noBias(fc.array<Step>(step, { maxLength: 40, size: "max" }));

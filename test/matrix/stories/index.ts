@@ -37,6 +37,7 @@ export const STORIES: Readonly<Record<string, string>> = {
   "stories/pool/slow-creation": "pool-slow-creation.ts",
   "stories/pool/ceph": "pool-ceph.ts",
   "stories/backup/disaster": "backup-disaster.ts",
+  "stories/backup/interruptions": "restore-interruptions.ts",
   "stories/upgrade/drbd": "upgrade-drbd.ts",
   "stories/upgrade/guest": "upgrade-guest.ts",
   "stories/two-servers": "two-servers.ts",

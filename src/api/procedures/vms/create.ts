@@ -120,7 +120,8 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
   checkNotShared(work, spec);
   // A guest that was renamed keeps its directory, with its saved memory and its firmware's variables.
   const sharer = describeVms(work.state).find(({ hardware }) => directory && hardware?.stateDirectory === directory);
-  if (sharer !== undefined) throw invalid("name", `${directory} belongs to the machine '${sharer.name}'. Choose another`);
+  if (sharer !== undefined)
+    throw invalid("name", `${directory} belongs to the machine '${sharer.name}'. Choose another`);
   const following = [...disks.map(({ mountPoint }) => mountPoint), ...(directory === null ? [] : [directory])];
   const existing = spec.disks.filter((disk) => !images.some((image) => image.disk === disk));
   await checkNodes(work, plan, following, plan.force);
