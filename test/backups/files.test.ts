@@ -209,7 +209,8 @@ test(
         `pack=$(ls -S ${repository}/data/*/* | head -1); printf damage | dd of=$pack bs=1 seek=1000 conv=notrunc`,
       );
       await backups.refused("backup verify", /verification of backup target 'nas' has failed/);
-      await backups.refused("backup restore files --in-place", /is damaged/);
+      assert.match(await backups.problems(), /Backup target 'nas' is damaged/);
+      await backups.refused(`backup restore files --in-place --backup ${kept.at(-1)}`, /is damaged/);
       assert.doesNotMatch(
         await sh(cluster.host(ownerNode!), `test -s ${PLACE}/large; ls -A ${PLACE}`),
         /muster-restore/,

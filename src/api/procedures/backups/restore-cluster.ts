@@ -1,5 +1,5 @@
 import { applyRestore } from "../../../client/restore.ts";
-import { changesBackTo, configurationAfterRoles, fork, operationOn } from "../../../core/index.ts";
+import { backupTargets, changesBackTo, configurationAfterRoles, fork, operationOn } from "../../../core/index.ts";
 import { chooseRun, newestUsable, rolesOfRun } from "../../../core/index.ts";
 import type { BackupFilter, RoleOfRun } from "../../../core/index.ts";
 import type { ClusterBackup } from "../../../model/backup.ts";
@@ -133,6 +133,10 @@ async function restoreConfiguration(work: Work, saved: ClusterBackup, withData: 
   )
     work.warn("The witness and the properties of the nodes, such as fence agents, stay as they are in this cluster.");
   if (work.dryRun) return (work.step("Restore the other roles, the settings, the users and the backup jobs"), []);
+  // The target that is being read exists already, and would otherwise stay as it was added.
+  for (const { name, repository, appendOnly } of backupTargets(work.state))
+    if (!appendOnly && saved.backups?.targets.some((one) => one.appendOnly && one.repository === repository))
+      await work.command({ verb: "backuptarget.set", target: name, appendOnly: true });
   await work.refresh();
   const state = fork(work.state);
   const wanted = changesBackTo(state, configurationAfterRoles(state, saved, withData), { deletes: false });
