@@ -36,7 +36,7 @@ function withCluster(kept: string, body: (backups: Backups, snapshots: () => str
   });
 }
 
-test("root on a node cannot delete the backups, and a new cluster restores the data from before the attack", async (context) => {
+test("root on a node cannot delete the backups, and a new cluster restores the earlier data", async (context) => {
   const kept = mkdtempSync(`${tmpdir()}/muster-append-only-`);
   context.after(() => rmSync(kept, { recursive: true }));
   let attack = "";

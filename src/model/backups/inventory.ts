@@ -1,4 +1,4 @@
-import type { StoredBackup } from "./views.ts";
+import type { StoredBackup } from "./records.ts";
 
 /** The cluster's record of the backups that must exist, and what a comparison with their target has found. */
 

@@ -85,6 +85,31 @@ export interface BackupJobRecord extends BackupJob {
 export const CONSISTENCIES = ["application", "crash", "none"] as const;
 export type Consistency = (typeof CONSISTENCIES)[number];
 
+/** A complete backup in a repository. */
+export interface StoredBackup {
+  readonly id: string;
+  readonly target: string;
+  /** The id of the cluster that made it. */
+  readonly clusterId: string;
+  readonly job: string;
+  /** Its name at that time; null = the cluster's configuration. */
+  readonly role: string | null;
+  /** When it began. It has everything that was acknowledged before. */
+  readonly atWallMs: number;
+  readonly consistency: Consistency;
+  readonly sizeBytes: number;
+  /** The lasting id of its role. Backups of release 0.5 lack it, and also the next two fields. */
+  readonly roleId?: string;
+  /** The name of its cluster at that time. */
+  readonly clusterName?: string;
+  /** The same in all backups that one run of a job has requested. */
+  readonly run?: string;
+  /** When its manifest was stored; absent = not known. */
+  readonly finishedAtWallMs?: number;
+  /** It lacks files or mounts, which its manifest names. */
+  readonly isPartial?: true;
+}
+
 /** A complete backup, as the cluster remembers it. */
 export interface LastBackup {
   readonly id: string;

@@ -1,5 +1,7 @@
 import type { FormerDataView } from "./former-data.ts";
-import type { BackupJob, BackupTarget, Consistency, LastBackup } from "./records.ts";
+import type { BackupJob, BackupTarget, LastBackup, StoredBackup } from "./records.ts";
+
+export type { StoredBackup } from "./records.ts";
 
 /** Backups as people see them. */
 
@@ -51,31 +53,6 @@ export interface BackupStatus {
   readonly unprotected: readonly string[];
   /** What restores have replaced, oldest first. Release 0.5 does not send it. */
   readonly formerData?: readonly FormerDataView[];
-}
-
-/** A complete backup in a repository. */
-export interface StoredBackup {
-  readonly id: string;
-  readonly target: string;
-  /** The id of the cluster that made it. */
-  readonly clusterId: string;
-  readonly job: string;
-  /** Its name at that time; null = the cluster's configuration. */
-  readonly role: string | null;
-  /** When it began. It has everything that was acknowledged before. */
-  readonly atWallMs: number;
-  readonly consistency: Consistency;
-  readonly sizeBytes: number;
-  /** The lasting id of its role. Backups of release 0.5 lack it, and also the next two fields. */
-  readonly roleId?: string;
-  /** The name of its cluster at that time. */
-  readonly clusterName?: string;
-  /** The same in all backups that one run of a job has requested. */
-  readonly run?: string;
-  /** When its manifest was stored; absent = not known. */
-  readonly finishedAtWallMs?: number;
-  /** It lacks files or mounts, which its manifest names. */
-  readonly isPartial?: true;
 }
 
 /** A backup, with what this cluster knows about it. Its `roleId` is also set if only the cluster knows that. */

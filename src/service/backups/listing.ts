@@ -32,8 +32,8 @@ const LIST_LIMIT_MS = 28_000;
 const pending = new Map<string, Promise<BackupList>>();
 
 /**
- * @param procedure it gets a fresh list, and waits for a slow one as long as its `--timeout` allows. If a target
- *   differs from what the cluster knows, it requests a cleanup, which reports that
+ * @param procedure it gets a fresh list, and waits for a slow one as long as its `--timeout` allows. If backups
+ *   have vanished or come back, it requests a cleanup, which reports that
  */
 export async function listBackups(
   access: Access,
@@ -81,7 +81,7 @@ async function listTarget(access: Access, target: BackupTarget, procedure?: Proc
 
 function isNews(state: ClusterState, listing: Listing): boolean {
   const [known, found] = [inventoryOf(state, listing.target), differencesOf(state, listing)];
-  return (["missing", "incomplete", "unrecorded"] as const).some((kind) => known[kind].join() !== found[kind].join());
+  return (["missing", "incomplete"] as const).some((kind) => known[kind].join() !== found[kind].join());
 }
 
 /** With the progress that only the nodes know. */

@@ -28,6 +28,7 @@ test("no dry run, audit entry, event, answer or stored record has the credential
     () => `add nas ${NAS.repository} ${given(PASSWORD)}`,
     () => `add nas ${NAS.repository} ${given(PASSWORD)}`,
     () => "add cloud s3:https://key:hunter22@s3.example.com/office",
+    () => "add safe rest:https://office:hunter22@vault.example.com/office",
     () => `set nas ${given("wrong sesame")}`,
     () => `set nas ${given(PASSWORD)}`,
   ])
@@ -67,7 +68,8 @@ test("a script reads the status and the stored backups", async () => {
   const cluster = createCluster(openSite().client) as Cluster;
   await cluster.Run("backup target add", NAS);
   assert.equal((await cluster.BackupStatus).targets[0]!.repository, NAS.repository);
-  assert.deepEqual(await cluster.BackupList, { backups: [STORED], problems: [] });
+  const listed = { ...STORED, ownership: "unrecorded", state: "whole", roleNow: "app", hasRole: false };
+  assert.deepEqual(await cluster.BackupList, { backups: [listed], problems: [] });
 });
 
 test("errors name a target that does not exist, and one that cannot be used", async () => {
@@ -106,4 +108,11 @@ test("metrics show each role's last backup, failures and unprotected roles", asy
   await client.procedure("backup verify", {});
   assert.deepEqual(await ofRole(), [0, 0, STORED.sizeBytes, 1]);
   assert.deepEqual(await ofTarget(), [0, 1]);
+
+  const attempt = { task: "cleanup/nas", id: "0000aaaa" };
+  const findings = { repositoryId: "old", missing: [STORED.id], incomplete: [], unrecorded: [] };
+  await facade.command({ verb: "backup.begin", ...attempt, node: "n1", incarnation: 1 });
+  assert.deepEqual(await values(',target="nas"', "target_damaged"), [0]);
+  await facade.command({ verb: "backup.finish", ...attempt, outcome: "failed", findings });
+  assert.deepEqual(await values(',target="nas"', "target_damaged"), [1]);
 });

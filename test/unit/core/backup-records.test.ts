@@ -81,7 +81,7 @@ test("a backup that has lost a part stays until its loss is accepted", async () 
   assert.deepEqual([rig.problems, rig.store.ids.length, rig.listed.length], ["", 1, 1]);
 });
 
-test("a backup with a short disk displaces no whole one, and new backups that share the damage cause no loop", async () => {
+test("a backup with a short disk displaces no whole one, and shared damage causes no loop", async () => {
   const rig = new RecordsRig(2);
   const [whole, short] = [await rig.backUp(), await rig.backUp()];
   rig.store.short.add(short);

@@ -89,6 +89,8 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
   ],
   "backup delete": [[TARGET, STORED.id]],
   "backup job set": [[JOB, "nightly --keep-daily 1"]],
+  "backup target adopt": [[JOB, "nas"]],
+  "backup target repair": [[JOB, "nas --accept-loss"]],
   "backup target remove": [
     [TARGET, "nas"],
     [JOB, "nas"],
@@ -193,7 +195,8 @@ async function compare(name: string, [before, args]: Case, isDegraded: boolean):
 
 test("the page and this test list the same commands", () => {
   const listed = [...PAGE.matchAll(/^\| `muster ([^`]+)` \|/gm)].map(([, name]) => name!);
-  assert.deepEqual(listed.toSorted(), Object.keys(CASES).map(cliName).toSorted());
+  // `backup prune` runs without a cluster. Its dry run is in test/backups/records.test.ts.
+  assert.deepEqual(listed.toSorted(), [...Object.keys(CASES).map(cliName), "backup prune"].toSorted());
 });
 
 for (const [name, cases] of Object.entries(CASES))
