@@ -451,7 +451,7 @@ export const SUITES: readonly Suite[] = [
     name: "console",
     covers: "the pages in a real browser, at a real cluster",
     command: nodeTest(2, "test/console/*.test.ts"),
-    needs: ["chromium", ...HOST_PROGRAMS, ...CONSOLE_PROGRAMS, ...DOMAIN, "slapd"],
+    needs: ["chromium", ...HOST_PROGRAMS, ...CONSOLE_PROGRAMS, ...DOMAIN, "slapd", "restic"],
     isBuilt: true,
   },
   {

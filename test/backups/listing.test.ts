@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createApi } from "../../src/api/server.ts";
+import { Repository } from "../../src/backup/repository.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { run } from "../../src/cli/run.ts";
 import { BACKUP_FILES_MAX } from "../../src/model/backups/files.ts";
@@ -69,6 +70,12 @@ test("backup files", async (context) => {
     await bench.sh("rm -r disk/many");
     await bench.backUp({ backup: { id: "0000cafe", clusterId: "c1", job: "j", role, atWallMs: 9 } });
     assert.deepEqual(await pathsOf({ role: "web", fromCluster: "c1" }), ["/ClusterStorage/vol/hr"]);
+  });
+
+  await context.test("shows the parts of a guest", async ({ mock }) => {
+    const parts = [{ kind: "disk", resource: "guest", name: "disk0.img", sizeBytes: 1_024 }];
+    mock.method(Repository.prototype, "manifest", async () => ({ notes: [], parts }));
+    assert.match(await muster("backup", "files", "files"), /^disk +1 KiB +guest +disk0.img/m);
   });
 
   await context.test("is not for users who may only read", async () => {

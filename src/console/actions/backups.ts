@@ -15,6 +15,7 @@ async function targetInputs(inputs: readonly Input[], { api, subject }: Request)
   return changed(inputs, {
     password: { control: "password", written: "none", hint },
     "environment-file": { label: "Environment", group: MORE },
+    "append-only": { group: MORE, current: own && (own.appendOnly === true ? "yes" : "") },
     bandwidth: { group: MORE, current: own?.bandwidth.toString() },
     "verify-days": { group: MORE, current: own?.verifyDays.toString() },
   });

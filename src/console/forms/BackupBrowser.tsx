@@ -7,7 +7,6 @@ import { printable } from "../../model/untrusted.ts";
 import type { Input } from "../actions/action.ts";
 import { useFresh } from "../data/answers.ts";
 import { call } from "../data/api.ts";
-import { momentText } from "../parts/moments.ts";
 import { Waiting } from "../parts/Waiting.tsx";
 
 const ROWS_MAX = 200;
@@ -26,7 +25,7 @@ export function BackupBrowser(props: Props) {
   const [trail, setTrail] = useState<readonly string[]>([]);
   const folder = trail.at(-1);
   return (
-    <div class="browser" role="group" aria-label="Files in the backup">
+    <section class="browser" aria-label="Files in the backup">
       <div class="trail">
         {["Top", ...trail].map((path, depth) => (
           <button key={path} type="button" class="link" onClick={() => setTrail(trail.slice(0, depth))}>
@@ -40,7 +39,7 @@ export function BackupBrowser(props: Props) {
         folder={folder}
         open={(path) => setTrail([...trail, path])}
       />
-    </div>
+    </section>
   );
 }
 
@@ -86,7 +85,9 @@ function Listing({ backup, folder, chosen, choose, open }: ListingProps) {
               {nameOf(file)}
             </button>
             <span class="quiet">{file.sizeBytes !== null && roundedSize(file.sizeBytes)}</span>
-            <span class="quiet">{file.modifiedAtWallMs !== null && momentText(file.modifiedAtWallMs)}</span>
+            <span class="quiet">
+              {file.modifiedAtWallMs !== null && new Date(file.modifiedAtWallMs).toLocaleDateString()}
+            </span>
           </li>
         ))}
         {omitted.map((one) => (

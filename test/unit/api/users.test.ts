@@ -33,6 +33,7 @@ const QUERIES = new Set(["whatIf", "clusterDiff", "sessionBegin", "sessionEnd", 
 const CONFIDENTIAL = new Set([
   "vmConsole",
   "vmSnapshotList",
+  "backupFiles",
   "clusterBackup",
   "shareSessions",
   "nodeLog",

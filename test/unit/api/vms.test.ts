@@ -104,9 +104,9 @@ test("a deletion checks the disks first, and removes only those that Muster has 
 
 test("the clone of a guest with cloud-init warns of its machine id", async (context) => {
   const { facade, client } = await open(context);
-  const { machineQuery } = facade.answers;
+  const { machineQuery: query } = facade.answers;
   facade.answers.machineQuery = (node, asked) =>
-    asked.name === "readSeed" ? ({ result: { "meta-data": "{}" } } as never) : machineQuery!(node, asked);
+    asked.name === "readSeed" ? ({ result: { "meta-data": "{}" } } as never) : query!(node, asked);
   await client.procedure("vm create", { ...INPUT, userData: "#cloud-config\n" });
   const { warnings } = await client.procedure("vm clone", { group: "vm1", name: "vm2" }, { dryRun: true });
   assert.match(warnings.join(), /machine-id.*DHCP/);

@@ -37,7 +37,7 @@ const DONE_BY: Readonly<Record<string, string>> = {
 const COMMAND_EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   "It works on the machine that it is typed on, or logs in to another by ssh": anyOf(
     "cluster (create|destroy)|node (join|add|reset|start|stop|prepare-stop)",
-    "service .*|witness serve|nlb (create|join|destroy|host add|service .*|run)",
+    "service .*|witness serve|backup prune|nlb (create|join|destroy|host add|service .*|run)",
   ),
   "It belongs to the terminal": /^(help|version|exit-codes|completion|complete|console|nlb console|connection .*)$/,
   "It is a tool for development and tests": /^(try|lab .*|type (new|check)|resource (run|test)|role crash-test)$/,
@@ -51,6 +51,7 @@ const SENT_BY: Readonly<Record<string, string>> = {
   "node.replace": "node replace",
   "backuptarget.create": "backup target add",
   "backupjob.create": "backup job add",
+  "restore.link": "backup restore",
   "disk.add": "disk add",
   "disk.create": "disk create",
   "disk.replace": "disk replace",

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { describeOperations, otherOwnerOf } from "../../../src/core/index.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import type { VmOrder } from "../../../src/model/vm-requests.ts";
+import { addServers } from "../api/servers.ts";
 import { addReplicatedRole } from "./replicated-role.ts";
 import { GIB, openSite } from "./site.ts";
 
@@ -14,17 +15,15 @@ const OLD = "rbd:p/old-disk0";
 async function withGuests(storage: { rbdPool?: string; path?: string } = { rbdPool: "p" }) {
   const site = openSite();
   const { facade } = site;
-  const { machineChange, machineQuery } = facade.answers;
+  const { machineChange: change, machineQuery: query } = facade.answers;
   const removed: string[] = [];
   facade.answers.machineChange = (node, asked) => {
     const { disks, directory } = asked.order as VmOrder<"remove">;
     if (asked.name === "remove") removed.push(...disks.map(({ source }) => source), ...(directory ? [directory] : []));
-    return machineChange!(node, asked);
+    return change!(node, asked);
   };
   facade.answers.machineQuery = (node, asked) =>
-    asked.name === "token"
-      ? ({ result: (asked.order as VmOrder<"token">).directories } as never)
-      : machineQuery!(node, asked);
+    asked.name === "token" ? ({ result: (asked.order as VmOrder<"token">).directories } as never) : query!(node, asked);
   const run = (line: string) => site.muster(line.split(" "));
   for (const name of ["old", "new"]) await site.client.procedure("vm create", { name, ...storage, sizeBytes: GIB });
   const set = (guest: string, privateProperties: PropertyBag) =>
@@ -183,4 +182,19 @@ test("replica rebuild refuses a directory that holds the disk of a guest", async
   await addReplicatedRole(facade, ["n1", "n2"]);
   await attach("/srv/orders/data/a.img");
   await refuses("replica rebuild orders n2");
+});
+
+test("a tree must not contain the share or the virtual disk of another role", async (context) => {
+  const { facade, run, client, ownerOf } = await withGuests();
+  context.after(await addServers(facade));
+  await run("iscsi target add guests");
+  await run("iscsi disk add quorum --target guests --size 1G");
+  assert.equal(
+    ownerOf("old", (await client.ask("iscsi list"))[0]!.disks[0]!.file!),
+    "the virtual disk 'quorum' of 'san'",
+  );
+  const Shares = ["docs id=1 protocol=smb path=/shared/docs write=everyone"];
+  await facade.command({ verb: "resource.set", resource: "files server", privateProperties: { Shares }, force: true });
+  assert.equal(ownerOf("old", "/shared"), "the share 'docs' of 'files'");
+  assert.equal(ownerOf("old", "/shared/docs/a.img"), null);
 });

@@ -88,6 +88,7 @@ const ELSEWHERE: Readonly<Record<string, RegExp>> = {
   "a node examines it, which test/vms and test/lab cover":
     /--(ceph-conf|script|path|image|iso2?|driver-iso|kernel|initrd)$/,
   "it is compared with the names of open files": /^share \S+ --file$/,
+  "it is in a backup, or on the node that restores it": /^backup (files path|restore --to)$/,
   "it needs a balanced host, and is written as by cluster export": /^nlb export file$/,
   "it needs root, and starts a lab": /^lab up /,
 };

@@ -1,4 +1,3 @@
-import type { SnapshotEntry } from "../../../backup/repository.ts";
 import { filesOfRole, holdersOfData } from "../../../core/index.ts";
 import type { BackupPart } from "../../../model/backups/contents.ts";
 import { BACKUP_FILES_MAX } from "../../../model/backups/files.ts";
@@ -134,7 +133,7 @@ async function read(work: Work, { reference }: OpenBackup, tree: Tree, path: str
   const top = `/${tree.part.name}`;
   const inside = top + path.slice(tree.shownAt.length);
   const files: BackupFile[] = [];
-  const add = (entry: SnapshotEntry): void => {
+  const add: Parameters<typeof repository.list>[1] = (entry) => {
     if (enough.signal.aborted || !isAtOrBelow(entry.path, inside)) return;
     files.push({
       path: tree.shownAt + entry.path.slice(top.length),
