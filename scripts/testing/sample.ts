@@ -74,7 +74,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
     needs: VM_PROGRAMS,
   },
   "replicated PostgreSQL": { files: ["failover", "traps"], needs: REPLICATED_PROGRAMS },
-  backups: { files: ["damage", "omissions", "files"], needs: BACKUP_PROGRAMS },
+  backups: { files: ["damage", "omissions", "exchange", "restores", "model", "files"], needs: BACKUP_PROGRAMS },
   metrics: null,
   containers: null,
   PowerShell: { files: ["module"] },

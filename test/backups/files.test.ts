@@ -100,7 +100,7 @@ test(
       assert.equal(await sh(first, `cat ${PLACE}/found/here/file`), "plain");
       await sh(first, `head -c 5M /dev/urandom > ${PLACE}/later`);
       await backups.muster("backup restore office --in-place --before 1s");
-      assert.match((await backups.try("status")).text, /A restore has kept[^]*5(\.\d)?\s+MiB/);
+      assert.match((await backups.try("status")).text, /A restore has kept .*\([5-9][.\d]* MiB\)/);
       await backups.muster("backup status");
       await backups.muster("role move office --to n2");
       await backups.muster("backup run");

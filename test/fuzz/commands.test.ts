@@ -408,6 +408,11 @@ const NIGHTLY = [NAS, { verb: "backupjob.create", name: "nightly", target: "nas"
 const BACKUP_DUE = [...NIGHTLY, { verb: "backupjob.run", job: "nightly" }];
 const ATTEMPT = { task: "backup/nightly/", id: "00c0ffee" };
 const BACKUP_BEGUN = [...BACKUP_DUE, { verb: "backup.begin", ...ATTEMPT, node: "node1", incarnation: 1 }];
+const RESTORED_ROLE = { verb: "group.create", name: "restored role" };
+const RESTORE = { id: "00c0ffee", group: RESTORED_ROLE.name, node: "node1", operation: 1 };
+const EXCHANGE = { replacements: [{ kind: "file", part: 0, path: "/srv/file" }], hardware: [] };
+const STAGING = [RESTORED_ROLE, { verb: "formerdata.create", ...RESTORE, exchange: EXCHANGE }];
+const DISCARDING = [...STAGING, { verb: "formerdata.set", id: RESTORE.id, phase: "discarding", isSpaceShort: true }];
 const BACKUP = { consistency: "crash", sizeBytes: 1, addedBytes: 1, note: "" };
 
 /** Valid commands for the verbs that need a certain state, or several fields that fit each other. */
@@ -509,6 +514,10 @@ const LIKELY: Partial<Record<Verb, fc.Arbitrary<readonly object[]>>> = {
       NIGHTLY,
       [...NIGHTLY, { verb: "backupjob.set", job: "nightly", keepDaily: 1 }],
       [...NIGHTLY, { verb: "backupjob.schedule", job: "nightly", dueAtWallMs: null, nextAtWallMs: 9_000_000 }],
+      [RESTORED_ROLE, { verb: "restore.link", group: RESTORED_ROLE.name, roleId: "old/g1.1" }],
+      STAGING,
+      DISCARDING,
+      [...DISCARDING, { verb: "formerdata.delete", id: RESTORE.id }],
       BACKUP_DUE,
       [...BACKUP_DUE, { verb: "backup.overdue", task: ATTEMPT.task }],
       BACKUP_BEGUN,

@@ -123,6 +123,6 @@ export function keptFormerData(state: ClusterState): HealthLine[] {
         ? `They stay until ${untilWallMs === undefined ? "you discard them" : utcText(untilWallMs)}`
         : `They are not deleted yet${"waitsFor" in site ? `, because ${site.waitsFor}` : ""}`;
     const text = `A restore has kept ${titleOfFormer(state, former)}. ${end}.`;
-    return { text, command: discardCommandOf(state, former) };
+    return { text, command: site === null ? "muster backup status" : discardCommandOf(state, former) };
   });
 }
