@@ -18,6 +18,11 @@ const withTarget = async (site: Site) => {
   const roleId = `${STORED.clusterId}/${site.facade.state().groupIdNamed(STORED.role)}`;
   await site.facade.command({ verb: "backup.adopt", target: "nas", backups: [{ ...STORED, roleId, snapshots: [] }] });
 };
+const withRestore = async (site: Site) => {
+  await withTarget(site);
+  await site.client.procedure("backup restore", { role: "app", inPlace: true });
+};
+const OF_APP = { line: "app", form: [null, { role: "app" }], input: { role: "app" } } as const;
 const withJob = async (site: Site) => {
   await withTarget(site);
   await site.client.procedure("backup job add", { name: "nightly", all: true });
@@ -129,13 +134,21 @@ export const backupRows: Rows = {
     },
     { ...ofBackup("12345678"), error: /There is no backup 12345678/ },
   ],
+  "backup undo": [
+    { before: withRestore, ...OF_APP, warning: /deleted after 24 hours/ },
+    { before: withTarget, ...OF_APP, error: /has no former data/ },
+  ],
+  "backup discard": [
+    { before: withRestore, ...OF_APP },
+    { before: withTarget, ...OF_APP, error: /has no former data/ },
+  ],
   "backup restore": [
     {
       before: withTarget,
       line: `app --in-place --backup ${STORED.id}`,
       form: [null, { role: "app", "in-place": "yes", backup: STORED.id }],
       input: { role: "app", inPlace: true, backup: STORED.id },
-      warning: /after the backup is lost/,
+      warning: /deleted after 24 hours/,
     },
     {
       before: withTarget,

@@ -45,6 +45,8 @@ export function simulateBackups(facade: FacadeOfCore, calls: string[]): void {
   facade.answers.backupJob = (node, { start }) => {
     const { name, order } = start!;
     if (name === "open") return { kind: "done", result: open(order as BackupOrder<"open">) };
+    const measure = { files: 1, sizeBytes: STORED.sizeBytes, usedBytes: STORED.sizeBytes };
+    if (name === "measure") return { kind: "done", result: { result: [measure] } };
     calls.push(`${"step" in order ? order.step : name} on ${node}`);
     return { kind: "done", result: { result: "path" in order ? order.path : null } };
   };
