@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { basename } from "node:path";
-import { RESTORE_MARK } from "../model/backups/contents.ts";
 import type { FilesSource } from "../model/backups/contents.ts";
 import { SNAPSHOT_PREFIX, snapshotNameOf } from "../model/backups/records.ts";
+import { RESTORE_MARK } from "../model/backups/replacements.ts";
 import { EXPORTS_FILE } from "../model/file-servers.ts";
 import { rbdImageOf } from "../model/rbd.ts";
 import { roundedSize } from "../model/sizes.ts";

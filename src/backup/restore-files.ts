@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { RESTORE_MARK } from "../model/backups/contents.ts";
-import type { BackupOrder, Replacement, RestoreStep } from "../model/backups/contents.ts";
+import type { BackupOrder } from "../model/backups/contents.ts";
+import { RESTORE_MARK } from "../model/backups/replacements.ts";
+import type { Replacement, RestoreStep } from "../model/backups/replacements.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { Pins } from "../qemu/pins.ts";
 import { anyFileIn, mountAt, mountsBelow, OWN_FILES } from "./files.ts";

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from "node:path";
-import { RESTORE_MARK } from "../model/backups/contents.ts";
-import type { Replacement, RestoreStep } from "../model/backups/contents.ts";
+import { RESTORE_MARK } from "../model/backups/replacements.ts";
+import type { Replacement, RestoreStep } from "../model/backups/replacements.ts";
 import { rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { findUser } from "../platform/users.ts";

@@ -1,5 +1,6 @@
-import type { BackupOrder, BackupResult, Replacement } from "../model/backups/contents.ts";
+import type { BackupOrder, BackupResult } from "../model/backups/contents.ts";
 import { asidePlaceOf, placeOf } from "../model/backups/former-data.ts";
+import type { Replacement } from "../model/backups/replacements.ts";
 import type { JobControl } from "../model/operations.ts";
 import { isAtOrBelow } from "../model/places.ts";
 import { mountsOf } from "../storage/mounts.ts";

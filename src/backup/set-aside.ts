@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
-import type { BackupOrder, Measure, Replacement } from "../model/backups/contents.ts";
+import type { BackupOrder } from "../model/backups/contents.ts";
 import { asidePlaceOf, placeOf } from "../model/backups/former-data.ts";
+import type { Measure, Replacement } from "../model/backups/replacements.ts";
 import { rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { runRbd } from "../qemu/images.ts";

@@ -1,4 +1,4 @@
-import { RESTORE_MARK } from "../model/backups/contents.ts";
+import { RESTORE_MARK } from "../model/backups/replacements.ts";
 import { invalid } from "../model/errors.ts";
 import { EVERYONE } from "../model/file-servers.ts";
 import type { Share } from "../model/file-servers.ts";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { RestoreStep } from "../../src/model/backups/contents.ts";
+import type { BackupOrder } from "../../src/model/backups/contents.ts";
+import type { RestoreStep } from "../../src/model/backups/replacements.ts";
 import type { MusterError } from "../../src/model/errors.ts";
 import { loadStorage } from "./model/modules.ts";
 
@@ -52,7 +53,7 @@ async function withGuest(t: { after(close: () => void): void }, job: { all?: tru
     /** The node dies in the step, before its last disk, and returns after the action. */
     async interrupt(step: RestoreStep, action: () => Promise<unknown>): Promise<void> {
       cluster.facade.answers.backupJob = async (node, request) => {
-        const order = request.start!.order as { step?: string; replacements: unknown[] };
+        const order = request.start!.order as BackupOrder<"replace">;
         if (order.step !== step) return backupJob!(node, request);
         const half = { name: "replace", order: { ...order, replacements: order.replacements.slice(0, -1) } };
         await backupJob!(node, { ...request, start: half as never });

@@ -2,8 +2,8 @@ import type { ListedBackup } from "../../model/backups/views.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import type { GroupRecord } from "../../model/objects.ts";
+import { quoteWord } from "../../model/quote.ts";
 import { utcText } from "../../model/utc-text.ts";
-import { quote } from "../context/text.ts";
 import { lastingIdOf } from "../state/backups.ts";
 import type { ClusterState } from "../state/state.ts";
 
@@ -120,7 +120,7 @@ export function chooseRoleBackup(
     if (hasName(allowed[0]!, source)) return newestUsable(allowed, filter);
     throw invalid(
       "--backup",
-      `${id} is a backup of role '${roleNow}'. To use its data, give --from ${quote(roleNow!)}`,
+      `${id} is a backup of role '${roleNow}'. To use its data, give --from ${quoteWord(roleNow!)}`,
     );
   }
   const credible = allowed.filter((one) => isCredible(one, filter));

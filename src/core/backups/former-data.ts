@@ -1,14 +1,14 @@
-import type { Replacement } from "../../model/backups/contents.ts";
 import { asidePlaceOf, FORGET_FORMER_MS, isOfMember, placeOf } from "../../model/backups/former-data.ts";
 import { usedBytesOfFormer } from "../../model/backups/former-data.ts";
 import type { FormerData, FormerDataView } from "../../model/backups/former-data.ts";
+import type { Replacement } from "../../model/backups/replacements.ts";
 import { mountPointOf } from "../../model/disks.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { Command } from "../../model/inputs.ts";
+import { quoteWord } from "../../model/quote.ts";
 import { roundedSize } from "../../model/sizes.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { volumesNamedIn } from "../../model/volumes.ts";
-import { quote } from "../context/text.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { allFormerData, isBeingUndone, isRestoreRunning, locateFormerData } from "../state/former-data.ts";
 import { placesOfFormer, roleNameOfFormer } from "../state/former-data.ts";
@@ -87,7 +87,7 @@ export function describeFormerData(state: ClusterState): FormerDataView[] {
 }
 
 export function discardCommandOf(state: ClusterState, former: FormerData): string {
-  return `muster backup discard ${quote(roleNameOfFormer(state, former))} --id ${former.id}`;
+  return `muster backup discard ${quoteWord(roleNameOfFormer(state, former))} --id ${former.id}`;
 }
 
 /** For the middle of a sentence: "the data that role 'db' had until TIME (2 GiB)". */
@@ -107,7 +107,7 @@ export function formerDataProblems(state: ClusterState): HealthLine[] {
     const name = roleNameOfFormer(state, former);
     const text = `A restore of role '${name}' was interrupted, so its data may be half replaced. It gets no backups.`;
     if (former.phase === "exchanging" && state.tables.groups.has(former.role))
-      return { text, command: `muster backup undo ${quote(name)}` };
+      return { text, command: `muster backup undo ${quoteWord(name)}` };
     return former.isSpaceShort ? { text: shortageText(state, former), command: discardCommandOf(state, former) } : [];
   });
 }

@@ -97,10 +97,10 @@ function asImage(disk: VmDisk, pool: string, name: string, settings: VmDisk["set
   return { ...disk, source: `${RBD_PREFIX}${pool}/${name}`, kind: "rbd", format: "raw", settings };
 }
 
-/** @param path without its ending */
+/** @param path without its extension */
 function asFile(disk: VmDisk, path: string): VmDisk {
-  const [format, ending] = disk.media === "disk" ? (["qcow2", "qcow2"] as const) : (["raw", "iso"] as const);
-  return { ...disk, source: `${path}.${ending}`, kind: "file", format, settings: {} };
+  const [format, extension] = disk.media === "disk" ? (["qcow2", "qcow2"] as const) : (["raw", "iso"] as const);
+  return { ...disk, source: `${path}.${extension}`, kind: "file", format, settings: {} };
 }
 
 /** Where a new guest is put. At least one of both is given. */

@@ -1,6 +1,7 @@
 import { imageNameOf, savedDisksOf } from "../../model/backups/contents.ts";
-import type { BackupManifest, Replacement } from "../../model/backups/contents.ts";
+import type { BackupManifest } from "../../model/backups/contents.ts";
 import { placeOf } from "../../model/backups/former-data.ts";
+import type { Replacement } from "../../model/backups/replacements.ts";
 import type { ResourceDocument, RoleDocument } from "../../model/cluster-document.ts";
 import { mountPointOf, PHYSICAL_DISK } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";

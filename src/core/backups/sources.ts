@@ -1,6 +1,6 @@
-import { RESTORE_MARK } from "../../model/backups/contents.ts";
 import type { BackupSource, DatabaseSource, FilesSource, SnapshotMethod } from "../../model/backups/contents.ts";
 import type { BackupJob } from "../../model/backups/records.ts";
+import { RESTORE_MARK } from "../../model/backups/replacements.ts";
 import { DATABASE_SERVERS } from "../../model/database-templates.ts";
 import type { DatabaseServer } from "../../model/database-templates.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";

@@ -1,7 +1,7 @@
 import { savedDisksOf } from "../../model/backups/contents.ts";
-import type { Measure, Replacement } from "../../model/backups/contents.ts";
 import { placeOf } from "../../model/backups/former-data.ts";
 import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
+import type { Measure, Replacement } from "../../model/backups/replacements.ts";
 import { invalid } from "../../model/errors.ts";
 import { isVm, vmSpecOf } from "../../model/vms.ts";
 import { locateFormerData } from "../state/former-data.ts";

@@ -1,7 +1,7 @@
-import type { Measure, Replacement } from "../../model/backups/contents.ts";
 import { FORMER_DATA_MAX, KEEP_FORMER_MS, placeOf, REPLACEMENTS_MAX } from "../../model/backups/former-data.ts";
 import type { Exchange, FormerData } from "../../model/backups/former-data.ts";
 import { BACKUP_ID } from "../../model/backups/records.ts";
+import type { Measure, Replacement } from "../../model/backups/replacements.ts";
 import { diskOf, mountPointOf } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { discardCommandOf, shortageText } from "../backups/former-data.ts";

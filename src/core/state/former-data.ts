@@ -1,6 +1,6 @@
-import type { Replacement } from "../../model/backups/contents.ts";
 import { asidePlaceOf, placeOf, stagedIdOf } from "../../model/backups/former-data.ts";
 import type { FormerData } from "../../model/backups/former-data.ts";
+import type { Replacement } from "../../model/backups/replacements.ts";
 import { diskOf, mountPointOf } from "../../model/disks.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";

@@ -4,8 +4,9 @@ import type { DatabaseServer } from "../database-templates.ts";
 import type { DiskSpec, FileSystem } from "../disks.ts";
 import type { VmDisk, VmSpec } from "../vms.ts";
 import type { BackupTarget, Consistency } from "./records.ts";
+import type { Measure, Replacement, RestoreStep } from "./replacements.ts";
 
-/** What a backup reads, what it stores, and where a restore puts that. */
+/** What a backup reads and stores, and what its procedures ask of nodes. */
 
 /** How the files of a disk or volume can be read as of one instant. */
 export type SnapshotMethod =
@@ -96,26 +97,6 @@ export interface BackupManifest {
   readonly rolesWithData?: readonly string[];
 }
 
-/**
- * One thing that a restore replaces. `part` and `log` are positions in the manifest.
- * Where `part` is null, nothing takes the place of the present data.
- */
-export type Replacement =
-  /** The contents of a mounted disk or volume. */
-  | { readonly kind: "files"; readonly part: number; readonly directory: string; readonly kept: readonly string[] }
-  | { readonly kind: "disk"; readonly part: number | null; readonly disk: VmDisk }
-  | { readonly kind: "file"; readonly part: number | null; readonly path: string }
-  | (Omit<DatabaseSource, "kind" | "resource" | "isReplicated"> & {
-      readonly kind: "database";
-      readonly server: DatabaseServer;
-      readonly part: number | null;
-      readonly log: number | null;
-      /** For a member of a replicated role: the DataId of that role. */
-      readonly dataId?: string;
-      /** It must not write to the original's archive. */
-      readonly isCopy: boolean;
-    });
-
 /** A backup that a node reads. */
 export interface BackupReference {
   readonly target: BackupTarget;
@@ -125,22 +106,6 @@ export interface BackupReference {
   readonly snapshots?: readonly string[];
   /** Damaged files of a directory tree are left out, and do not fail the restore. */
   readonly skipsDamage?: boolean;
-}
-
-/**
- * _check_ fails if there is something to replace. _stage_ puts the backup's data beside the present ones, _commit_
- * exchanges them, _resume_ completes an interrupted exchange, and _revert_ reverses one. _discard_ removes what is
- * staged, and _finish_ also the former data.
- */
-export type RestoreStep = "check" | "stage" | "commit" | "resume" | "revert" | "discard" | "finish";
-
-/** The size of a file, an image or a directory tree. */
-export interface Measure {
-  /** Everything but directories. */
-  readonly files: number;
-  readonly sizeBytes: number;
-  /** The space that it takes. */
-  readonly usedBytes: number;
 }
 
 /** What the procedures of backups ask of a node. Each fails with a clause that explains why. */
@@ -187,9 +152,6 @@ export type NamedBackupOrder<Name extends BackupOrderName = BackupOrderName> = {
 export type BackupAnswer<Name extends BackupOrderName = BackupOrderName> =
   | { readonly result: BackupResult<Name> }
   | { readonly problem: string };
-
-/** What a restore stages, and the data that it has replaced, have this in their names. No backup includes them. */
-export const RESTORE_MARK = ".muster-restore";
 
 /** The disks of a guest that its backup has: those that it writes to, and a seed of cloud-init in its directory. */
 export function savedDisksOf({ disks, stateDirectory }: VmSpec): VmDisk[] {

@@ -1,8 +1,8 @@
 import type { GroupId } from "../identifiers.ts";
 import type { PropertyBag } from "../property-definition.ts";
-import { RESTORE_MARK } from "./contents.ts";
-import type { Measure, Replacement } from "./contents.ts";
 import { DAY_MS } from "./records.ts";
+import { RESTORE_MARK } from "./replacements.ts";
+import type { Measure, Replacement } from "./replacements.ts";
 
 /** The data that a restore has replaced. They stay on their storage under another name, so that it can be undone. */
 

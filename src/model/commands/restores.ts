@@ -1,6 +1,6 @@
-import type { Measure } from "../backups/contents.ts";
 import { FORMER_PHASES } from "../backups/former-data.ts";
 import type { Exchange } from "../backups/former-data.ts";
+import type { Measure } from "../backups/replacements.ts";
 import { command } from "./declaration.ts";
 import { choice, data, flag, name, optional, text } from "./field.ts";
 

@@ -35,7 +35,7 @@ const comparable = (durable: string): string =>
     .replace(/52:54:00(:[\da-f]{2}){3}/g, "MAC")
     .replace(/\b[\da-f]{64}\b/g, "HASH")
     .replace(/Muster-[\da-f-]{31}/g, "LABEL")
-    .replace(/(pool:|"id\\*":\\*")[\da-f]{8}/g, "$1MEMBER")
+    .replace(/(pool:|"(?:id|key|undoes)\\*":\\*")[\da-f]{8}/g, "$1MEMBER")
     .replace(/sealed:[^"\\]+/g, "SECRET")
     .replace(/(WallMs\\*":)\d+/g, "$1TIME");
 

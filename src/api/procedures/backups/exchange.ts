@@ -1,9 +1,10 @@
 import { describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
 import { unfinishedExchangeOf } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
-import type { BackupReference, Replacement } from "../../../model/backups/contents.ts";
+import type { BackupReference } from "../../../model/backups/contents.ts";
 import { FORMER_DATA_MAX, isOfMember, placeOf } from "../../../model/backups/former-data.ts";
 import type { Exchange, FormerData, HardwareChange } from "../../../model/backups/former-data.ts";
+import type { Replacement } from "../../../model/backups/replacements.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { PropertyBag } from "../../../model/property-definition.ts";
 import { quoteWord } from "../../../model/quote.ts";

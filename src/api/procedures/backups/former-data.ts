@@ -2,9 +2,9 @@ import { allFormerData, describeRole, exchangeOfUndo, findReplicaSet, formerData
 import { isBeingUndone, isRestoreRunning, replacementsNow, roleNameOfFormer } from "../../../core/index.ts";
 import { titleOfFormer, whyFormerInUse } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
-import type { Measure } from "../../../model/backups/contents.ts";
 import { asidePlaceOf, isOfMember, placeOf } from "../../../model/backups/former-data.ts";
 import type { Exchange, FormerData } from "../../../model/backups/former-data.ts";
+import type { Measure } from "../../../model/backups/replacements.ts";
 import { same } from "../../../model/identifiers.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
@@ -91,6 +91,8 @@ function memberWith(work: Work, name: string, { node }: FormerData): string {
   );
 }
 
+const measureText = ({ files, sizeBytes }: Measure): string => `${files} files with ${sizeBytes} bytes`;
+
 /** Someone who needed space may have deleted some of them. */
 async function measureAgain(work: Work, node: string, former: FormerData, allowsLess: boolean) {
   const replacements = replacementsNow(work.state, former);
@@ -100,7 +102,7 @@ async function measureAgain(work: Work, node: string, former: FormerData, allows
     if (is === null && (was !== null || one.kind === "files"))
       throw failed(`${place} no longer exists.`, "Nothing was replaced.");
     if (was === null || (is.files >= was.files && is.sizeBytes >= was.sizeBytes)) continue;
-    const problem = `${place} had ${was.files} files with ${was.sizeBytes} bytes, and has ${is.files} with ${is.sizeBytes}.`;
+    const problem = `${place} had ${measureText(was)}, and has ${measureText(is)}.`;
     if (!allowsLess) throw failed(problem, "Nothing was replaced. To bring back what is left, add --allow-incomplete.");
     work.warn(problem);
   }

@@ -1,10 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { formerDataOf, levelOf, requireOwnership, runningOperations, siteOfFormer } from "../../../core/index.ts";
-import { RESTORE_MARK, savedDisksOf } from "../../../model/backups/contents.ts";
-import type { BackupReference, Replacement, RestoreStep } from "../../../model/backups/contents.ts";
+import { savedDisksOf } from "../../../model/backups/contents.ts";
+import type { BackupReference } from "../../../model/backups/contents.ts";
 import { placeOf, stagedIdOf, usedBytesOfFormer } from "../../../model/backups/former-data.ts";
 import type { Exchange, FormerData } from "../../../model/backups/former-data.ts";
 import { BACKUP_RECORDS_LEVEL } from "../../../model/backups/records.ts";
+import { RESTORE_MARK } from "../../../model/backups/replacements.ts";
+import type { Replacement, RestoreStep } from "../../../model/backups/replacements.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
 import { MusterError } from "../../../model/errors.ts";
 import type { GroupId } from "../../../model/identifiers.ts";

@@ -1,6 +1,6 @@
 import { basename, join } from "node:path";
 import { describeRole, filesOfRole, holdersOfData, siteOfFiles } from "../../../core/index.ts";
-import { RESTORE_MARK } from "../../../model/backups/contents.ts";
+import { RESTORE_MARK } from "../../../model/backups/replacements.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { MusterError } from "../../../model/errors.ts";
 import { isAtOrBelow } from "../../../model/places.ts";
