@@ -88,6 +88,7 @@ async function clientsOf(source: DatabaseSource, name: string, directory: string
 /**
  * Keeps a checkpoint from removing the log that the receiver has not read yet. pg_receivewal takes only a permanent
  * slot, which would fill the disk if its node were lost. This one goes with its session, and holds a bounded amount.
+ * During a checkpoint it can begin ahead of the flushed log, and cannot be advanced until that has caught up.
  */
 function slotScript(name: string): string {
   return String.raw`\set ON_ERROR_STOP on
@@ -95,7 +96,8 @@ function slotScript(name: string): string {
     select pg_replication_slot_advance(slot_name, greatest(restart_lsn,
       (select min(write_lsn) from pg_stat_replication where application_name = '${name}'),
       now - least(now - '0/0', ${SLOT_BYTES_MAX})))
-    from pg_replication_slots, pg_current_wal_flush_lsn() now where slot_name = '${name}' \watch 1`;
+    from pg_replication_slots, pg_current_wal_flush_lsn() now
+    where slot_name = '${name}' and restart_lsn <= now \watch 1`;
 }
 
 /**
