@@ -92,7 +92,8 @@ async function withWrongSize(repository: Repository, entry: CatalogueEntry, isRe
   const sizeBytes = found.reduce((sum, one) => sum + one.sizeBytes, 0);
   if (!isRewritten && (found.length === 0 || sizeBytes === backup!.sizeBytes)) return [];
   const manifest = await repository.manifestIfSound(entry);
-  if (manifest?.parts.length !== found.length) return [{ id, problem: "its manifest cannot be read", files: [] }];
+  if (!Array.isArray(manifest?.parts) || manifest.parts.length !== found.length || !manifest.parts.every(Boolean))
+    return [{ id, problem: "its manifest cannot be read", files: [] }];
   const problems = manifest.parts.map((part, at) => whyNotWhole(part, found[at]!));
   const files = manifest.parts.flatMap(({ kind, name }, at) => (problems[at] === null || kind === "files" ? [] : name));
   const problem = problems.filter((one) => one !== null).join(", and ");

@@ -9,7 +9,8 @@ import { hasSavedMemory } from "../qemu/images.ts";
 import { Pins } from "../qemu/pins.ts";
 import { pinDisk } from "../qemu/vm-files.ts";
 import { identityOf } from "../storage/ceph/programs.ts";
-import { requirePrograms, run } from "./programs.ts";
+import { countedPaths } from "./path-lists.ts";
+import { requirePrograms, run, script } from "./programs.ts";
 import type { Program } from "./programs.ts";
 import type { Capture, Reading } from "./reading.ts";
 import { usedBytesOf } from "./space.ts";
@@ -38,6 +39,7 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
   if (saved.some(({ kind, format }) => kind === "file" && format === "qcow2")) requirePrograms("nbdcopy", "qemu-nbd");
   for (const disk of spec.disks.filter(({ kind }) => kind === "iscsi"))
     reading.note(`The shared disk '${disk.name}' is not included.`);
+  await noteDetachedDisks(source, reading);
   const vm = { uuid: spec.uuid, isRunning, disks, directory: spec.stateDirectory };
   const takeSnapshot = async (): Promise<void> => {
     if (disks.length > 0) await changeSnapshot({ ...vm, action: "create", name }, CONTROL);
@@ -56,6 +58,15 @@ export async function captureGuest(source: GuestSource, reading: Reading): Promi
     if (left.length < disks.length) throw new Error(`the snapshot ${name} was deleted meanwhile`);
   };
   return { consistency: typeof whyNotFrozen === "string" || isSaved ? "crash" : "application", isFixed: true, store };
+}
+
+/** The backup of its disk or volume leaves the guest's whole directory out. */
+async function noteDetachedDisks({ spec: { stateDirectory, disks } }: GuestSource, reading: Reading): Promise<void> {
+  if (stateDirectory === null) return;
+  const command = script(String.raw`shopt -s nullglob; printf '%s\n' "$1"/*.{qcow2,raw,img}`, stateDirectory);
+  const files = (await run({ command }, reading.signal)).split("\n");
+  const detached = files.filter((path) => path !== "" && !disks.some(({ source }) => source === path));
+  if (detached.length > 0) reading.note(`Not included from its directory: ${countedPaths("detached disk", detached)}.`);
 }
 
 function storeStateFile({ resource, spec }: GuestSource, name: string, reading: Reading): Promise<void> {

@@ -86,8 +86,18 @@ function start(program: Program, [first, ...args]: readonly string[], stdio: Std
   const env = { PATH: TOOL_PATH, LC_ALL: "C", ...program.environment };
   const child = spawn(first!, args, { cwd: program.directory ?? "/", env, stdio, detached: true });
   let [output, errors] = ["", ""];
+  let unreadable: Error | null = null;
+  // An exception in a listener would stop the service.
+  const isConsumed = (line: string): boolean => {
+    try {
+      return program.onLine?.(line) === true;
+    } catch (cause) {
+      unreadable ??= new Error(`the output of ${program.command[0]} cannot be read`, { cause });
+      return true;
+    }
+  };
   const read = (input: NodeJS.ReadableStream | null, keep: (line: string) => void): void =>
-    void (input && createInterface({ input }).on("line", (line) => program.onLine?.(line) === true || keep(line)));
+    void (input && createInterface({ input }).on("line", (line) => isConsumed(line) || keep(line)));
   read(child.stdout, (line) => output.length < OUTPUT_MAX && (output += `${line}\n`));
   read(child.stderr, (line) => (errors = `${errors}${line}\n`.slice(-ERRORS_MAX)));
   const { promise: result, resolve, reject } = Promise.withResolvers<string>();
@@ -105,6 +115,7 @@ function start(program: Program, [first, ...args]: readonly string[], stdio: Std
   child.once("close", (code) => {
     signal.removeEventListener("abort", stop);
     if (signal.aborted) reject(signal.reason);
+    else if (unreadable !== null) reject(unreadable);
     else if (code === 0) resolve(output);
     else reject(new ProgramFailure(program.command[0], code, errors));
   });

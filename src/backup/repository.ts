@@ -22,11 +22,12 @@ const LOCK_LIMIT_MS = 4_000;
 /** Keeps the command line short. */
 const FORGOTTEN_AT_ONCE = 1_000;
 const NO_REPOSITORY = /config file: .*(no such file|does not exist)/i;
+const NO_MANIFEST = /not found in snapshot/;
 const INCOMPLETE = 3;
 /** How the versions of restic and its backends report data that are wrong or gone. */
 export const DAMAGE = new RegExp(
   [
-    "ciphertext verification failed|(invalid|wrong) data returned|returned invalid hash|decompressing blob",
+    "ciphertext verification failed|(invalid|wrong) data returned|returned invalid hash|decompressing blob|nonce is invalid",
     "ReadFull.*EOF|file is too short|circuit breaker open|loading .* from \\d+ packs failed",
     "Unknown blob|not found in (the )?(repository|index)|(data/|StreamPack).*(no such file|does not exist)",
     "size does not match|packs from index missing|index is not complete|Integrity check failed",
@@ -180,17 +181,23 @@ export class Repository {
   async manifest(entry: CatalogueEntry): Promise<BackupManifest> {
     const manifest = await this.manifestIfSound(entry);
     if (manifest === null) throw new Error(`backup ${entry.id} is damaged: its manifest cannot be read`);
+    if (manifest.format !== MANIFEST_FORMAT)
+      throw new Error(`backup ${entry.id} was made by a newer release of Muster`);
     return manifest;
   }
 
-  /** The same; null = it is damaged. */
-  async manifestIfSound({ id, snapshots }: CatalogueEntry): Promise<BackupManifest | null> {
+  /** Of any format, and with any fields; null = it is damaged. */
+  async manifestIfSound({ snapshots }: CatalogueEntry): Promise<BackupManifest | null> {
     try {
       const manifest = JSON.parse(await this.restic(["dump", "--no-lock", snapshots.at(-1)!, `/${MANIFEST_FILE}`]));
-      if (manifest?.format !== MANIFEST_FORMAT) throw new Error(`backup ${id} was made by a newer release of Muster`);
-      return manifest;
+      return typeof manifest === "object" ? manifest : null;
     } catch (error) {
-      if (error instanceof SyntaxError || (await this.isDamage(error))) return null;
+      if (
+        error instanceof SyntaxError ||
+        NO_MANIFEST.test((error as ProgramFailure).errors ?? "") ||
+        (await this.isDamage(error))
+      )
+        return null;
       throw error;
     }
   }

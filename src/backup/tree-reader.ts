@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import type { BackupPart } from "../model/backups/contents.ts";
 import { check, findAffected } from "./check.ts";
 import { addTo, totalsOf, whyNotWhole } from "./part-size.ts";
@@ -44,8 +45,9 @@ find "./$2" -type f -printf '%s %n %i %p\0' | sed -z 's/%/%25/g; s/\n/%0A/g; s/\
 export class TreeReader {
   readonly #request: TreeRequest;
   /** Paths in the snapshot that are left out, with everything below them. */
-  readonly #tooLong = new Set<string>();
+  #tooLong = new Set<string>();
   readonly #damaged = new Set<string>();
+  #skipsDirectories = false;
 
   constructor(request: TreeRequest) {
     this.#request = request;
@@ -55,6 +57,11 @@ export class TreeReader {
   async read(): Promise<string[]> {
     const { part, skipsDamage, damaged, onSize } = this.#request;
     const wanted = await this.#measure();
+    if (this.#skipsDirectories && !skipsDamage)
+      throw new Error(
+        `${this.#place} has many overlong paths in ${described("place", this.#tooLong)}. ` +
+          "To restore everything else, add --allow-incomplete",
+      );
     await onSize((wanted ?? part).sizeBytes);
     for (let runs = 1; ; runs++) {
       const before = this.#damaged.size;
@@ -91,7 +98,7 @@ export class TreeReader {
       if (!this.#isWanted(entry.path)) return;
       // restic uses whole paths, and these are longer than they were in the backup.
       if (Buffer.byteLength(directory + entry.path) <= PATH_BYTES_MAX) addTo(wanted, entry);
-      else if (this.#tooLong.size < ERRORS_MAX) this.#tooLong.add(entry.path);
+      else this.#noteTooLong(entry.path);
     };
     const found = await totalsOf(repository, snapshot, onEntry).catch(async (error: unknown) => {
       if (!(await repository.isDamage(error))) throw error;
@@ -103,15 +110,22 @@ export class TreeReader {
     return found && wanted;
   }
 
+  /** Any user of a share can create more of them than restic can be given. Their directories then stand for them. */
+  #noteTooLong(path: string): void {
+    this.#tooLong.add(path);
+    while (bytesOfArguments([...this.#tooLong]) > SKIPPED_BYTES_MAX / 2) {
+      const longest = Math.max(...[...this.#tooLong].map((one) => dirname(one).length));
+      this.#tooLong = new Set([...this.#tooLong].map((one) => (dirname(one).length === longest ? dirname(one) : one)));
+      this.#skipsDirectories = true;
+    }
+  }
+
   /** @returns whether it has succeeded. If not, it has noted the damaged paths, and removed everything */
   async #restore(): Promise<boolean> {
     const { repository, snapshot, part, directory, only, onWritten, damaged } = this.#request;
     const skipped = [...this.#tooLong, ...this.#damaged];
-    if (skipped.reduce((sum, path) => sum + Buffer.byteLength(path) + ARGUMENT_OVERHEAD_BYTES, 0) > SKIPPED_BYTES_MAX) {
-      const advice = "too many to leave out. Restore other directories with --path";
-      if (this.#damaged.size > 0) throw damaged(`${this.#loss()}, ${advice}`);
-      throw new Error(`${this.#place} has ${described("overlong path", this.#tooLong)}, ${advice}`);
-    }
+    if (bytesOfArguments(skipped) > SKIPPED_BYTES_MAX)
+      throw damaged(`${this.#loss()}, too many to leave out. Restore other directories with --path`);
     const errors: string[] = [];
     const onLine = (line: string): false => {
       const isDamage = line.startsWith(ERROR_PREFIX) && DAMAGE.test(line);
@@ -187,6 +201,10 @@ export class TreeReader {
     await run({ command: script(WALK, directory, part.name), onLine }, repository.signal);
     return { totals, links };
   }
+}
+
+function bytesOfArguments(paths: readonly string[]): number {
+  return paths.reduce((sum, path) => sum + Buffer.byteLength(path) + ARGUMENT_OVERHEAD_BYTES, 0);
 }
 
 function described(noun: string, paths: ReadonlySet<string>, limits?: typeof IN_FULL): string {

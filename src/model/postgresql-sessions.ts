@@ -16,6 +16,7 @@ export const BACKUP_USER = "muster_backup";
  */
 const OPTIONS = {
   search_path: "pg_catalog",
+  role: "none",
   synchronous_commit: "local",
   statement_timeout: "0",
   default_transaction_read_only: "off",

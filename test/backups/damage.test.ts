@@ -3,7 +3,9 @@ import { test } from "node:test";
 import type { TestContext } from "node:test";
 import { findDamage, repairRepository } from "../../src/backup/damage.ts";
 import { RepositoryDamaged } from "../../src/backup/repository.ts";
-import { partTags } from "../../src/model/backups/catalogue.ts";
+import { manifestTags, partTags } from "../../src/model/backups/catalogue.ts";
+import { DEFAULT_RETENTION } from "../../src/model/backups/records.ts";
+import { pruneOnServer } from "../../src/service/backups/server-prune.ts";
 import { IS_SAMPLE } from "../support/sample.ts";
 import { Bench } from "./support/bench.ts";
 
@@ -148,4 +150,26 @@ test("a cleanup fails if the target keeps a snapshot", ALL, async (t) => {
   const { snapshots } = await bench.backUp();
   await bench.sh("chattr +i repo/snapshots");
   await assert.rejects(bench.repository.prune(snapshots.slice(1)), /refused to delete 1 snapshot|restic failed/);
+});
+
+test(
+  "an entry with an unknown manifest is reported, and does not stop a verification",
+  { skip: IS_SAMPLE },
+  async (t) => {
+    const bench = await Bench.open(t);
+    await bench.sh(`echo '{"format": 99}' > manifest.json`);
+    const backup = { id: "000000aa", clusterId: "other", job: "n", role: "f", atWallMs: 1, sizeBytes: 1 };
+    for (const tags of [partTags(backup, 0), manifestTags({ ...backup, consistency: "crash" }, 1)])
+      await bench.repository.storePath(`${bench.top}/manifest.json`, { host: "other", tags });
+    assert.match(JSON.stringify(await bench.damage()), /000000aa.*manifest cannot be read/);
+  },
+);
+
+test("the server reads all data before it prunes", { skip: IS_SAMPLE }, async (t) => {
+  const bench = await Bench.open(t);
+  await bench.sh("head -c 100K /dev/urandom > disk/plan");
+  await bench.backUp();
+  await bench.sh("printf rot | dd of=$(find repo/data -type f -size +50k) bs=1 seek=1000 conv=notrunc status=none");
+  const request = { directory: `${bench.top}/repo`, password: "secret", retention: DEFAULT_RETENTION, job: undefined };
+  await assert.rejects(pruneOnServer({ ...request, deletions: [], repairs: false, dryRun: false }), /is damaged/);
 });

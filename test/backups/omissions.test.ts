@@ -77,3 +77,13 @@ test(
     assert.equal(await bench.sh("ls disk/stage/disk"), "small");
   },
 );
+
+test("a user's many overlong paths do not keep the other files from being restored", { skip: IS_SAMPLE }, async (t) => {
+  const bench = await Bench.open(t);
+  await bench.sh(`cd disk; echo plan > plan; name=$(printf %0250d 0)
+    for _ in {1..16}; do mkdir $name; cd $name; done; touch $(seq -f %060g 270)`);
+  const made = await bench.backUp();
+  await assert.rejects(bench.restore(made), /add --allow-incomplete/);
+  assert.match(await bench.restore(made, { skipsDamage: true }), /overlong path/);
+  assert.equal(await bench.sh("cat out/disk/plan"), "plan");
+});

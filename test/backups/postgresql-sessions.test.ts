@@ -12,9 +12,10 @@ import { Bench } from "./support/bench.ts";
 
 const programs = `${POSTGRESQL_ROOT}/${readdirSync(POSTGRESQL_ROOT).at(-1)}/bin`;
 const AS_USER = `runuser -u postgres -- ${programs}`;
-/** A session with the database's own search_path fails on these. */
+/** A session with the database's own search_path or role fails on these. */
 const SHADOWS = `create view pg_tablespace as select 1 shadow; create view pg_hba_file_rules as select 1 shadow;
-  alter database postgres set search_path = public, pg_catalog; revoke connect on database postgres from public`;
+  alter database postgres set search_path = public, pg_catalog; revoke connect on database postgres from public;
+  create role app; alter database postgres set role app`;
 
 test("a backup ignores users' objects and postmaster.pid, and needs no superuser after a restart", async (t) => {
   const bench = await Bench.open(t, `${AS_USER}/pg_ctl -D "the data" -m immediate stop`);

@@ -127,6 +127,8 @@ test("restore --all advises a command that works, and never passes later data of
   await other.run("backup restore", { ...IN_PLACE, backup: monday.get("web") });
   await other.run("backup restore", { all: true, backup: monday.get(null) });
   assert.deepEqual(read("web", other), [1, 1]);
+  await other.run("backup undo", { role: "web" });
+  await assert.rejects(other.run("backup restore", { all: true, backup: monday.get(null) }), advice(monday.get("web")));
 });
 
 test("a role that a restore of the configuration creates again has its backups", async (t) => {
@@ -200,13 +202,31 @@ test("a second restore, and an expiry, keep out of one that runs", async (t) => 
   assert.deepEqual(read(), [2, 2]);
 });
 
-test("a guest that is started during the exchange keeps its data", async (t) => {
+test("a guest cannot be started during the exchange, and a failure there brings its data back", async (t) => {
   const { cluster, after, read, leftovers } = await withGuest(t);
   after("commit", () => cluster.facade.command({ verb: "group.online", group: "web" }));
-  await assert.rejects(cluster.run("backup restore", IN_PLACE), ({ next }: MusterError) =>
-    /its former data/.test(next),
-  );
+  const isReverted = ({ message, next }: MusterError) => /half replaced/.test(message) && /its former data/.test(next);
+  await assert.rejects(cluster.run("backup restore", IN_PLACE), isReverted);
   assert.deepEqual([read(), leftovers()], [[2, 2], []]);
+});
+
+test("a time never leads to an earlier role with the same name", async (t) => {
+  const { cluster } = await withGuest(t);
+  await cluster.run("vm delete", { group: "web", deleteFiles: true });
+  const before = new Date().toISOString();
+  await cluster.createGuest("web", "old");
+  await cluster.run("backup run", {});
+  await cluster.run("vm delete", { group: "web" });
+  await assert.rejects(cluster.run("backup restore", { ...IN_PLACE, before }), /of an earlier role with this name/);
+});
+
+test("kept data outlast the deletion and the restore of their role", async (t) => {
+  const { cluster, read } = await withGuest(t);
+  await cluster.run("backup restore", IN_PLACE);
+  await cluster.run("vm delete", { group: "web", deleteFiles: true });
+  await cluster.run("backup restore", { role: "web" });
+  await cluster.run("backup undo", { role: "web" });
+  assert.deepEqual(read(), [2, 2]);
 });
 
 test("an interrupted restore or undo is reported, never expires, and can be completed or undone", async (t) => {
@@ -222,6 +242,7 @@ test("an interrupted restore or undo is reported, never expires, and can be comp
   await interrupt("commit", restore);
   assert.deepEqual([read(), core.formerDataDuties(cluster.state, Date.now() + 99 * DAY_MS)], [[1, 2], []]);
   assert.match(cluster.problems, /half replaced/);
+  await assert.rejects(cluster.facade.command({ verb: "group.online", group: "web" }), /half replaced/);
   await assert.rejects(cluster.run("backup discard", { role: "web" }), /was interrupted/);
   await undo();
   assert.deepEqual([read(), cluster.problems], [[2, 2], ""]);

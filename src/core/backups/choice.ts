@@ -126,15 +126,18 @@ export function chooseRoleBackup(
   const credible = allowed.filter((one) => isCredible(one, filter));
   const role = roleNamed(state, source);
   const candidates =
-    role === undefined ? ofAbsentRole(backups, credible, filter) : ofRole(state, role, backups, credible, filter);
+    role === undefined
+      ? ofAbsentRole(backups, filter).filter((one) => credible.includes(one))
+      : ofRole(state, role, backups, credible, filter);
   if (candidates.length > 0) return newestUsable(candidates, filter);
   const namesake = allowed.findLast((one) => hasName(one, source) || same(one.role ?? "", source));
   const problem = `There is no backup of role '${source}'${beforeText(filter)}`;
   if (namesake === undefined) throw noBackup(`${problem}.`);
+  const earlier = `Backup ${dated(namesake)} is of an earlier role with this name.`;
   if (!hasName(namesake, source))
     throw noBackup(`${problem}. The role that had this name is now '${namesake.roleNow}'.`);
   throw noBackup(
-    `${problem} that is certainly its own. ${whyForeign(state, namesake, source) ?? ""}`.trim(),
+    `${problem} that is certainly its own. ${whyForeign(state, namesake, source) ?? earlier}`,
     `To use that one, give --backup ${namesake.id}. See: muster backup list`,
   );
 }
@@ -159,7 +162,9 @@ function ofRole(
 }
 
 /** The backups of the last role with the name. Only a cluster without backups of its own inherits them unasked. */
-function ofAbsentRole(all: readonly ListedBackup[], credible: readonly ListedBackup[], filter: RoleBackupFilter) {
+function ofAbsentRole(all: readonly ListedBackup[], filter: RoleBackupFilter) {
+  // A time chooses among the backups of one role, and never another role.
+  const credible = filterBackups(all, { ...filter, beforeWallMs: undefined }).filter((one) => isCredible(one, filter));
   const { from, role, fromCluster, inPlace = false } = filter;
   const isNew = all.every(({ ownership }) => ownership === "inherited");
   const mayInherit = fromCluster !== undefined || (isNew && !inPlace);

@@ -2,23 +2,27 @@ import { asidePlaceOf, FORGET_FORMER_MS, isOfMember, placeOf } from "../../model
 import { usedBytesOfFormer } from "../../model/backups/former-data.ts";
 import type { FormerData, FormerDataView } from "../../model/backups/former-data.ts";
 import type { Replacement } from "../../model/backups/replacements.ts";
-import { mountPointOf } from "../../model/disks.ts";
+import { mountPointOf, PHYSICAL_DISK } from "../../model/disks.ts";
+import { MusterError } from "../../model/errors.ts";
 import type { HealthLine } from "../../model/health.ts";
 import type { Command } from "../../model/inputs.ts";
+import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { roundedSize } from "../../model/sizes.ts";
 import { utcText } from "../../model/utc-text.ts";
-import { volumesNamedIn } from "../../model/volumes.ts";
+import { VOLUME_ACCESS, VOLUME_SERVER, volumesNamedIn } from "../../model/volumes.ts";
 import { isNodeUp } from "../state/disk-copies.ts";
 import { allFormerData, isBeingUndone, isRestoreRunning, locateFormerData } from "../state/former-data.ts";
-import { placesOfFormer, roleNameOfFormer } from "../state/former-data.ts";
+import { placesOfFormer, roleNameOfFormer, unfinishedExchangeOf } from "../state/former-data.ts";
 import { whyInUse } from "../state/ownership.ts";
 import { findNode } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { mountOn, volumeNamed } from "../state/volumes.ts";
-import { siteOfFiles } from "./sources.ts";
+import { holdersOfData, siteOfFiles } from "./sources.ts";
 
 /** When and where the data that a restore has replaced are deleted, and what people see of them. */
+
+const STORAGE_TYPES = [PHYSICAL_DISK, VOLUME_ACCESS, VOLUME_SERVER];
 
 export type FormerSite =
   /** @param replacements without those whose storage has left the cluster */
@@ -63,6 +67,21 @@ export function formerDataDuties(state: ClusterState, nowWallMs: number): Comman
       return nowWallMs >= untilWallMs + FORGET_FORMER_MS ? [{ verb: "formerdata.delete", id }] : [];
     const isOver = phase === "staging" || (nowWallMs >= untilWallMs && !isBeingUndone(state, former));
     return isOver ? [{ verb: "formerdata.set", id, phase: "discarding" }] : [];
+  });
+}
+
+/**
+ * @param resource only this one is to start; default: the whole role. Its storage may, because the restore needs it
+ * @throws MusterError if the role, or a volume that it uses, has a mixture of former and restored data
+ */
+export function refuseStartOnMixedData(state: ClusterState, role: GroupRecord, resource?: ResourceRecord): void {
+  if (state.tables.formerData.size === 0 || STORAGE_TYPES.includes(resource?.type ?? "")) return;
+  const former = holdersOfData(state, role).flatMap((id) => unfinishedExchangeOf(state, id) ?? [])[0];
+  if (former === undefined) return;
+  const name = roleNameOfFormer(state, former);
+  throw new MusterError("MUSTER_BACKUP_FAILED", {
+    problem: `A restore of role '${name}' is not finished, so its data may be half replaced.`,
+    next: `Next: muster ${isRestoreRunning(state, former) ? "operation list" : `backup undo ${quoteWord(name)}`}`,
   });
 }
 

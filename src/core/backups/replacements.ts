@@ -98,13 +98,19 @@ export function replacementsOf(
   });
   const paths = objects.map(placeOf);
   const server = Object.values(resources).find(({ type }) => type === VOLUME_SERVER);
-  const files = parts.flatMap(({ kind, resource: saved, excluded = [] }, part): Replacement[] => {
+  const files = parts.flatMap(({ kind, resource: saved, excluded = [], omitted }, part): Replacement[] => {
     if (kind !== "files") return [];
     const name = names[saved]!;
     const directory = mountPointOf(described(resources[name]!)) || volumePath(volumeNameOf(described(server!)));
     const present = role === undefined ? undefined : resourcesOf(state, role).find((one) => one.name === name);
     const inside = paths.flatMap((path) => (path.startsWith(`${directory}/`) ? path.slice(directory.length + 1) : []));
-    const kept = [...excluded, ...inside, ...(present === undefined ? [] : filesOf(state, present, "").excluded)];
+    // The backup has nothing for what was a mount then, whatever is there now.
+    const kept = [
+      ...excluded,
+      ...(omitted?.mounts ?? []),
+      ...inside,
+      ...(present === undefined ? [] : filesOf(state, present, "").excluded),
+    ];
     return [{ kind: "files", part, directory, kept: [...new Set(kept)] }];
   });
   return [...files, ...objects];

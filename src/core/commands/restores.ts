@@ -4,10 +4,17 @@ import { BACKUP_ID } from "../../model/backups/records.ts";
 import type { Measure, Replacement } from "../../model/backups/replacements.ts";
 import { diskOf, mountPointOf } from "../../model/disks.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
+import { isVm } from "../../model/vms.ts";
 import { discardCommandOf, shortageText } from "../backups/former-data.ts";
 import { resourcesOf } from "../backups/sources.ts";
-import { rolesByLastingId } from "../state/backups.ts";
-import { formerDataOf, isBeingUndone, isRestoreRunning, roleNameOfFormer } from "../state/former-data.ts";
+import { lastingIdOf, rolesByLastingId } from "../state/backups.ts";
+import {
+  allFormerData,
+  formerDataOf,
+  isBeingUndone,
+  isRestoreRunning,
+  roleNameOfFormer,
+} from "../state/former-data.ts";
 import { findGroup, findNode, requireBag, requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
 import { NO_REACTION } from "./handler.ts";
@@ -42,6 +49,12 @@ function linkRole({ state }: Configuring, command: CommandOf<"restore.link">): R
   if (other !== undefined && other.id !== role.id) throw invalid("roleId", `it is that of role '${other.name}'`);
   const backup = command.backup !== undefined && { backup: requireText(command.backup, "backup") };
   state.tables.groups.put(role.id, { ...role, origin: { roleId, ...backup } });
+  const guest = resourcesOf(state, role.id).find(isVm);
+  for (const former of allFormerData(state)) {
+    if (former.role !== role.id && (former.roleId !== roleId || former.phase !== "kept")) continue;
+    const hardware = former.hardware.map((one) => ({ ...one, resource: guest?.id ?? one.resource }));
+    state.tables.formerData.put(former.id, { ...former, role: role.id, roleId, hardware });
+  }
   return NO_REACTION;
 }
 
@@ -79,6 +92,7 @@ function createFormerData({ state, stamp }: Configuring, command: CommandOf<"for
     ...exchange,
     id,
     role: role.id,
+    roleId: lastingIdOf(state, role),
     roleName: role.name,
     operation,
     node: findNode(state, command.node).name,
@@ -118,6 +132,9 @@ function setFormerData({ state, stamp: { wallTimeMs } }: Configuring, command: C
     ...(measures !== undefined && { measures: checkMeasures(measures, before) }),
   };
   formerData.put(former.id, former);
+  // Its data are no longer those of the backup that it was restored from.
+  const role = isNew && phase === "kept" ? state.tables.groups.get(former.role) : undefined;
+  if (role?.origin !== undefined) state.tables.groups.put(role.id, { ...role, origin: { roleId: role.origin.roleId } });
   if (isFinished || (before.phase === "kept" && phase === "discarding")) discardUndone(state, former, wallTimeMs);
   const isSame = former.isSpaceShort === (before.isSpaceShort ?? false);
   return isSame ? NO_REACTION : reportSpace(state, former, former.isSpaceShort);

@@ -8,6 +8,7 @@ import { ownPropertyOf } from "../../model/properties.ts";
 import { groupProperties } from "../../model/properties/group.ts";
 import { resourceProperties } from "../../model/properties/resource.ts";
 import { VOLUME_ACCESS } from "../../model/volumes.ts";
+import { refuseStartOnMixedData } from "../backups/former-data.ts";
 import { StepContext } from "../context/context.ts";
 import { quote, quoteWhole } from "../context/text.ts";
 import { ignoreAffinityOn } from "../placement/affinity.ts";
@@ -53,6 +54,7 @@ function logWantedState(
 
 /** Wanted online from now on, with every resource; a role that had failed gets a new attempt with counters at zero. */
 function groupOnline({ state }: Configuring, command: CommandOf<"group.online">): Reaction {
+  refuseStartOnMixedData(state, findGroup(state, command.group));
   const group = withWantedState(state, findGroup(state, command.group), 1);
   const node = command.node === undefined ? null : findNode(state, command.node);
   return (context) => {
@@ -168,6 +170,7 @@ function withWantedState(state: ClusterState, before: GroupRecord, value: 0 | 1)
 function resourceOnline({ state }: Configuring, command: CommandOf<"resource.online">): Reaction {
   const resource = findResource(state, command.resource);
   const group = groupOf(state, resource);
+  refuseStartOnMixedData(state, group, resource);
   const blocker = incompleteBlocker(state, resource);
   if (blocker !== null) throw incompleteError(state, blocker);
   const all = [...allProviders(state, resource), resource];

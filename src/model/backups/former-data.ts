@@ -38,6 +38,8 @@ export interface FormerData extends Exchange {
   /** Random. It is part of their names on the storage. */
   readonly id: string;
   readonly role: GroupId;
+  /** Its lasting id. If it is deleted and restored, the data are that role's. */
+  readonly roleId: string;
   /** At that time. It is shown once the role is deleted. */
   readonly roleName: string;
   /** The id of the restore's operation. */

@@ -91,8 +91,12 @@ function entryWithId(entries: readonly ReceivedEntry[], id: string): ReceivedEnt
   throw invalid("--delete", `several backups have the id ${id}. To remove all but the first to arrive: ${command}`);
 }
 
+/** Where a piece is stored twice, restic keeps either one without reading it. So all data are read first. */
 async function requireSound(repository: Repository, entries: readonly ReceivedEntry[]): Promise<void> {
-  const { backups, problem } = await findDamage(repository, entries, { readsData: false });
+  const indexes = new Set(await repository.idsOf("index"));
+  const { backups, problem } = await findDamage(repository, entries, { readsData: true });
+  if ((await repository.idsOf("index")).some((id) => !indexes.has(id)))
+    throw new Error("data have arrived during the check. Stop the server while this command runs");
   if (backups.length === 0 && problem === null) return;
   const lines = backups.map((one) => `Backup ${one.id}: ${one.problem}.`);
   throw new MusterError("MUSTER_BACKUP_FAILED", {

@@ -183,7 +183,6 @@ class Sequence {
     if (!role) return false;
     await site.cluster.run("vm delete", { group: role.name, deleteFiles: true });
     for (const other of site.roles) this.#disturb(other);
-    role.formers = [];
     return void site.roles.splice(site.roles.indexOf(role), 1);
   }
 

@@ -38,6 +38,8 @@ const VM = "new --rbd pool --size 1G";
 
 /** By command and parameter: the other words, with PATH for the path, and the mistakes that are possible. */
 const PATHS: Readonly<Record<string, readonly [line: string, mistakes: readonly Mistake[]]>> = {
+  "backup prune --password-file": [`${place} --keep-last 1 --password-file PATH`, READ],
+  "backup prune directory": [`PATH --keep-last 1 --password-file ${SECRET}`, READ],
   "backup target add --environment-file": ["new /mnt/new --environment-file PATH", READ],
   "backup target add --password-file": ["new /mnt/new --password-file PATH", READ],
   "backup target set --environment-file": ["nas --environment-file PATH", READ],

@@ -67,6 +67,8 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
   const read = async () => {
     const entry = entryOfBackup(work.state, await repository.catalogue(), stored);
     if (entry === undefined) throw new Error("some of its snapshots are no longer in its target");
+    if (entry.surplus !== undefined)
+      throw new Error("snapshots were added to it. On its server, 'muster backup prune --dry-run' names them");
     return { manifest: await repository.manifest(entry), snapshots: entry.snapshots.slice(0, -1) };
   };
   const { manifest, snapshots } = await read().catch(({ message }: Error) => {

@@ -1,5 +1,5 @@
 import { describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
-import { unfinishedExchangeOf } from "../../../core/index.ts";
+import { describeFileServers, unfinishedExchangeOf } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
 import { FORMER_DATA_MAX, isOfMember, placeOf } from "../../../model/backups/former-data.ts";
@@ -16,7 +16,7 @@ import { addVolumes } from "../vms/volumes.ts";
 import type { Work } from "../work.ts";
 import { failed } from "./nodes.ts";
 import { describeReplacements, keepsFormerData, Replacer, requireOwnPlaces } from "./replacing.ts";
-import { controlOfUsers, mountStorage, nodeWithStorage, usersOf } from "./role-control.ts";
+import { checkInitiators, controlOfUsers, mountStorage, nodeWithStorage, usersOf } from "./role-control.ts";
 import { documentOf } from "./role-documents.ts";
 
 /**
@@ -56,6 +56,7 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   await replacer.stage();
   requireSamePlan(work, how, role.id, planned);
   await replacer.requireAbsent(newDisksOf(planned), "The guest does not have it now. Move it away, and try again.");
+  checkInitiators(work, name);
   const users = controlOfUsers(work, name, documentOf(work, name)!);
   const former = interrupted ? `'${name}' has the data of the interrupted restore.` : `'${name}' has its former data.`;
   const startAgain = `To start it: muster role start ${quoteWord(name)}`;
@@ -114,6 +115,7 @@ export async function resumeExchange(work: Work, former: FormerData) {
 async function describeExchange(work: Work, { name, plan, member }: InPlace): Promise<void> {
   const [{ id }, exchange] = [describeRole(work.state, name), plan()];
   requireOwnPlaces(work, id, exchange);
+  checkInitiators(work, name);
   const kept = formerDataOf(work.state, id).filter(({ phase }) => phase === "kept");
   if (exchange.undoes === undefined && kept.length >= FORMER_DATA_MAX.ofRole)
     throw failed(
@@ -140,6 +142,9 @@ async function describeExchange(work: Work, { name, plan, member }: InPlace): Pr
       ? `The data that '${name}' has now are set aside, and are deleted after 24 hours.`
       : `The data that '${name}' has now are deleted. A restore can be undone only after: muster cluster upgrade`,
   );
+  const servers = describeFileServers(work.state).filter((one) => users.some(({ role }) => role === one.role));
+  if (servers.some(({ shares }) => shares.some(({ protocols }) => protocols.includes("nfs"))))
+    work.warn("NFS clients must mount its shares again afterwards.");
   if (member !== null) work.warn("Its replicas keep their former data as data.abandoned-TIME, until you delete those.");
 }
 

@@ -72,7 +72,9 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
     member ?? (owners?.includes(work.here) ? work.here : (owners?.[0] ?? nodeWithStorage(work, name)));
   const options = { id: newRestoreId(), role, backup: backup.reference, node };
   const replacer = new Replacer(work, { replacements, hardware: [] }, options);
-  const advice = isCopy ? "Remove it, or choose another name." : `To replace it: ${replacing}`;
+  const advice = isCopy
+    ? "Remove it, or choose another name."
+    : `If no other cluster uses it, replace it: ${replacing}`;
   if (!how.mayReplace) await replacer.requireAbsent(replacements, advice);
   await replacer.stage().catch((error: MusterError) => {
     throw error.message.includes("is no directory") ? failed(error.message, `Create it, or ${OTHER_PLACE}.`) : error;

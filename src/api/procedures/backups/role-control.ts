@@ -1,5 +1,5 @@
 import { describeResource, describeRole, describeVolumes, findReplicaSet } from "../../../core/index.ts";
-import { isStorage, vmOf } from "../../../core/index.ts";
+import { describeIscsiTargets, describeVms, isStorage, vmOf } from "../../../core/index.ts";
 import type { RoleDocument } from "../../../model/cluster-document.ts";
 import type { Command } from "../../../model/commands/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
@@ -64,6 +64,21 @@ export function usersOf(work: Work, name: string, { resources = {} }: RoleDocume
       user(name, `'${resource}'`, { verb: "resource.offline", resource }, { verb: "resource.online", resource }),
     ),
   ];
+}
+
+/** An initiator reconnects to the older blocks without noticing, and its caches would damage them. */
+export function checkInitiators(work: Work, name: string): void {
+  for (const { iqn } of describeIscsiTargets(work.state).filter(({ role }) => role === name)) {
+    const guest = describeVms(work.state).find(
+      ({ state, hardware }) => state === "Online" && hardware?.disks.some(({ source }) => source.includes(`/${iqn}/`)),
+    );
+    if (guest !== undefined)
+      throw failed(
+        `'${guest.name}' uses a virtual disk of '${name}'.`,
+        `Next: muster vm stop ${quoteWord(guest.name)}`,
+      );
+    work.warn("Its iSCSI initiators must not have its disks mounted during the restore: their caches would be wrong.");
+  }
 }
 
 function storageOf({ resources = {} }: RoleDocument): string[] {

@@ -149,8 +149,13 @@ export async function setJob(work: Work, { all, ...input }: InputOf<"backup job 
 }
 
 export async function removeJob(work: Work, { job }: InputOf<"backup job remove">): Promise<ProcedureOutcome> {
+  const { appendOnly } = findBackupTarget(work.state, findBackupJob(work.state, job).target);
   await work.command({ verb: "backupjob.delete", job });
   work.step(`Remove the backup job '${job}'`);
-  work.warn("Its backups stay, and no longer expire. See: muster backup list");
+  work.warn(
+    appendOnly === true
+      ? "The target's server continues to expire its backups. The cluster now misses only the newest of each role."
+      : "Its backups stay, and no longer expire. See: muster backup list",
+  );
   return work.outcome(job);
 }
