@@ -53,7 +53,7 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/\/dev\/sdb/g, "/dev/ubdb"],
   [/(?<=--image \S+ --size )20G/, "1G"],
   [/--memory 1G/, "--memory 160M"],
-  [/^muster (role create|vm create|backup (target add|run|restore))/, "$& --timeout 10m"],
+  [/^muster (role create|vm create|backup (target add|run|restore|undo))/, "$& --timeout 10m"],
 ];
 
 function shellOf(lab: Lab): Shell {

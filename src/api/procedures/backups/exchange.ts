@@ -143,7 +143,7 @@ async function describeExchange(work: Work, { name, plan, member }: InPlace): Pr
       : `The data that '${name}' has now are deleted. A restore can be undone only after: muster cluster upgrade`,
   );
   const servers = describeFileServers(work.state).filter((one) => users.some(({ role }) => role === one.role));
-  if (servers.some(({ shares }) => shares.some(({ protocols }) => protocols.includes("nfs"))))
+  if (servers.some(({ shares }) => shares.some(({ protocol }) => protocol === "nfs")))
     work.warn("NFS clients must mount its shares again afterwards.");
   if (member !== null) work.warn("Its replicas keep their former data as data.abandoned-TIME, until you delete those.");
 }
