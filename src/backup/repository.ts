@@ -27,8 +27,8 @@ const INCOMPLETE = 3;
 /** How the versions of restic and its backends report data that are wrong or gone. */
 export const DAMAGE = new RegExp(
   [
-    "ciphertext verification failed|(invalid|wrong) data returned|returned invalid hash|decompressing blob|nonce is invalid",
-    "ReadFull.*EOF|file is too short|circuit breaker open|loading .* from \\d+ packs failed",
+    "ciphertext verification failed|(invalid|wrong) data returned|returned invalid hash|decompressing blob",
+    "ReadFull.*EOF|file is too short|circuit breaker open|loading .* from \\d+ packs failed|nonce is invalid",
     "Unknown blob|not found in (the )?(repository|index)|(data/|StreamPack).*(no such file|does not exist)",
     "size does not match|packs from index missing|index is not complete|Integrity check failed",
   ].join("|"),

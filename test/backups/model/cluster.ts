@@ -6,6 +6,7 @@ import { Work } from "../../../src/api/procedures/work.ts";
 import * as core from "../../../src/core/index.ts";
 import { taskKey } from "../../../src/model/backups/records.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../../../src/model/procedures/index.ts";
+import { vmSpecOf } from "../../../src/model/vms.ts";
 import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { tendFormerData } from "../../../src/service/backups/former-data-keeper.ts";
 import { answerBackupOrder } from "../../../src/service/backups/orders.ts";
@@ -50,7 +51,8 @@ export class Cluster {
     });
     const send = facade.command.bind(facade);
     facade.command = async (command, ...rest) => {
-      const outcome = await send(sealCommand(facade.state(), facade.secrets, command), ...rest);
+      const hasSecrets = command.verb.startsWith("backuptarget.");
+      const outcome = await send(hasSecrets ? sealCommand(facade.state(), facade.secrets, command) : command, ...rest);
       // The procedures that send these wait for their tasks.
       if (["backupjob.run", "backup.verify", "backup.repair"].includes(command.verb)) await this.doDueWork();
       return outcome;
@@ -95,7 +97,8 @@ export class Cluster {
 
   /** The paths of a guest's disks, by their names. */
   disksOf(role: string): Record<string, string> {
-    return Object.fromEntries(core.describeVm(this.state, role).hardware!.disks.map((one) => [one.name, one.source]));
+    const { disks } = vmSpecOf(core.vmOf(this.state, this.state.groupIdNamed(role)!)!.privateProperties);
+    return Object.fromEntries(disks.map((one) => [one.name, one.source]));
   }
 
   /** What the keepers of a service do. */

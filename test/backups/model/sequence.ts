@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeVms } from "../../../src/core/index.ts";
+import { describeVms, rolesWithData } from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { InputOf } from "../../../src/model/procedures/index.ts";
 import { Cluster } from "./cluster.ts";
@@ -92,7 +92,7 @@ class Sequence {
   #compare(acting: Pair): void {
     const [model, storage] = [this.#model, this.#storage];
     for (const { id, roles, cluster } of this.#sites) {
-      const found = describeVms(cluster.state).map(({ name }) => [name, this.#read(cluster, name)]);
+      const found = rolesWithData(cluster.state).map(({ name }) => [name, this.#read(cluster, name)]);
       const wanted = roles.map(({ name, disks }) => [name, valuesOf(disks)]);
       assert.deepEqual(Object.fromEntries(found), Object.fromEntries(wanted), `the roles of ${id} have other bytes`);
     }
@@ -105,7 +105,7 @@ class Sequence {
     model.backups = model.backups.filter((one) => !gone.includes(one));
     if (!model.hasLoss(acting)) assert.equal(acting.cluster.problems, "", "a sound cluster reports a problem");
     for (const role of acting.roles) role.formers = role.formers.filter(({ untilMs }) => untilMs > nowMs);
-    for (const { name, formers } of acting.roles) {
+    for (const { name, formers } of acting.roles.filter((one) => one.formers.length > 0)) {
       const shown = acting.cluster.status.formerData!.filter((one) => one.role === name && one.state === "kept");
       assert.ok(shown.length >= formers.length, "former data were discarded unasked");
     }

@@ -186,7 +186,13 @@ async function followRoutine(lab: Lab, workloads: Workloads): Promise<void> {
   }
 }
 
-const { values } = parseArgs({ options: { debian: { type: "string", default: "13" }, package: { type: "string" } } });
+const { values } = parseArgs({
+  options: {
+    debian: { type: "string", default: "13" },
+    package: { type: "string" },
+    "no-routine": { type: "boolean" },
+  },
+});
 install([...WHOLE_PROGRAMS, "gpg", "gpg-agent", "qemu-img", "modprobe"]);
 const served = mkdtempSync(join(tmpdir(), "muster-served-"));
 try {
@@ -200,7 +206,8 @@ try {
     await sh(lab.client, `curl --silent --retry 10 --retry-connrefused http://${GATEWAY}/`);
     const shell = shellOf(lab);
     await followInstall(lab, shell);
-    await followRoutine(lab, await followTutorial(lab, shell));
+    const workloads = await followTutorial(lab, shell);
+    if (values["no-routine"] !== true) await followRoutine(lab, workloads);
   });
 } finally {
   rmSync(served, { recursive: true, force: true });
