@@ -210,6 +210,14 @@ test("a guest cannot be started during the exchange, and a failure there brings 
   assert.deepEqual([read(), leftovers()], [[2, 2], []]);
 });
 
+test("the backup that follows a loss does not silently take the place of the lost one", async (t) => {
+  const { cluster, storage, ids } = await withGuest(t);
+  storage.snapshots().forEach(storage.removeSnapshot);
+  await cluster.facade.command({ verb: "backup.verify", target: "nas" });
+  const next = new RegExp(`when the loss was found, give --backup ${ids.get("web")}`);
+  await assert.rejects(cluster.run("backup restore", IN_PLACE), { message: /is missing/, next });
+});
+
 test("a time never leads to an earlier role with the same name", async (t) => {
   const { cluster } = await withGuest(t);
   await cluster.run("vm delete", { group: "web", deleteFiles: true });

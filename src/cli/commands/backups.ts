@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
 import type { ClusterClient } from "../../client/cluster-client.ts";
 import type { FormerDataView } from "../../model/backups/former-data.ts";
-import { KEEP_RULES } from "../../model/backups/records.ts";
+import { isRenewal, KEEP_RULES } from "../../model/backups/records.ts";
 import type { BackupJobView, BackupStatus, BackupTaskView, RoleBackupView } from "../../model/backups/views.ts";
 import type { ListedBackup, StoredBackup } from "../../model/backups/views.ts";
 import { same } from "../../model/identifiers.ts";
@@ -188,7 +188,7 @@ async function listBackups(role: string | undefined, options: CommonOptions): Pr
     utcText(one.atWallMs),
     roundedSize(one.sizeBytes),
     one.consistency,
-    conditionText(one),
+    `${conditionText(one)}${isRenewal(one) ? ", made after a loss" : ""}`,
     one.target,
     one.clusterId === id ? one.job : `${one.job} of cluster '${one.clusterName ?? one.clusterId}'`,
   ]);

@@ -1,3 +1,4 @@
+import { isRenewal } from "../../model/backups/records.ts";
 import type { ListedBackup } from "../../model/backups/views.ts";
 import { invalid, MusterError } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
@@ -86,13 +87,20 @@ function isUsable({ state }: ListedBackup, { allowIncomplete }: BackupFilter): b
   return state !== "missing" && (state !== "damaged" || allowIncomplete === true);
 }
 
-/** The last of the candidates. If that is lost, only the user may settle for older data. */
+/** The last of the candidates. If that is lost, only the user may settle for older data, or for its renewal. */
 export function newestUsable(candidates: readonly ListedBackup[], filter: BackupFilter): ListedBackup {
-  const [newest, usable] = [candidates.at(-1)!, candidates.findLast((one) => isUsable(one, filter))];
-  if (usable?.id === newest.id) return usable;
+  const regular = candidates.findLast((one) => !isRenewal(one));
+  const newest = regular?.state === "missing" || regular?.state === "damaged" ? regular : candidates.at(-1)!;
+  const usable = candidates.filter((one) => isUsable(one, filter));
+  // Another target may have a copy of it.
+  const sound = usable.findLast(({ id }) => id === newest.id);
+  if (sound !== undefined) return sound;
+  const older = usable.findLast((one) => one.atWallMs <= newest.atWallMs);
+  const renewal = usable.findLast((one) => one.atWallMs > newest.atWallMs);
   const choices = [
-    usable && `For the older backup from ${utcText(usable.atWallMs)}, give --backup ${usable.id}.`,
-    newest.state === "damaged" && "To restore those of its files that are intact, add --allow-incomplete.",
+    older && `For the older backup from ${utcText(older.atWallMs)}, give --backup ${older.id}.`,
+    renewal && `For the data as they were when the loss was found, give --backup ${renewal.id}.`,
+    newest.state === "damaged" && "For the intact files of a disk or volume, add --allow-incomplete.",
     "See: muster backup list",
   ];
   throw noBackup(`Backup ${dated(newest)} is ${newest.state}.`, choices.filter(Boolean).join(" "));

@@ -11,7 +11,7 @@ import { backupJobs, backupTasks, findBackupTarget, lastingIdOf, taskOf } from "
 import type { ClusterState } from "../state/state.ts";
 import { checkId, checkList } from "./backup-checks.ts";
 import { changeInventory, keepUnexpired, putRecord } from "./backup-records.ts";
-import { forgetLastBackups, requestTask } from "./backup-requests.ts";
+import { forgetLastBackups, requestRenewal, requestTask } from "./backup-requests.ts";
 import { logChanged, NO_REACTION } from "./handler.ts";
 import type { CommandOf, Configuring, Handlers, Reaction } from "./handler.ts";
 
@@ -86,7 +86,7 @@ function renewLostBackups(configuring: Configuring, target: string): void {
     .flatMap((job) => rolesOfJob(state, job).map((role) => ({ kind: "backup", job: job.name, role }) as const))
     .filter(({ role }) => owners.has(role && lastingIdOf(state, state.tables.groups.get(role)!)))
     .filter((work) => !inventory.renewed.includes(taskKey(work)));
-  for (const work of works) requestTask(configuring, work);
+  for (const work of works) requestRenewal(configuring, work);
   if (works.length > 0) changeInventory(state, target, { renewed: [...inventory.renewed, ...works.map(taskKey)] });
 }
 

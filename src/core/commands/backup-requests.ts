@@ -1,4 +1,4 @@
-import { taskKey } from "../../model/backups/records.ts";
+import { RENEWAL_PREFIX, taskKey } from "../../model/backups/records.ts";
 import type { BackupTask, BackupWork } from "../../model/backups/records.ts";
 import { hashText, printHash } from "../../model/hash.ts";
 import { backupTasks, taskOf } from "../state/backups.ts";
@@ -23,6 +23,15 @@ export function requestTask({ state, stamp }: Configuring, work: BackupWork, sin
     ...(work.kind === "backup" && { run: printHash(hashText(`${stamp.epoch} ${stamp.index} ${stamp.wallTimeMs}`)) }),
     ...(task.claim && { claim: { requestedAtWallMs: sinceWallMs, ...task.claim } }),
   });
+}
+
+/** Requests a backup in place of lost ones. One that is waiting stays in its run. */
+export function requestRenewal(configuring: Configuring, work: BackupWork): void {
+  const { run, claim, dueSinceWallMs } = taskOf(configuring.state, work);
+  const isWaiting = (claim === undefined ? dueSinceWallMs : claim.requestedAtWallMs) !== undefined;
+  requestTask(configuring, work);
+  const task = taskOf(configuring.state, work);
+  putTask(configuring.state, { ...task, run: isWaiting && run !== undefined ? run : RENEWAL_PREFIX + task.run });
 }
 
 /** No task names these backups as its last one afterwards. */

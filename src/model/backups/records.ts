@@ -189,6 +189,14 @@ export interface BackupTask {
   readonly isLastDeleted?: true;
 }
 
+/** The id of a run that the cluster has requested by itself, because backups were lost, begins with this. */
+export const RENEWAL_PREFIX = "renewal-";
+
+/** The loss is often found after an accident, so such a backup may have the very data that a user wants to be rid of. */
+export function isRenewal({ run }: { readonly run?: string }): boolean {
+  return run?.startsWith(RENEWAL_PREFIX) === true;
+}
+
 /** The key of a task in its table. */
 export function taskKey(work: BackupWork): string {
   if (work.kind === "backup") return `backup/${work.job}/${work.role ?? ""}`;

@@ -103,7 +103,7 @@ async function requireSound(repository: Repository, entries: readonly ReceivedEn
     problem: [`Nothing expires, because the repository is damaged${problem ? `: ${problem}` : ""}.`, ...lines].join(
       "\n",
     ),
-    next: "On the cluster, run: muster backup verify",
+    next: "Run this command with --repair instead of the --keep options. Then, on the cluster: muster backup verify",
   });
 }
 

@@ -59,6 +59,12 @@ export function disksFrom({ values }: Backup): Disks {
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { value }]));
 }
 
+/** A backup that the cluster has made by itself does not stand in for a lost one. */
+export function newestOf(history: readonly Backup[]): Backup | undefined {
+  const requested = history.findLast(({ run }) => run !== null);
+  return requested?.isLost === true ? requested : history.at(-1);
+}
+
 export class Model {
   /** Oldest first. Those that have expired, or whose loss was accepted, are removed. */
   backups: Backup[] = [];

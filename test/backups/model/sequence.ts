@@ -3,7 +3,7 @@ import { describeVms, rolesWithData } from "../../../src/core/index.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import type { InputOf } from "../../../src/model/procedures/index.ts";
 import { Cluster } from "./cluster.ts";
-import { disksFrom, KEEP_LAST, Model, valuesOf } from "./model.ts";
+import { disksFrom, KEEP_LAST, Model, newestOf, valuesOf } from "./model.ts";
 import type { Backup, Role, Site } from "./model.ts";
 import type { Step } from "./steps.ts";
 import { DISK_BYTES } from "./storage.ts";
@@ -81,8 +81,10 @@ class Sequence {
     const site: Pair = { id, roles: [], cluster: new Cluster(id, this.#storage) };
     site.cluster.onBackup = ({ role: name, ...made }) => {
       const role = site.roles.find((one) => one.name === name) ?? null;
+      // A run has one backup of each role. A second one is the cluster's own.
+      const run = this.#model.historyOf(site, role).some((one) => one.run === this.#run) ? null : this.#run;
       const contents = { role, label: name ?? "", values: valuesOf(role?.disks ?? {}) };
-      this.#model.backups.push({ ...made, ...contents, site, run: this.#run, afterMs: Date.now(), isLost: false });
+      this.#model.backups.push({ ...made, ...contents, site, run, afterMs: Date.now(), isLost: false });
     };
     await site.cluster.addTarget();
     this.#sites.push(site);
@@ -279,7 +281,9 @@ class Sequence {
     const role = pick(site.roles, first);
     if (!role) return false;
     const beforeMs = second % 2 === 0 ? undefined : pick(this.#model.backups, second)?.afterMs;
-    const backup = this.#model.historyOf(site, role).findLast(({ afterMs }) => afterMs <= (beforeMs ?? Infinity));
+    const backup = newestOf(
+      this.#model.historyOf(site, role).filter(({ afterMs }) => afterMs <= (beforeMs ?? Infinity)),
+    );
     return this.#restoreInPlace(site, role, backup, {
       before: beforeMs ? new Date(beforeMs).toISOString() : undefined,
     });
@@ -319,7 +323,7 @@ class Sequence {
   async restoreDeleted(site: Pair, { first, second }: Step) {
     const name = this.#freeName(site, first);
     const backup = this.#model.backups.findLast((one) => one.site === site && name && one.role?.name === name);
-    if (!backup || backup.isLost) return false;
+    if (!backup || newestOf(this.#model.historyOf(site, backup.role))!.isLost) return false;
     const directory = second % 2 === 0 ? undefined : this.#newDirectory();
     const action = site.cluster.run("backup restore", { role: name, directory });
     if (!(await attempt(action, directory ? /^$/ : /exists already| is the | is in /))) return false;

@@ -2,6 +2,7 @@ import { backupTargets, chooseRoleBackup, findBackupTarget, whyForeign } from ".
 import { clusterOfBackup, entryOfBackup } from "../../../core/index.ts";
 import type { BackupFilter } from "../../../core/index.ts";
 import type { BackupManifest, BackupReference } from "../../../model/backups/contents.ts";
+import { isRenewal } from "../../../model/backups/records.ts";
 import type { ListedBackup } from "../../../model/backups/views.ts";
 import { quoteCommandLine } from "../../../model/command-line.ts";
 import { invalid } from "../../../model/errors.ts";
@@ -66,7 +67,8 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
   const repository = openRepository(work.facade, target, new AbortController().signal);
   const read = async () => {
     const entry = entryOfBackup(work.state, await repository.catalogue(), stored);
-    if (entry === undefined) throw new Error("some of its snapshots are no longer in its target");
+    if (entry === undefined)
+      throw new Error(`its manifest is gone. For the parts that are left: restic snapshots --tag backup=${id}`);
     if (entry.surplus !== undefined)
       throw new Error("snapshots were added to it. On its server, 'muster backup prune --dry-run' names them");
     return { manifest: await repository.manifest(entry), snapshots: entry.snapshots.slice(0, -1) };
@@ -78,6 +80,8 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
   const cluster = stored.ownership === "inherited" ? ` of ${clusterOfBackup(stored)}` : "";
   work.step(`Read the backup ${id} of ${what}${cluster} from ${utcText(atWallMs)}`);
   for (const note of manifest.notes) work.warn(`About backup ${id}: ${note}`);
+  if (isRenewal(stored))
+    work.warn(`The cluster made backup ${id} when it found others lost. Check that its time is before your accident.`);
   const skipsDamage = choice.allowIncomplete === true;
   return { stored, manifest, reference: { target, id, parts: manifest.parts, snapshots, skipsDamage } };
 }

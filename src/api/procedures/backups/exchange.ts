@@ -168,7 +168,7 @@ async function describeHardware(work: Work, name: string, { before, after }: Har
   const known = [...spec.disks.map(({ source }) => source), ...exchange.replacements.map(placeOf)];
   for (const { source } of savedDisksOf(vmSpecOf(before)).filter((one) => !known.includes(one.source)))
     work.warn(`The guest did not have ${source} ${when}. It is detached, and not deleted.`);
-  work.warn("The guest's snapshots go with its present disks.");
+  work.warn("If the guest has snapshots, they are set aside with its present disks.");
 }
 
 async function setHardware(work: Work, resource: string, wanted: PropertyBag): Promise<void> {

@@ -84,7 +84,8 @@ function adviceFor({ state }: Work, target: BackupTarget, lost: readonly ListedB
   const damaged = lost.filter((one) => one.state === "damaged");
   const rescue = [
     damaged.length < lost.length && "If you have a copy of the target's files, put them back and repeat the command.",
-    damaged.length > 0 && "A restore with --allow-incomplete gets the intact files of a damaged backup.",
+    damaged.length > 0 &&
+      "A restore with --allow-incomplete gets the intact files of a disk or volume, and restic itself any intact part.",
   ].filter(Boolean);
   const advice = (last: string): string => [...rescue, last].join(" ");
   if (target.appendOnly && damage?.problem)

@@ -99,7 +99,7 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
   const [message, start] = [`Restored role '${name}'.${kept.message}`, `muster role start ${quoteWord(name)}`];
   const wasRunning = backup.manifest.role!.document.online !== false;
   if (!(how.isAlone || isVolume(backup)) || isCopy || !wasRunning || obstacles.length > 0)
-    return work.outcome(name, { message, next: [`To start it: ${start}`, ...kept.next] });
+    return work.outcome(name, { message, next: [...kept.next, `To start it: ${start}`] });
   return work.outcome(name, { ...kept, message, pending: await work.begin({ verb: "group.online", group: name }) });
 }
 

@@ -24,17 +24,17 @@ export async function restoreBackup(work: Work, input: InputOf<"backup restore">
   if (role === undefined) return restoreCluster(work, input);
   if (path !== undefined) return restorePath(work, { ...input, role, path });
   const existing = copy === undefined && work.state.groupIdNamed(role) && describeRole(work.state, role).name;
-  if (existing && !inPlace)
+  const [place] = givenPlaces(input);
+  if (existing && !inPlace && place === undefined)
     throw invalid(
       "role",
       `'${role}' exists. Give --as NAME for a copy, --path for files, or --in-place to replace its data`,
     );
-  const [place] = givenPlaces(input);
   if (existing && place !== undefined)
     throw invalid(
       PLACE_OPTIONS[place],
-      "a restore in place uses the storage that the role has now. For another place, restore a copy with --as NAME, " +
-        "or delete the role first. It keeps its backups",
+      "the role exists, and a restore in place uses the storage that the role has now. For another place, " +
+        "restore a copy with --as NAME, or delete the role first. It keeps its backups",
     );
   const backup = await openBackup(work, await chooseBackup(work, { ...input, role }), input);
   if (existing) return restoreInPlace(work, backup, existing);

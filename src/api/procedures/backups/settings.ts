@@ -75,7 +75,8 @@ export async function addTarget(work: Work, input: InputOf<"backup target add">)
     await checkOnAllNodes(work, target, await orderOn(work, work.here, "open", { target, creates: true }));
   }
   await work.command(command);
-  const next = answer.result === null ? `muster backup job add nightly --target ${name} --all` : "muster backup list";
+  const job = work.state.tables.backupJobs.has("nightly") ? name : "nightly";
+  const next = answer.result === null ? `muster backup job add ${job} --target ${name} --all` : "muster backup list";
   const outcome = work.outcome(name, {
     message: `Added backup target '${name}'. ${KEEP_PASSWORD}`,
     next: [`Next: ${next}`],
