@@ -26,18 +26,18 @@ async function openCluster(lab: Lab, releaseOf: () => string) {
     muster,
     listed: async () => (await cluster.api("n1").get<BackupList>("/v1/backups")).backups,
     /** A read fails unless the disk has the value. */
-    disk: (action: "read" | "write", value: number, directory = "old") =>
+    disk: (action: "read" | "write", value: number, directory = "guests") =>
       sh(lab.host("n1"), `qemu-io -f qcow2 -c '${action} -q -P ${value} 0 1M' ${shared}/${directory}/web/disk0.qcow2`),
   };
 }
 
 test("backups of the last release stay usable", { timeout: 900_000 }, async () => {
   const { old, next } = await buildReleases(shared);
-  for (const name of ["old", "new"]) mkdirSync(join(shared, name));
+  for (const name of ["guests", "new"]) mkdirSync(join(shared, name));
   let [installed, firstRun] = [old, ""];
   await withLab({ hosts: 1, visible: [shared] }, async (lab) => {
     const { cluster, muster, listed, disk } = await openCluster(lab, () => installed);
-    await muster(`vm create web --path ${shared}/old --size 1M --memory 32M --no-start`);
+    await muster(`vm create web --path ${shared}/guests --size 1M --memory 32M --no-start`);
     await muster("backup job add nightly --all --at none");
     for (const value of [1, 2]) await disk("write", value).then(() => muster("backup run"));
     await muster("role rename web shop");
@@ -50,7 +50,7 @@ test("backups of the last release stay usable", { timeout: 900_000 }, async () =
     await muster("backup restore shop --in-place");
     await disk("read", 2);
     await assert.rejects(muster("backup undo shop"), /functional level/);
-    assert.equal(await sh(lab.host("n1"), `ls ${shared}/old/web`), "disk0.qcow2");
+    assert.equal(await sh(lab.host("n1"), `ls ${shared}/guests/web`), "disk0.qcow2");
     await muster("backup run");
     const second = (await listed()).filter(({ role }) => role === "web")[1]!;
     const byTime = `backup restore shop --in-place --before ${new Date(second.atWallMs).toISOString()}`;

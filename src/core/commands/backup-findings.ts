@@ -141,6 +141,6 @@ function requestRepair(configuring: Configuring, command: CommandOf<"backup.repa
 /** A role whose last backup is given up needs a new one. It waits for the repair (`nextBackupTask`). */
 function replaceLastBackups(configuring: Configuring, lost: readonly string[]): void {
   for (const { work, last } of backupTasks(configuring.state))
-    if (last !== undefined && lost.includes(last.id)) requestTask(configuring, work);
+    if (last !== undefined && lost.includes(last.id)) requestRenewal(configuring, work);
   forgetLastBackups(configuring.state, lost);
 }
