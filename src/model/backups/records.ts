@@ -192,7 +192,7 @@ export interface BackupTask {
 /** The id of a run that the cluster has requested by itself, because backups were lost, begins with this. */
 export const RENEWAL_PREFIX = "renewal-";
 
-/** The loss is often found after an accident, so such a backup may have the very data that a user wants to be rid of. */
+/** The loss is often found after an accident, so such a backup may have the data that a user wants to be rid of. */
 export function isRenewal({ run }: { readonly run?: string }): boolean {
   return run?.startsWith(RENEWAL_PREFIX) === true;
 }
