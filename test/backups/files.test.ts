@@ -116,7 +116,7 @@ test(
       await backups.muster("role stop office");
       await backups.muster("backup undo office --allow-incomplete");
       await backups.muster("backup discard office");
-      await backups.muster("role start office --node n2");
+      await backups.muster("role start office");
       assert.equal(await sh(second, `cd ${PLACE}; test ! -e .muster-restore; stat --format=%s later`), "1048576");
     }),
 );
