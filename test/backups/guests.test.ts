@@ -123,7 +123,19 @@ test(
         await backups.muster("vm start mail");
         for (const { vm, count } of saved)
           await checkLines({ ...vm, guest: new GuestClient(site.lab.client, vm.guest.address) }, count);
-        assert.equal(await sh(site.lab.host("n2"), `cat ${PATH}/notes`), "notes");
+        const notes = (): Promise<string> => sh(site.lab.host("n2"), `cat ${PATH}/notes`);
+        assert.equal(await notes(), "notes");
+
+        // The volume is restored around its running guest.
+        const volume = `'${basename(PATH)} volume'`;
+        await backups.muster("backup target adopt nas");
+        await sh(site.lab.host("n2"), `echo later > ${PATH}/notes`);
+        await backups.muster(`backup restore ${volume} --in-place`);
+        assert.equal(await notes(), "notes");
+        await backups.muster(`backup undo ${volume}`);
+        await backups.muster(`backup discard ${volume}`);
+        assert.equal(await notes(), "later");
+        await sh(site.lab.host("n2"), `test -s ${saved[0]!.vm.source}`);
       });
     } finally {
       rmSync(kept, { recursive: true, force: true });

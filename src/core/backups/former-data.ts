@@ -8,6 +8,7 @@ import type { HealthLine } from "../../model/health.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { quoteWord } from "../../model/quote.ts";
+import { RBD_PREFIX } from "../../model/rbd.ts";
 import { roundedSize } from "../../model/sizes.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { VOLUME_ACCESS, VOLUME_SERVER, volumesNamedIn } from "../../model/volumes.ts";
@@ -46,7 +47,9 @@ export function siteOfFormer(state: ClusterState, former: FormerData): FormerSit
     ({ disk, replacement: one }) => disk ?? (disk === null && (!volumeOf(one) || volumeNamed(state, volumeOf(one)!))),
   );
   const disks = located.flatMap(({ disk }) => disk ?? []);
-  const other = isEvicted ? nodes.find((one) => isNodeUp(state, one)) : undefined;
+  const isShared = located.every(({ replacement: one }) => volumeOf(one) ?? placeOf(one).startsWith(RBD_PREFIX));
+  const other =
+    isEvicted || (isShared && !isNodeUp(state, former.node)) ? nodes.find((one) => isNodeUp(state, one)) : undefined;
   const node = (disks[0] && siteOfFiles(state, disks[0].name)) ?? other ?? former.node;
   const off = disks.find((disk) => siteOfFiles(state, disk.name) !== node || mountPointOf(disk) === "");
   if (off !== undefined) return { waitsFor: `the disk '${off.name}' is not mounted` };

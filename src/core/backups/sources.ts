@@ -14,7 +14,7 @@ import { USE_PERCENT } from "../../model/pools.ts";
 import { socketOf } from "../../model/postgresql-sessions.ts";
 import { POSTGRESQL_SERVER, programsOf } from "../../model/postgresql.ts";
 import { DATA_DIRECTORY } from "../../model/references.ts";
-import { isVm } from "../../model/vms.ts";
+import { diskSourcesOf, isVm, vmValue } from "../../model/vms.ts";
 import { passesCoordinator, VOLUME_ACCESS, VOLUME_SERVER } from "../../model/volumes.ts";
 import { volumeNameOf, volumePath, volumeSpecOf } from "../../model/volumes.ts";
 import { backupTargets } from "../state/backups.ts";
@@ -155,10 +155,13 @@ export function filesOf(state: ClusterState, resource: ResourceRecord, node: str
 
 function pathsWithOwnBackup(state: ClusterState, resource: ResourceRecord): string[] {
   if (databaseServerOf(resource) !== null) return [databaseOf(resource).directory];
-  const spec = isVm(resource) ? runningSpecOf(state, resource) : null;
-  if (spec === null) return [];
-  const written = spec.disks.filter(({ media }) => media === "disk").map(({ source }) => source);
-  return spec.stateDirectory === null ? written : [spec.stateDirectory, ...written];
+  if (!isVm(resource)) return [];
+  const [spec, values] = [runningSpecOf(state, resource), resource.privateProperties];
+  // A disk may wait for a restart, or be the target of a move.
+  const media = spec?.disks.filter((disk) => disk.media !== "disk").map(({ name }) => name) ?? [];
+  const disks = [...(spec?.disks ?? []), ...diskSourcesOf(values)].filter(({ name }) => !media.includes(name));
+  const created = vmValue(values, "CreatedFiles") as readonly string[];
+  return [...(spec?.stateDirectory ? [spec.stateDirectory] : []), ...disks.map(({ source }) => source), ...created];
 }
 
 export function snapshotMethodOf(state: ClusterState, resource: ResourceRecord, node: string): SnapshotMethod {

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { Cluster } from "../../../src/automation/index.ts";
 import { createCluster } from "../../../src/automation/objects.ts";
 import { fixOf } from "../../../src/console/actions/fixes.ts";
+import { filesOfRole } from "../../../src/core/index.ts";
 import { parseCommandLine } from "../../../src/model/command-line.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { file } from "../interfaces/rows.ts";
@@ -115,4 +116,14 @@ test("metrics show each role's last backup, failures and unprotected roles", asy
   assert.deepEqual(await values(',target="nas"', "target_damaged"), [0]);
   await facade.command({ verb: "backup.finish", ...attempt, outcome: "failed", findings });
   assert.deepEqual(await values(',target="nas"', "target_damaged"), [1]);
+});
+
+test("the restore of a volume leaves the target of a disk's move in place", async () => {
+  const { client, facade } = openSite();
+  await facade.addVolume();
+  await client.procedure("vm create", { name: "web", rbdPool: "rbd", sizeBytes: 1024 ** 3, start: false });
+  const privateProperties = { "CreatedFiles+": ["/ClusterStorage/data/web-disk0.qcow2"] };
+  await facade.command({ verb: "resource.set", resource: "web machine", privateProperties, force: true });
+  const [files] = filesOfRole(facade.state(), facade.state().groupIdNamed("data volume")!);
+  assert.deepEqual(files!.excluded, ["lost+found", "web-disk0.qcow2"]);
 });

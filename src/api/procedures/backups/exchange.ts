@@ -1,5 +1,5 @@
 import { describeRole, formerDataOf, hardwareChangeOf, replacementsNow } from "../../../core/index.ts";
-import { describeFileServers, unfinishedExchangeOf } from "../../../core/index.ts";
+import { describeFileServers, filesOfRole, unfinishedExchangeOf } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
 import { FORMER_DATA_MAX, isOfMember, placeOf } from "../../../model/backups/former-data.ts";
@@ -49,6 +49,7 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   const unmount = await mountStorage(work, documentOf(work, name)!);
   const interrupted = unfinishedExchangeOf(work.state, role.id);
   const restart = interrupted && (await resumeExchange(work, interrupted)).start;
+  if (restart) work.undo(restart, "What was stopped for the interrupted restore has not started. See: muster status");
   const node = (): string => member ?? nodeWithStorage(work, name);
   await how.prove?.(node());
   const planned = how.plan();
@@ -60,7 +61,10 @@ export async function exchangeInPlace(work: Work, how: InPlace): Promise<Procedu
   const users = controlOfUsers(work, name, documentOf(work, name)!);
   const former = interrupted ? `'${name}' has the data of the interrupted restore.` : `'${name}' has its former data.`;
   const startAgain = `To start it: muster role start ${quoteWord(name)}`;
-  work.undo(async () => (await users.start(), former), `${former} ${startAgain}`);
+  work.undo(
+    async () => (await users.start(), former),
+    `${former} Not all that was stopped has started. See: muster status`,
+  );
   await users.stop();
   const choice = { verb: "replica.choose", group: role.id, node: member! } as const;
   let hasChosen = false;
@@ -116,6 +120,14 @@ async function describeExchange(work: Work, { name, plan, member }: InPlace): Pr
   const [{ id }, exchange] = [describeRole(work.state, name), plan()];
   requireOwnPlaces(work, id, exchange);
   checkInitiators(work, name);
+  if (exchange.replacements.length === 0)
+    throw failed(
+      `The backup has no files of '${name}'.`,
+      "Guests and databases have their own. See: muster backup list",
+    );
+  for (const { directory, shownAt } of exchange.undoes === undefined ? filesOfRole(work.state, id) : [])
+    if (!exchange.replacements.some((one) => placeOf(one) === directory))
+      work.warn(`The backup has no other files of ${shownAt}. Any that are there now stay.`);
   const kept = formerDataOf(work.state, id).filter(({ phase }) => phase === "kept");
   if (exchange.undoes === undefined && kept.length >= FORMER_DATA_MAX.ofRole)
     throw failed(

@@ -110,6 +110,8 @@ export async function mountStorage(work: Work, role: RoleDocument): Promise<() =
 /** Stops and starts those that use the data at this moment. The storage stays mounted. */
 export function controlOfUsers(work: Work, name: string, role: RoleDocument) {
   const users = usersOf(work, name, role);
+  // Another role on the volume that was broken already shows nothing about the restored data.
+  const ailing = users.filter((one) => one.role !== name && describeRole(work.state, one.role).state !== "Online");
   const programs = Object.entries(role.resources ?? {}).filter(
     ([, one]) => !isStorage(one) && one.type !== VOLUME_SERVER,
   );
@@ -123,7 +125,13 @@ export function controlOfUsers(work: Work, name: string, role: RoleDocument) {
   return {
     requireStopped,
     async start(): Promise<void> {
-      for (const user of users.toReversed()) await work.complete(user.start, SETTLE_LIMIT_MS);
+      const errors: unknown[] = [];
+      for (const user of users.toReversed())
+        await work.complete(user.start, SETTLE_LIMIT_MS).catch((error: unknown) => {
+          if (!ailing.includes(user)) errors.push(error);
+          else work.warn(`Role '${user.role}' does not run, as before. See: muster why ${quoteWord(user.role)}`);
+        });
+      if (errors.length > 0) throw errors[0];
     },
     async stop(): Promise<void> {
       for (const user of usersOf(work, name, role)) await work.complete(user.stop, SETTLE_LIMIT_MS);
