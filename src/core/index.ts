@@ -236,6 +236,7 @@ export type { BackupFilter } from "./backups/choice.ts";
 export { chooseRun, rolesOfRun } from "./backups/run-choice.ts";
 export type { RoleOfRun } from "./backups/run-choice.ts";
 export { discardCommandOf, formerDataDuties, siteOfFormer, titleOfFormer } from "./backups/former-data.ts";
+export { whyInUse } from "./state/ownership.ts";
 export { whyFormerInUse } from "./backups/former-data.ts";
 export { allFormerData, formerDataOf, isBeingUndone, isRestoreRunning } from "./state/former-data.ts";
 export { roleNameOfFormer, unfinishedExchangeOf } from "./state/former-data.ts";

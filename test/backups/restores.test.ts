@@ -218,6 +218,18 @@ test("the backup that follows a loss does not silently take the place of the los
   await assert.rejects(cluster.run("backup restore", IN_PLACE), { message: /is missing/, next });
 });
 
+test("an undo attaches a disk again that is in the directory of its former guest", async (t) => {
+  const { cluster, read } = await withGuest(t);
+  const attachDisk = `${cluster.disksOf("web")["disk1"]},format=qcow2`;
+  await cluster.createGuest("new", "old");
+  await cluster.run("backup run", {});
+  await cluster.run("vm set", { group: "web", removeDisk: "disk1" });
+  await cluster.run("vm set", { group: "new", attachDisk });
+  await cluster.run("backup restore", { role: "new", inPlace: true });
+  await cluster.run("backup undo", { role: "new" });
+  assert.deepEqual(read("new"), [0, 2]);
+});
+
 test("a time never leads to an earlier role with the same name", async (t) => {
   const { cluster } = await withGuest(t);
   await cluster.run("vm delete", { group: "web", deleteFiles: true });

@@ -20,8 +20,12 @@ const { values } = parseArgs({
 const bug = values.bug === undefined ? undefined : (BUGS[values.bug] ?? assert.fail(`Bugs: ${Object.keys(BUGS)}`));
 const openStorage = await loadStorage(values.real === true, bug);
 const { counts, runSequence } = await import("./sequence.ts");
+let passed = 0;
 const result = await fc.check(
-  fc.asyncProperty(sequences, (steps) => runSequence(steps, openStorage())),
+  fc.asyncProperty(sequences, async (steps) => {
+    await runSequence(steps, openStorage());
+    if (++passed % (values.real ? 1 : 500) === 0) console.error(`${passed} sequences have passed`);
+  }),
   // Shrinking runs hundreds of sequences.
   { numRuns: Number(values.sequences), endOnFailure: values.real === true || bug !== undefined },
 );

@@ -16,7 +16,10 @@ import type { Storage } from "./storage.ts";
  */
 
 const disks = new Map<string, number>();
-const snapshots = new Map<string, { readonly tags: readonly string[]; readonly content: string }>();
+const snapshots = new Map<
+  string,
+  { readonly tags: readonly string[]; readonly content: string; readonly disk: string }
+>();
 let snapshotCount = 0;
 
 export function openStorage(): Storage {
@@ -27,6 +30,8 @@ export function openStorage(): Storage {
     directory: (name) => `/model/guests/${name}`,
     fill: (disk, value) => void disks.set(disk, value),
     read: (disk) => disks.get(disk) ?? null,
+    readBackup: (id, disk) =>
+      Number([...snapshots.values()].find((one) => one.disk === disk && one.tags.includes(`backup=${id}`))!.content),
     files: () => [...disks.keys()],
     snapshots: () => [...snapshots.keys()],
     removeSnapshot: (id) => void snapshots.delete(id),
@@ -51,9 +56,9 @@ function answerVmOrder({ name, order }: NamedOrder) {
   return { result: results[name as keyof typeof results] ?? null };
 }
 
-async function store(content: string, { tags }: SnapshotOptions): Promise<Stored> {
+async function store(content: string, { tags }: SnapshotOptions, disk = ""): Promise<Stored> {
   const snapshot = (++snapshotCount).toString(16).padStart(8, "0").repeat(8);
-  snapshots.set(snapshot, { tags, content });
+  snapshots.set(snapshot, { tags, content, disk });
   return { snapshot, sizeBytes: DISK_BYTES, addedBytes: 0, fileCount: 1, unread: [], unreadCount: 0 };
 }
 
@@ -75,7 +80,7 @@ export async function captureGuest({ resource, spec }: GuestSource, reading: Rea
   const storeDisks = async (): Promise<void> => {
     for (const disk of savedDisksOf(spec))
       await reading.store({ kind: "disk", resource, name: imageNameOf(disk) }, (options) =>
-        store(String(disks.get(disk.source)), options),
+        store(String(disks.get(disk.source)), options, disk.name),
       );
   };
   return { consistency: "application", isFixed: true, store: storeDisks };

@@ -3,8 +3,13 @@ import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { answerVmOrder } from "../../../src/service/vm-orders.ts";
-import { DISK_BYTES } from "./storage.ts";
+import { DISK_BYTES, PASSWORD } from "./storage.ts";
 import type { Storage } from "./storage.ts";
+
+function valueOf(bytes: Buffer): number {
+  assert.ok(bytes.equals(Buffer.alloc(DISK_BYTES, bytes[0])), "a disk has mixed bytes, or another size");
+  return bytes[0]!;
+}
 
 /** qcow2 files that QEMU's tools read and write, and a repository of restic. */
 export function openStorage(): Storage {
@@ -16,9 +21,12 @@ export function openStorage(): Storage {
     read(disk) {
       if (!existsSync(disk)) return null;
       execFileSync("qemu-img", ["convert", "-f", "qcow2", "-O", "raw", disk, `${root}/raw`]);
-      const bytes = readFileSync(`${root}/raw`);
-      assert.ok(bytes.equals(Buffer.alloc(DISK_BYTES, bytes[0])), `${disk} has mixed bytes, or another size`);
-      return bytes[0]!;
+      return valueOf(readFileSync(`${root}/raw`));
+    },
+    readBackup(id, disk) {
+      const env = { ...process.env, RESTIC_REPOSITORY: `${root}/repository`, RESTIC_PASSWORD: PASSWORD };
+      const args = ["--no-cache", "--no-lock", `--tag=backup=${id}`, `--path=/${disk}.raw`, "latest", `/${disk}.raw`];
+      return valueOf(execFileSync("restic", ["dump", ...args], { env, maxBuffer: 2 * DISK_BYTES }));
     },
     files: () => globSync(`${root}/guests/**/*.qcow2*`),
     snapshots: () => readdirSync(`${root}/repository/snapshots`),

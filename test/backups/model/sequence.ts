@@ -118,12 +118,16 @@ class Sequence {
     return Object.fromEntries(disks.map(([name, path]) => [name, this.#storage.read(path)]));
   }
 
-  /** Every backup has its bytes, and after a day no restore has left anything. */
+  /** Every backup has its bytes, so has a copy of the oldest, and after a day no restore has left anything. */
   async #finish(): Promise<void> {
-    for (const { id, site, role, values } of this.#model.backups.filter((one) => one.role && !one.isLost)) {
+    const backups = this.#model.backups.filter((one) => one.role && !one.isLost);
+    for (const { id, values } of backups)
+      for (const [disk, value] of Object.entries(values))
+        assert.equal(this.#storage.readBackup(id, disk), value, "a backup has other bytes");
+    for (const { id, site, role, values } of backups.slice(0, 1)) {
       const [{ cluster }, as] = [site as Pair, `copy-${id}`];
       await cluster.run("backup restore", { role: role!.name, backup: id, as, directory: this.#newDirectory() });
-      assert.deepEqual(this.#read(cluster, as), values, "a backup has other bytes");
+      assert.deepEqual(this.#read(cluster, as), values, "a copy has other bytes");
     }
     nowMs += 25 * HOUR_MS;
     for (const { cluster } of this.#sites) await cluster.doDueWork();

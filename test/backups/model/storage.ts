@@ -9,6 +9,8 @@ export interface Storage {
   fill(disk: string, value: number): void;
   /** @returns null if it does not exist */
   read(disk: string): number | null;
+  /** From the repository itself. @param disk its name */
+  readBackup(id: string, disk: string): number;
   /** The paths of all files of guests. */
   files(): string[];
   /** The ids of restic's snapshots. */

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { formerDataOf, levelOf, requireOwnership, runningOperations, siteOfFormer } from "../../../core/index.ts";
+import { whyInUse } from "../../../core/index.ts";
 import { savedDisksOf } from "../../../model/backups/contents.ts";
 import type { BackupReference } from "../../../model/backups/contents.ts";
 import { placeOf, stagedIdOf, usedBytesOfFormer } from "../../../model/backups/former-data.ts";
@@ -41,7 +42,11 @@ export function newRestoreId(): string {
 export function requireOwnPlaces(work: Work, role: GroupId | undefined, { replacements, hardware }: Exchange): void {
   const attached = hardware.flatMap(({ after }) => savedDisksOf(vmSpecOf(after)).map(({ source }) => source));
   const replaced = replacements.flatMap((one) => (one.kind === "files" ? [] : placeOf(one)));
-  requireOwnership(work.state, role, [...replaced, ...attached]);
+  // A disk that the guest gains replaces nothing, so it may be in another guest's directory, as long as none uses it.
+  const present = hardware.flatMap(({ before }) => vmSpecOf(before).disks.map(({ source }) => source));
+  const gained = attached.filter((place) => !present.includes(place) && whyInUse(work.state, [place]) === null);
+  const places = [...replaced, ...attached].filter((place) => !gained.includes(place));
+  requireOwnership(work.state, role, places);
 }
 
 /** Reports the steps. */
