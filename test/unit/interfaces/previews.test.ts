@@ -41,6 +41,8 @@ const SHARE = [
 const LUN = ["iscsi target add first", "iscsi disk add lun --target first --size 10M"];
 
 const TARGET = [...DISK, "role create app --disk data -- /srv/app", "backup target add nas /mnt/nas"];
+const IN_PLACE = `app --in-place --backup ${STORED.id}`;
+const RESTORED = [...TARGET, `backup restore ${IN_PLACE}`];
 const JOB = [...TARGET, "backup job add nightly --all"];
 
 const ALONE = ["replica set orders n1 --asynchronous", "replica remove orders n2"];
@@ -84,9 +86,12 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     [POOLED, "main"],
   ],
   "backup restore": [
+    [TARGET, IN_PLACE],
     [TARGET, "app --in-place"],
     [TARGET, "app"],
   ],
+  "backup undo": [[RESTORED, "app"]],
+  "backup discard": [[RESTORED, "app"]],
   "backup delete": [[TARGET, STORED.id]],
   "backup job set": [[JOB, "nightly --keep-daily 1"]],
   "backup target adopt": [[JOB, "nas"]],

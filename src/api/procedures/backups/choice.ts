@@ -70,7 +70,7 @@ export async function openBackup(work: Work, stored: ListedBackup, choice: Choic
     if (entry === undefined)
       throw new Error(`its manifest is gone. For the parts that are left: restic snapshots --tag backup=${id}`);
     if (entry.surplus !== undefined)
-      throw new Error("snapshots were added to it. On its server, 'muster backup prune --dry-run' names them");
+      throw new Error("snapshots were added to it. On its server, a dry run of 'backup prune' names them");
     return { manifest: await repository.manifest(entry), snapshots: entry.snapshots.slice(0, -1) };
   };
   const { manifest, snapshots } = await read().catch(({ message }: Error) => {
