@@ -1,8 +1,8 @@
 import { family } from "../http/prometheus.ts";
 import type { Labels, Sample } from "../http/prometheus.ts";
 import type { CallFigures } from "../model/calls.ts";
-import { EVENT_LEVELS } from "../model/events.ts";
-import type { EventLevel } from "../model/events.ts";
+import { EVENT_LEVELS } from "../model/event-levels.ts";
+import type { EventLevel } from "../model/event-levels.ts";
 import { FINDING_CODES } from "../model/findings.ts";
 import type { FindingCode } from "../model/findings.ts";
 import { healthLevels } from "../model/health.ts";

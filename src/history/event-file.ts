@@ -1,6 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { SQLInputValue } from "node:sqlite";
-import { EVENT_LEVELS, isOwnEvent } from "../model/events.ts";
+import { EVENT_LEVELS } from "../model/event-levels.ts";
+import { isOwnEvent } from "../model/events.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import { openExclusive } from "./connection.ts";
 import type { HistoryLimits } from "./contract.ts";

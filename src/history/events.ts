@@ -1,5 +1,7 @@
-import { EVENT_LEVELS, isOwnEvent } from "../model/events.ts";
-import type { ClusterEvent, EventLevel } from "../model/events.ts";
+import { EVENT_LEVELS } from "../model/event-levels.ts";
+import type { EventLevel } from "../model/event-levels.ts";
+import { isOwnEvent } from "../model/events.ts";
+import type { ClusterEvent } from "../model/events.ts";
 import { compareOrdinalIds } from "../model/identifiers.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { parseCommandLine } from "./command-line.ts";
 import { invalid } from "./errors.ts";
-import type { EventLevel } from "./events.ts";
+import type { EventLevel } from "./event-levels.ts";
 import type { EventId } from "./identifiers.ts";
 import type { Incident } from "./incidents.ts";
 import { recipientsOf } from "./mail.ts";

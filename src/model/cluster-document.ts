@@ -1,6 +1,6 @@
 import type { Subscription } from "./alerts.ts";
 import type { Command } from "./commands/index.ts";
-import type { EventLevel } from "./events.ts";
+import type { EventLevel } from "./event-levels.ts";
 import type { PropertyBag } from "./property-definition.ts";
 import type { RealmDocument } from "./realms.ts";
 import type { PendingChange } from "./restart-pending.ts";

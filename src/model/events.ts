@@ -1,9 +1,5 @@
+import type { EventLevel } from "./event-levels.ts";
 import type { EventId } from "./identifiers.ts";
-
-/** Worst first. The last level, which records who changed what, is shown only on request. */
-export const EVENT_LEVELS = ["critical", "error", "warning", "information", "audit"] as const;
-
-export type EventLevel = (typeof EVENT_LEVELS)[number];
 
 /** A local event of one node. It is not in the replicated log, so its epoch is 0. */
 export function isOwnEvent(id: string): boolean {

@@ -11,7 +11,7 @@ import { schemaOf } from "../../model/commands/declaration.ts";
 import type { Declaration } from "../../model/commands/declaration.ts";
 import { BAG_SCHEMA } from "../../model/commands/field.ts";
 import { poolCommands } from "../../model/commands/pools.ts";
-import { EVENT_LEVELS } from "../../model/events.ts";
+import { EVENT_LEVELS } from "../../model/event-levels.ts";
 import type { DatabaseValue } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { REALM_SETTINGS, REALM_TYPES } from "../../model/realms.ts";

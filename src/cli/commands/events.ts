@@ -1,6 +1,7 @@
 import { Option } from "commander";
 import type { Command as Program } from "commander";
-import { EVENT_LEVELS, isOwnEvent } from "../../model/events.ts";
+import { EVENT_LEVELS } from "../../model/event-levels.ts";
+import { isOwnEvent } from "../../model/events.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import { asking } from "../common.ts";

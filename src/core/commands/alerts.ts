@@ -1,8 +1,8 @@
 import { checkTarget, sourceOf } from "../../model/alerts.ts";
 import type { AlertRecord, Subscription } from "../../model/alerts.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
-import { EVENT_LEVELS } from "../../model/events.ts";
-import type { EventLevel } from "../../model/events.ts";
+import { EVENT_LEVELS } from "../../model/event-levels.ts";
+import type { EventLevel } from "../../model/event-levels.ts";
 import { compareOrdinalIds, ordinalId } from "../../model/identifiers.ts";
 import { INCIDENTS_PER_NOTE, INCIDENT_TEXT_MAX, mergeIncidents } from "../../model/incidents.ts";
 import type { Incident } from "../../model/incidents.ts";

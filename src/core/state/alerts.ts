@@ -1,7 +1,7 @@
 import { sourceOf } from "../../model/alerts.ts";
 import type { AlertRecord } from "../../model/alerts.ts";
 import { MusterError } from "../../model/errors.ts";
-import { EVENT_LEVELS } from "../../model/events.ts";
+import { EVENT_LEVELS } from "../../model/event-levels.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import { compareOrdinalIds } from "../../model/identifiers.ts";
 import type { NodeId } from "../../model/identifiers.ts";

@@ -1,5 +1,5 @@
 import type { Subscription } from "../alerts.ts";
-import { EVENT_LEVELS } from "../events.ts";
+import { EVENT_LEVELS } from "../event-levels.ts";
 import { INCIDENTS_PER_NOTE } from "../incidents.ts";
 import type { Incident } from "../incidents.ts";
 import { command } from "./declaration.ts";

@@ -1,4 +1,4 @@
-import type { EventLevel } from "../../model/events.ts";
+import type { EventLevel } from "../../model/event-levels.ts";
 import type { ClusterParameters, HostId, PortRule } from "./parameters.ts";
 import type { CauseName, HostState, OutReason } from "./states.ts";
 

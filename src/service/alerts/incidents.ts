@@ -1,5 +1,7 @@
-import { callsPerson, EVENT_LEVELS, EventCatalogue } from "../../model/events.ts";
-import type { ClusterEvent, EventLevel } from "../../model/events.ts";
+import { EVENT_LEVELS } from "../../model/event-levels.ts";
+import type { EventLevel } from "../../model/event-levels.ts";
+import { callsPerson, EventCatalogue } from "../../model/events.ts";
+import type { ClusterEvent } from "../../model/events.ts";
 import {
   INCIDENT_KINDS,
   INCIDENT_TEXT_MAX,

@@ -1,6 +1,8 @@
 import type { ClusterState } from "../../core/index.ts";
-import { EVENT_LEVELS, EventCatalogue } from "../../model/events.ts";
-import type { ClusterEvent, EventLevel } from "../../model/events.ts";
+import { EVENT_LEVELS } from "../../model/event-levels.ts";
+import type { EventLevel } from "../../model/event-levels.ts";
+import { EventCatalogue } from "../../model/events.ts";
+import type { ClusterEvent } from "../../model/events.ts";
 
 /** How long a role was not online although it should have been. */
 export interface Outages {

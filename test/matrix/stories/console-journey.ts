@@ -81,7 +81,8 @@ async function backUpAndRestore(root: Visitor, site: Site): Promise<void> {
   await restore.waitFor();
   await onPrimary(site, "delete from stock");
   await restore.click();
-  await root.field("In place").check();
+  await root.enter({ "What to do": "in-place" });
+  await root.field("Date").selectOption({ index: 1 });
   await root.confirm("Restore", /muster backup restore orders .*--in-place/, { staysOpen: true });
   await closeOutcome(root);
   assert.equal(await onPrimary(site, "select n from stock"), "42");

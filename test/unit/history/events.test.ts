@@ -7,7 +7,7 @@ import { EVENT_LIMITS } from "../../../src/history/contract.ts";
 import { EventFile } from "../../../src/history/event-file.ts";
 import { mergeEvents, ownEventId, selectEvents } from "../../../src/history/events.ts";
 import type { EventQuery } from "../../../src/history/events.ts";
-import { EVENT_LEVELS } from "../../../src/model/events.ts";
+import { EVENT_LEVELS } from "../../../src/model/event-levels.ts";
 import type { ClusterEvent } from "../../../src/model/events.ts";
 
 function event(id: string, wallTimeMs: number, more: Partial<ClusterEvent> = {}): ClusterEvent {
