@@ -29,17 +29,13 @@ import type * as Later from "./later.ts";
 import * as map from "./map/view.tsx";
 import * as nodes from "./nodes/list.tsx";
 import * as node from "./nodes/node.tsx";
-import * as operations from "./operations/list.tsx";
 import * as overview from "./overview/view.tsx";
 import * as roles from "./roles/list.tsx";
 import * as resources from "./roles/resources.tsx";
 import * as role from "./roles/role.tsx";
-import * as hosts from "./vms/list.tsx";
 
 /** The navigation: every section with its pages. */
 
-/** It is loaded on its own, to keep the first page small. */
-const Timeline = lazily<PageProps>(() => import("./timeline/view.tsx"));
 const later = (name: keyof typeof Later): Page["View"] =>
   lazily<PageProps>(async () => ({ View: (await import("./later.ts"))[name] }));
 
@@ -78,7 +74,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section(
       "Virtual machines",
       Monitor,
-      [list("vm", "Virtual machines", hosts.List), list("image", "Images", later("ImagesList"))],
+      [list("vm", "Virtual machines", later("VmsList")), list("image", "Images", later("ImagesList"))],
       [one("vm", later("VmOne"))],
     ),
     section(
@@ -129,7 +125,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
       Activity,
       [
         page("/events", "Events", events.View),
-        list("operation", "Operations", operations.List),
+        list("operation", "Operations", later("OperationsList")),
         page("/audit", "Audit log", later("AuditView")),
         list("alert", "Alerts", later("AlertsList")),
       ],
@@ -138,7 +134,7 @@ export const sectionGroups: Readonly<Record<string, readonly Section[]>> = {
     section(
       "Timeline",
       ChartNoAxesGantt,
-      [page("/timeline", "Timeline", Timeline), page("/failovers", "Failovers", later("FailoversView"))],
+      [page("/timeline", "Timeline", later("TimelineView")), page("/failovers", "Failovers", later("FailoversView"))],
       [page("/failovers/:id/:name", "Failover", later("FailoverView"))],
     ),
   ],
