@@ -44,19 +44,14 @@ async function snapshotsOf(repository: Repository, { id, snapshots }: BackupRefe
   throw new Error(`backup ${id} is no longer in its target`);
 }
 
-/**
- * Each part is compared with the manifest before it is read. Damage fails with "backup ID is damaged: …".
- *
- * @param isRead false = no part will be read, and the target is not needed
- */
+/** Each part is compared with the manifest before it is read. Damage fails with "backup ID is damaged: …". */
 export async function openParts(
   repository: Repository,
   reference: BackupReference,
   control: JobControl,
-  isRead: boolean,
 ): Promise<PartReader> {
   const [{ id, parts, skipsDamage = false }, { signal }] = [reference, control];
-  const snapshots = isRead ? await snapshotsOf(repository, reference) : [];
+  const snapshots = await snapshotsOf(repository, reference);
   const totalBytes = parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 1);
   const written = new Map<number, number>();
   const progressOf = (part: number) => (bytes: number) => {

@@ -15,7 +15,7 @@ import type { Restoring } from "./restoring.ts";
 /** As the order "replace". @param repository null = the order has no backup */
 export async function replace(repository: Repository | null, order: BackupOrder<"replace">, control: JobControl) {
   const { step, backup, replacements, token, staged = "new", undoes } = order;
-  const reader = step === "stage" && backup ? await openParts(repository!, backup, control, true) : null;
+  const reader = step === "stage" && backup ? await openParts(repository!, backup, control) : null;
   const notes: string[] = [];
   const note = (text: string): void => void notes.push(text);
   const restoring: Restoring = { reader, signal: control.signal, token, staged, undoes, note };
@@ -49,7 +49,7 @@ export async function extract(
   order: BackupOrder<"extract">,
   control: JobControl,
 ): Promise<BackupResult<"extract">> {
-  const reader = await openParts(repository, order.backup, control, true);
+  const reader = await openParts(repository, order.backup, control);
   const path = await extractPath(order, reader);
   return path !== null && order.backup.skipsDamage === true ? { path, notes: reader.notes } : path;
 }

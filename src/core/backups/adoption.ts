@@ -10,7 +10,8 @@ import type { Listing } from "./inventory.ts";
 
 /** Which backups `backup target adopt` makes this cluster's own. */
 
-const CLOCK_TOLERANCE_MS = 3_600_000;
+/** The clocks of two clusters may differ by this much. A later date is wrong or forged. */
+export const CLOCK_TOLERANCE_MS = 3_600_000;
 
 export interface Adoption {
   /** Oldest first, and all of one cluster. */

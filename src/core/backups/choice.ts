@@ -7,14 +7,12 @@ import { quoteWord } from "../../model/quote.ts";
 import { utcText } from "../../model/utc-text.ts";
 import { lastingIdOf } from "../state/backups.ts";
 import type { ClusterState } from "../state/state.ts";
+import { CLOCK_TOLERANCE_MS, clustersNamed } from "./adoption.ts";
 
 /**
  * Which backup a restore uses. A role that exists gets its own backups, by its lasting id. Those of another role or
  * cluster must be named. All lists are oldest first, and the functions throw MusterError.
  */
-
-/** The clocks of two clusters may differ by this much. A later date is wrong or forged. */
-const CLOCK_TOLERANCE_MS = 3_600_000;
 
 /** The options of a restore that select a backup. */
 export interface BackupFilter {
@@ -56,13 +54,10 @@ export function filterBackups(backups: readonly ListedBackup[], filter: BackupFi
   const { backup: id, beforeWallMs = Infinity, fromCluster } = filter;
   if (id !== undefined && filter.beforeWallMs !== undefined)
     throw invalid("--before", "give only one of --backup and --before");
-  const isNamed = ({ clusterId, clusterName = "" }: ListedBackup): boolean =>
-    fromCluster === undefined || clusterId === fromCluster || same(clusterName, fromCluster);
-  // A cluster may have had another name, and release 0.5 has stored none.
-  const clusters = new Set(backups.filter(isNamed).map(({ clusterId }) => clusterId));
-  if (fromCluster !== undefined && clusters.size === 0)
+  const clusters = fromCluster === undefined ? null : clustersNamed(backups, fromCluster);
+  if (clusters?.size === 0)
     throw invalid("--from-cluster", `no backup is of a cluster '${fromCluster}'. See: muster backup list`);
-  const ofCluster = backups.filter(({ clusterId }) => clusters.has(clusterId));
+  const ofCluster = backups.filter(({ clusterId }) => clusters?.has(clusterId) ?? true);
   if (id === undefined) return ofCluster.filter((one) => one.atWallMs < beforeWallMs);
   const found = ofCluster.filter((one) => one.id === id);
   if (found.length === 0) throw noBackup(`There is no backup ${id}${fromCluster ? " of that cluster" : ""}.`);

@@ -83,7 +83,7 @@ export class Bench {
     const parts = more.parts ?? (await this.partsOf(made));
     const reference = { target: this.target, id: made.id, parts, snapshots: made.snapshots.slice(0, -1), ...more };
     const control = { signal: this.signal, progress: () => undefined } as unknown as JobControl;
-    return openParts(this.repository, reference, control, true);
+    return openParts(this.repository, reference, control);
   }
 
   /** Restores the first part into `out`. @returns the notes */

@@ -9,7 +9,7 @@ import { BACKUP_RECORDS_LEVEL } from "../../../model/backups/records.ts";
 import { RESTORE_MARK } from "../../../model/backups/replacements.ts";
 import type { Replacement, RestoreStep } from "../../../model/backups/replacements.ts";
 import type { CommandOf } from "../../../model/commands/index.ts";
-import { MusterError } from "../../../model/errors.ts";
+import type { MusterError } from "../../../model/errors.ts";
 import type { GroupId } from "../../../model/identifiers.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { roundedSize } from "../../../model/sizes.ts";
@@ -26,12 +26,6 @@ import { failed, orderOn } from "./nodes.ts";
 /** false during an upgrade from release 0.5, which has no record of them. */
 export function keepsFormerData(work: Work): boolean {
   return levelOf(work.state) >= BACKUP_RECORDS_LEVEL;
-}
-
-/** @param what the subject of a sentence */
-export function requireRestoreLevel(work: Work, what: string): void {
-  if (!keepsFormerData(work))
-    throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what, needed: BACKUP_RECORDS_LEVEL, level: levelOf(work.state) });
 }
 
 export function newRestoreId(): string {

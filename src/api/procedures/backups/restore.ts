@@ -5,7 +5,7 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import type { Work } from "../work.ts";
 import { chooseBackup, openBackup } from "./choice.ts";
 import { checkPlaces, givenPlaces, PLACE_OPTIONS, placesFor, refuseUnusedPlaces } from "./destinations.ts";
-import { requireRestoreLevel } from "./replacing.ts";
+import { requireRecords } from "./records.ts";
 import { restoreCluster } from "./restore-cluster.ts";
 import { restoreInPlace } from "./restore-in-place.ts";
 import { restoreAsNew } from "./restore-new.ts";
@@ -19,7 +19,7 @@ export async function restoreBackup(work: Work, input: InputOf<"backup restore">
   if (all === (role !== undefined)) throw invalid("role", "give either the name of a role or --all");
   if (all && input.from !== undefined) throw invalid("--from", "it names the source of one role. See --from-cluster");
   await work.refresh();
-  if (input.allowIncomplete === true) requireRestoreLevel(work, "--allow-incomplete");
+  if (input.allowIncomplete === true) requireRecords(work, "--allow-incomplete");
   checkPlaces(work, input);
   if (role === undefined) return restoreCluster(work, input);
   if (path !== undefined) return restorePath(work, { ...input, role, path });
