@@ -9,11 +9,14 @@ import { listen } from "../http/listeners.ts";
 import { routeUpgrades } from "../http/upgrades.ts";
 import { MusterError } from "../model/errors.ts";
 import { limitConnections } from "../platform/connection-limits.ts";
+import { noteExit } from "../platform/exit-note.ts";
 import { returnFreeMemory } from "../platform/free-memory.ts";
 import { collectWhenCalm } from "../platform/garbage.ts";
+import { beginRun, finishRun } from "../platform/last-run.ts";
 import { LineWriter } from "../platform/line-writer.ts";
 import { peerUser } from "../platform/peer-user.ts";
 import { preferThisProcess } from "../platform/priority.ts";
+import { rawStack } from "../platform/stacks.ts";
 import { indicationOf } from "../providers/indication.ts";
 import { keptCertificate } from "../service/admission/secret-values.ts";
 import { clusterPaths, PUBLIC_SOCKET, readCluster } from "../service/directory/cluster-files.ts";
@@ -90,6 +93,7 @@ class NodeProcess {
     const { directory, node, workingDirectory, listen: tcp, start } = this.#options;
     const configuration = readCluster(directory);
     if (configuration === null) throw new MusterError("MUSTER_NOT_MEMBER", { path: directory });
+    const lastExit = beginRun(clusterPaths.lastRun(directory, node), (line) => this.#log(line));
     this.#service = new ClusterService({
       directory,
       configuration,
@@ -106,7 +110,7 @@ class NodeProcess {
     // This holds the main loop: once the service is a member, the others could take it for silent.
     const api = await createApi(this.#service, { token });
     await api.ready();
-    await this.#service.start();
+    await this.#service.start(lastExit);
     // Only now is it known that no other process is this node: what lies here is a leftover.
     rmSync(socket, { force: true });
     // One API, several listeners.
@@ -137,6 +141,9 @@ class NodeProcess {
   }
 
   fail(error: MusterError): never {
+    noteExit(
+      `it could not start: ${error.code === "MUSTER_INTERNAL" ? rawStack(error.cause ?? error) : error.message}`,
+    );
     this.#log(`cannot start: ${error.message} ${error.next}`);
     send({ kind: "failed", error: error.toBody() });
     process.exitCode = error.exitCode;
@@ -224,6 +231,7 @@ class NodeProcess {
     if (this.#servers.length > 0)
       for (const path of [clusterPaths.endpoint(directory, node), clusterPaths.socket(directory, node)])
         rmSync(path, { force: true });
+    finishRun(clusterPaths.lastRun(directory, node));
     await last();
     process.exit(0);
   }

@@ -221,6 +221,7 @@ function daemonOf(directory: string): Daemon {
     directory,
     socket: hostPaths.socket(directory),
     log: hostPaths.log(directory),
+    lastRun: hostPaths.lastRun(directory),
     processId: () => processIdOf(directory),
   });
 }

@@ -5,6 +5,7 @@ import { closeSync, existsSync, openSync, readFileSync, realpathSync } from "nod
 import { connect, createServer } from "node:net";
 import type { Server } from "node:net";
 import { MusterError } from "../model/errors.ts";
+import { quoteWord } from "../model/quote.ts";
 import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 
 /**
@@ -20,6 +21,8 @@ export interface DaemonPlan {
   /** It is there when this answers. */
   readonly socket: string;
   readonly log: string;
+  /** The file that records how it exited (platform/last-run.ts). */
+  readonly lastRun: string;
   /** null = not known, or it does not run. */
   readonly processId: () => number | null;
   /** Its name in claims, so that two kinds may share a directory. */
@@ -119,9 +122,16 @@ export class Daemon {
     return true;
   }
 
+  /** A shell waits for the program, because only a parent learns which signal has killed a process. */
   #spawn(args: readonly string[]): ChildProcess {
     const log = openSync(this.#plan.log, "a", 0o600);
-    const child = spawn(process.execPath, [...LEAN_NODE_OPTIONS, ...args], {
+    const command = [process.execPath, ...LEAN_NODE_OPTIONS, ...args].map(quoteWord).join(" ");
+    const file = quoteWord(this.#plan.lastRun);
+    const script = `unset MUSTER_RUN; setsid ${command}; code=$?
+      test ! -e ${file} || echo "exit-code exited $code" >>${file}`;
+    // The script is not an argument, so that a search for the program's command line finds only the program.
+    const child = spawn("/bin/sh", ["-c", 'eval "$MUSTER_RUN"'], {
+      env: { ...process.env, MUSTER_RUN: script },
       detached: true,
       cwd: "/",
       stdio: ["ignore", log, log],

@@ -136,6 +136,7 @@ function daemonOf(directory: string): Daemon {
     directory,
     socket: clusterPaths.socket(directory, host.node),
     log: clusterPaths.serviceLog(directory, host.node),
+    lastRun: clusterPaths.lastRun(directory, host.node),
     processId: () => processIdOf(directory, host.node),
   });
 }

@@ -8,6 +8,7 @@ import type { NodeProcessMessage, NodeProcessOptions } from "../api/node-main.ts
 import { ClusterClient } from "../client/cluster-client.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ClusterView } from "../model/views.ts";
+import { recordChildExit, removeExitNote } from "../platform/last-run.ts";
 import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
 import { isSource, packageUrl, programPath } from "../platform/programs.ts";
 import { checkClusterName, clusterPaths, createCluster, readCluster } from "../service/directory/cluster-files.ts";
@@ -164,6 +165,7 @@ export class LocalCluster {
       child.once("exit", (code, signal) => {
         clearTimeout(limit);
         node.child = null;
+        recordChildExit(clusterPaths.lastRun(this.directory, node.name), code, signal);
         const log = clusterPaths.serviceLog(this.directory, node.name);
         const problem = `node ${node.name} exited (${signal ?? code}). See ${log}`;
         reject(new MusterError("MUSTER_INTERNAL", { problem }));
@@ -211,7 +213,10 @@ export class LocalCluster {
     await Promise.all(this.#nodes.map((node) => endProcess(node)));
     rmSync(runningFile(this.directory), { force: true });
     this.#unlink();
-    if (this.#options.directory === null) rmSync(this.directory, { recursive: true, force: true });
+    if (this.#options.directory === null) {
+      for (const name of this.nodeNames) removeExitNote(clusterPaths.lastRun(this.directory, name));
+      rmSync(this.directory, { recursive: true, force: true });
+    }
     await new Promise((resolve) => this.#claim.close(resolve));
     forgetRuntimeRootIfEmpty();
   }

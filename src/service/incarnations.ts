@@ -2,6 +2,7 @@ import type { LeaveCause } from "../log/types.ts";
 import { MusterError } from "../model/errors.ts";
 import type { NodeId } from "../model/identifiers.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
+import { noteException } from "../platform/last-run.ts";
 import { isPortOpen } from "./catch-up-failures.ts";
 import { StallEvents } from "./events/stall-events.ts";
 import { isEmpty } from "./fencing/watchdog.ts";
@@ -206,6 +207,7 @@ export class Incarnations {
     try {
       action();
     } catch (error) {
+      noteException(error);
       this.#options.log(`fatal: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
       process.exit(70);
     }

@@ -2,6 +2,7 @@ import { describeNodes } from "../core/index.ts";
 import type { BackupAnswer, NamedBackupOrder } from "../model/backups/contents.ts";
 import type { JobControl } from "../model/operations.ts";
 import type { NamedPoolOrder, PoolAnswer } from "../model/pool-orders.ts";
+import { noteExit } from "../platform/exit-note.ts";
 import type { Secrets } from "../security/secrets.ts";
 import { growFileSystem, rescanDisk } from "../storage/grow.ts";
 import type { Examiner } from "../validation/examiner.ts";
@@ -49,8 +50,9 @@ type VmAnswer = RpcResult<"machineQuery">;
 
 const CRASH_AFTER_MS = 100;
 
-/** Simulates a crash: nothing is written, and no node is notified. */
+/** Simulates a crash: only the reason is recorded, and no node is notified. */
 function crashSoon(): true {
+  noteExit("an administrator had asked it to simulate a crash");
   setTimeout(() => process.kill(process.pid, "SIGKILL"), CRASH_AFTER_MS);
   return true;
 }

@@ -244,10 +244,10 @@ export class ClusterService implements ServiceFacade {
   // ---- incarnations --------------------------------------------------------
 
   /** Starts the first incarnation. @throws MusterError when this node cannot run as it is set up */
-  async start(): Promise<void> {
+  async start(lastExit: string | null = null): Promise<void> {
     await this.keyKeeper?.start();
     await this.history.open();
-    await this.history.own.started();
+    await this.history.own.started(lastExit);
     try {
       await this.#engines.start();
       await this.#incarnations.begin();

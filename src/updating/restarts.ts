@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { PackageUpdate, Restarts } from "../model/update-tasks.ts";
+import { bootMark, markedProcess } from "../platform/marks.ts";
 import { INIT_UNIT } from "../platform/process-unit.ts";
 import { writeWhole } from "../platform/whole-file.ts";
 import { systemReboot } from "./kernel.ts";
-import { bootMark, markedProcess } from "./marks.ts";
 import type { Outdated, Search } from "./outdated.ts";
 import { outdatedProcesses } from "./outdated.ts";
 import type { Context } from "./plugin.ts";

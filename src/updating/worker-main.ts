@@ -1,6 +1,6 @@
 import { clampTimerMs, monotonicMs } from "../platform/clock.ts";
+import { processMark } from "../platform/marks.ts";
 import { writeWhole } from "../platform/whole-file.ts";
-import { processMark } from "./marks.ts";
 import { Shell } from "./shell.ts";
 import type { Order } from "./task-files.ts";
 import { claimTask, readJson, taskFiles } from "./task-files.ts";

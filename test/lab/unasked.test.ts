@@ -45,11 +45,16 @@ test("a service that exits unasked fails a test whose body has passed", async (c
         await cluster.muster("n1", "node", "start");
       }
       checkExits(lab);
+      const events = JSON.stringify(await cluster.muster("n1", "events", "--json"));
+      const reasons = events.match(/(?<=had exited unexpectedly: )\w+ \w+ \w+/g);
+      assert.deepEqual(reasons?.slice(-2), ["the machine restarted", "it got SIGKILL"]);
       await crash(n1);
-      await untilGone();
+      await cluster.until("its exit is recorded", async () => !n1.processId("MUSTER_RUN"));
       hasPassed = true;
     });
-  const printed = await printedBy(context, () => assert.rejects(body(), /unasked exit: the service of n1/));
+  const printed = await printedBy(context, () =>
+    assert.rejects(body(), /unasked exit: the service of n1.*reason: it got SIGKILL/),
+  );
   assert.ok(hasPassed, printed);
   assert.ok(printed.includes(`${VIOLATION_MARKER}: unasked exit`), printed);
 });

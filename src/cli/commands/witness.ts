@@ -21,6 +21,8 @@ export function witnessCommands(program: Program): void {
     .option("--directory <dir>", "where the records are kept", "/var/lib/muster-witness")
     .action(async (options: ServeOptions) => {
       const { serveWitness } = await import("../../host/witness.ts");
+      const { readableStack } = await import("../../platform/stacks.ts");
+      process.on("uncaughtExceptionMonitor", (error) => printNote(`The witness daemon exits: ${readableStack(error)}`));
       const { server, fingerprint, admissionCode } = await serveWitness({
         directory: options.directory,
         listen: parseListen(options.listen),
@@ -33,9 +35,10 @@ export function witnessCommands(program: Program): void {
       );
       const properties = `Address=${hostname()}:${port} Fingerprint=${fingerprint} AdmissionCode=${admissionCode}`;
       data(`muster witness set daemon ${properties}`);
-      await new Promise<void>((resolve) => {
-        for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => resolve());
+      const received = await new Promise<string>((resolve) => {
+        for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => resolve(signal));
       });
+      printNote(`The witness daemon stops: it got ${received}.`);
       server.close();
       server.closeAllConnections();
     });

@@ -3,6 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { MusterError } from "../../model/errors.ts";
 import { KernelGate } from "../../network/gate.ts";
 import { Nftables } from "../../network/nftables.ts";
+import { noteExit } from "../../platform/exit-note.ts";
 import { becomeRealTime, exitProcess, kernelTickMs } from "../../platform/real-time.ts";
 import { isLate } from "../rules/late-renewals.ts";
 import type { Renewal } from "../rules/late-renewals.ts";
@@ -315,6 +316,7 @@ class LeaseThread {
   #exit(reason: string): void {
     if (this.#isClosing) return;
     this.#send({ type: "ended", reason });
+    noteExit(reason);
     // The main thread may have stopped reading messages.
     writeSync(
       STANDARD_ERROR,

@@ -3,6 +3,8 @@ import type { Server } from "node:http";
 import { createLocalServer } from "../../http/http-server.ts";
 import { createTlsServer, listen } from "../../http/listeners.ts";
 import { MusterError } from "../../model/errors.ts";
+import { noteExit } from "../../platform/exit-note.ts";
+import { beginRun, finishRun } from "../../platform/last-run.ts";
 import { LineWriter } from "../../platform/line-writer.ts";
 import { ROTATE_EVERY_MS, rotateLog } from "../../platform/log-rotation.ts";
 import { preferThisProcess } from "../../platform/priority.ts";
@@ -30,6 +32,7 @@ export async function runBalancedHost(directory: string, observer: NlbObserver |
     setInterval(() => void rotateLog(hostPaths.log(directory)), ROTATE_EVERY_MS).unref();
   } catch (error) {
     const known = MusterError.from(error);
+    noteExit(`it could not start: ${known.message}`);
     log(`cannot start: ${known.message} ${known.next}`);
     process.exit(known.exitCode);
   }
@@ -37,6 +40,7 @@ export async function runBalancedHost(directory: string, observer: NlbObserver |
 
 async function run(directory: string, observer: NlbObserver | null, log: (line: string) => void): Promise<void> {
   const file = balancedHost(directory);
+  const lastExit = beginRun(hostPaths.lastRun(directory), log);
   const secrets = readSecrets(directory);
   const identity = readIdentity(directory);
   const listeners: Server[] = [];
@@ -47,10 +51,12 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
     log,
     onLeft: () => void stop("this machine is no longer a host"),
     onEnd: (problem) => {
+      noteExit(problem);
       log(`exiting: ${problem}`);
       process.exit(70);
     },
   });
+  if (lastExit !== null) agent.reportExit(lastExit);
   const api = await createNlbApi(agent, { token: peerToken(secrets.key), directory });
   await api.ready();
   async function stop(reason: string): Promise<void> {
@@ -64,6 +70,7 @@ async function run(directory: string, observer: NlbObserver | null, log: (line: 
       listener.closeAllConnections();
     }
     rmSync(socket, { force: true });
+    finishRun(hostPaths.lastRun(directory));
     process.exit(0);
   }
   process.on("SIGTERM", () => void stop("it was asked to stop"));

@@ -227,6 +227,12 @@ export class NlbAgent implements NlbFacade {
     return this.#journal.after(after, limit);
   }
 
+  /** Records why the previous service of this host exited. */
+  reportExit(reason: string): void {
+    const text = `The load balancing service had exited unexpectedly: ${reason.replace(/\.$/, "")}.`;
+    this.#note("ServiceExited", null, text, "muster nlb status");
+  }
+
   onEvent(listener: (event: NlbEvent) => void): () => void {
     return this.#journal.subscribe(listener);
   }

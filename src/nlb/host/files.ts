@@ -58,6 +58,7 @@ export const hostPaths = {
   tokens: (directory: string) => join(directory, "tokens.json"),
   socket: (directory: string) => join(directory, "api.sock"),
   process: (directory: string) => join(directory, "process"),
+  lastRun: (directory: string) => join(directory, "last-run"),
   log: (directory: string) => join(directory, "agent.log"),
 } as const;
 

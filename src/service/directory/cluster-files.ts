@@ -110,6 +110,7 @@ export const clusterPaths = {
   initialStore: (directory: string, node: string) => join(directory, "nodes", node, "initial-store"),
   corosyncLog: (directory: string) => join(directory, "corosync", "corosync.log"),
   serviceLog: (directory: string, node: string) => join(directory, "nodes", node, "service.log"),
+  lastRun: (directory: string, node: string) => join(directory, "nodes", node, "last-run"),
   diskCheck: (directory: string, node: string) => join(directory, "nodes", node, "disk-check"),
   /** Names the watchdog of this machine for what systemd does after the service has exited. */
   watchdog: (directory: string) => join(directory, "watchdog"),

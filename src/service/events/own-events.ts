@@ -44,12 +44,17 @@ export class OwnEvents {
     return this.#nameOf();
   }
 
-  async started(): Promise<void> {
+  /** @param lastExit why the previous service exited, if that is recorded and it did not stop in good order */
+  async started(lastExit: string | null): Promise<void> {
     const codes = [EventCatalogue.ServiceStarted.code, EventCatalogue.ServiceStopped.code];
     const last = await Promise.all(codes.map((code) => this.#events.known({ code, node: this.#name, limit: 1 })));
     const [startedMs = 0, stoppedMs = 0] = last.map(([event]) => event?.wallTimeMs ?? 0);
-    const crashed = startedMs > stoppedMs ? " Before that it had exited unexpectedly." : "";
-    this.#events.own("ServiceStarted", `The service of ${this.#name} was started.${crashed}`);
+    const reason = lastExit ?? (startedMs > stoppedMs ? "no reason is recorded" : null);
+    if (reason !== null) {
+      const text = `The service of ${this.#name} had exited unexpectedly: ${reason.replace(/\.$/, "")}.`;
+      this.#events.own("ServiceExited", text, { next: "muster support-bundle" });
+    }
+    this.#events.own("ServiceStarted", `The service of ${this.#name} was started.`);
   }
 
   stopping(reason: string): void {

@@ -4,6 +4,7 @@ import { uptime } from "node:os";
 import { join } from "node:path";
 import { KernelHost } from "../../../src/lab/kernel/host.ts";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import { recordedExit } from "../../../src/platform/last-run.ts";
 import { TICK_MS } from "../../../src/platform/process-table.ts";
 import { checkSafety } from "../../support/safety.ts";
 import { beforeEachCall } from "./calls.ts";
@@ -21,6 +22,7 @@ const START_TICKS_INDEX = 19;
 const NOT_FATAL: readonly NodeJS.Signals[] = ["SIGSTOP", "SIGCONT"];
 /** What a service logs when it gives up. This also finds exits during the start, and in hosts with own kernels. */
 const FINAL_MESSAGE = /^(muster: node .* the service stops|\S+Z \S+ fatal: .*)$/gm;
+const LOGGED_REASON = /\S+Z \S+ the previous service exited unexpectedly: .*(\s+.* {4}at .*)*/g;
 
 /** What systemd logs in a whole machine when a service of Muster has crashed, or was killed because it hung. */
 const UNIT_FAILURE = /muster(-\w+)?\.service: Failed with result '[\w-]+'/g;
@@ -40,6 +42,8 @@ class HostWatch {
   readonly #host: LabHost;
   readonly #exits = new Set<string>();
   #service: Service | null = null;
+  /** The root directory of the host, when it was last on. */
+  #root = "";
 
   constructor(host: LabHost) {
     this.#host = host;
@@ -49,8 +53,10 @@ class HostWatch {
     const service = this.#service;
     if (service !== null && runs(service)) return;
     const isUnasked = service !== null && !service.isExitExpected && namedIn(service.endpoint) === service.processId;
-    if (isUnasked && read(`${service.proc}/1/stat`) !== "")
+    if (isUnasked && read(`${service.proc}/1/stat`) !== "") {
       this.#exits.add(`process ${service.processId} was gone at ${new Date().toISOString()}`);
+      this.#addRecordedReasons();
+    }
     this.#service = this.#find();
   }
 
@@ -69,14 +75,27 @@ class HostWatch {
       for (const [line] of read(join(directory, "service.log")).matchAll(FINAL_MESSAGE)) this.#exits.add(line);
     if (this.#host instanceof KernelHost && this.#host.isWhole)
       for (const [line] of this.#host.consoleOfAllBoots.matchAll(UNIT_FAILURE)) this.#exits.add(line);
+    if (this.#exits.size > 0) this.#addRecordedReasons();
     return [...this.#exits].map((exit) => `the service of ${this.#host.name}: ${exit}`);
+  }
+
+  /** Adds the reason of the last exit, and those that later starts have logged. */
+  #addRecordedReasons(): void {
+    for (const directory of this.#nodeDirectories()) {
+      const reason = recordedExit(join(directory, "last-run"), this.#root);
+      if (reason !== null) this.#exits.add(`recorded reason: ${reason}`);
+    }
+    const logs = this.#nodeDirectories().map((directory) => read(join(directory, "service.log")));
+    if (this.#host instanceof KernelHost && this.#host.isWhole) logs.push(this.#host.consoleOfAllBoots);
+    for (const [lines] of logs.join("\n").matchAll(LOGGED_REASON)) this.#exits.add(lines);
   }
 
   #find(): Service | null {
     // The processes of another kernel are not visible from outside.
     if (this.#host instanceof KernelHost) return null;
     try {
-      const proc = `/proc/${this.#host.initProcessId}/root/proc`;
+      this.#root = `/proc/${this.#host.initProcessId}/root`;
+      const proc = `${this.#root}/proc`;
       const services = this.#nodeDirectories()
         .map((directory) => join(directory, "endpoint.json"))
         .map((endpoint) => ({ proc, endpoint, processId: namedIn(endpoint), isExitExpected: false }));

@@ -21,6 +21,7 @@ test("a service that starts slowly is reported as still starting, with its log",
     directory,
     socket: join(directory, "socket"),
     log: join(directory, "service.log"),
+    lastRun: join(directory, "last-run"),
     processId: () => null,
   });
   let nowMs = 0;

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { hasEnded, readProcess } from "../platform/process-table.ts";
+import { hasEnded, readProcess } from "./process-table.ts";
 
 /** Changes with each start of the machine. A container shares its kernel's boot id, but has a new first process. */
 export function bootMark(): string {
