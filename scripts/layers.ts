@@ -227,6 +227,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     uses: ["model", "platform", "monitor/processes"],
     about: "updates this machine: plug-ins for package managers, what runs old code, restarts and reboots",
   },
+  "service/controllers": {
+    uses: ["model", "platform", "core", "node"],
+    about: "the contract of background tasks, and the runner that contains their failures",
+  },
   "service/directory": {
     uses: ["model", "platform", "core", "log", "database", "network", "storage", "resources", "security", "node"],
     about: "the node's state directory: configuration, keys, the database file",
@@ -306,7 +310,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     about: "events, history, changes and the output of roles",
   },
   "service/alerts": {
-    uses: ["model", "platform", "core", "history", "service/peers"],
+    uses: ["model", "platform", "core", "history", "service/peers", "service/controllers"],
     about: "sends events to alert targets",
   },
   "service/checkpoints": {
@@ -341,19 +345,31 @@ export const layers: Readonly<Record<string, Layer>> = {
       "service/peers",
       "service/engines",
       "service/admission",
+      "service/controllers",
     ],
     about: "what a node checks about itself and its peers",
   },
   "service/usage": {
-    uses: ["model", "platform", "core", "monitor/processes", "service/peers"],
+    uses: ["model", "platform", "core", "monitor/processes", "service/peers", "service/controllers"],
     about: "samples what this node and its roles use of processors, memory and disks, and keeps the last hour",
   },
   "service/storage": {
-    uses: ["model", "platform", "qemu", "core", "network", "storage", "file-server", "security", "node"],
+    uses: [
+      "model",
+      "platform",
+      "qemu",
+      "core",
+      "network",
+      "storage",
+      "file-server",
+      "security",
+      "node",
+      "service/controllers",
+    ],
     about: "keeps this node's copies of replicated disks, its mounts of volumes and its port filter",
   },
   "service/operations": {
-    uses: ["model", "platform", "core", "storage", "node", "service/storage"],
+    uses: ["model", "platform", "core", "storage", "node", "service/storage", "service/controllers"],
     about: "this node's part of operations: their progress, and the jobs that procedures give it",
   },
   "service/backups": {
@@ -367,11 +383,12 @@ export const layers: Readonly<Record<string, Layer>> = {
       "service/directory",
       "service/peers",
       "service/storage",
+      "service/controllers",
     ],
     about: "this node's part of backups: it claims the tasks that are due, carries them out, and reports",
   },
   "service/domain": {
-    uses: ["model", "platform", "core", "domain", "security"],
+    uses: ["model", "platform", "core", "domain", "security", "service/controllers"],
     about: "the accounts of the cluster and its roles in Active Directory, and their names in DNS",
   },
   "service/logins": {

@@ -9,6 +9,7 @@ import { healthLevels } from "../model/health.ts";
 import type { HealthLevel } from "../model/health.ts";
 import type { ValidationSummary } from "../model/validation.ts";
 import type { LeaseView } from "../model/views.ts";
+import type { TaskFigures } from "../service/controllers/task-health.ts";
 import type { LinkView, ServiceStatus } from "../service/facade.ts";
 import { validationFamilies } from "./update-metrics.ts";
 import { viewFamilies } from "./view-metrics.ts";
@@ -34,6 +35,7 @@ export interface ClusterFigures {
   readonly events: ReadonlyMap<EventLevel, number>;
   /** Problems that the node has detected with itself. */
   readonly findings: readonly FindingCode[];
+  readonly tasks: readonly TaskFigures[];
   /** Age of its oldest readiness check; null = it has no result yet. */
   readonly readinessAgeMs: number | null;
   /** The newest report that it has kept; null = it has none. */
@@ -81,10 +83,28 @@ export function clusterMetricsText(figures: ClusterFigures): string {
       (links ?? []).map((link): Sample => [{ ...own, peer: link.peer, link: link.link }, Number(link.isConnected)]),
     ),
     ...ownFamilies(figures, own),
+    ...taskFamilies(figures, own),
     ...leaseFamilies(figures, own),
     ...callFamilies(figures, own),
     ...(figures.view === null ? [] : viewFamilies(figures.view, own)),
   ].join("");
+}
+
+function taskFamilies({ tasks }: ClusterFigures, own: Labels): string[] {
+  return [
+    family(
+      "muster_background_task_failing",
+      "gauge",
+      "1 = this background task of the service fails or hangs. See muster status.",
+      tasks.map(({ name, isFailing }): Sample => [{ ...own, task: name }, Number(isFailing)]),
+    ),
+    family(
+      "muster_background_task_failures_total",
+      "counter",
+      "Failures of a background task since the service was started.",
+      tasks.map(({ name, failures }): Sample => [{ ...own, task: name }, failures]),
+    ),
+  ];
 }
 
 function ownFamilies(figures: ClusterFigures, own: Labels): string[] {

@@ -28,6 +28,7 @@ export const FINDING_CODES = [
   "ceph",
   "growth",
   "verification",
+  "background",
 ] as const;
 
 export type FindingCode = (typeof FINDING_CODES)[number];

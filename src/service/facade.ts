@@ -15,6 +15,7 @@ import type { Reports } from "../validation/reports.ts";
 import type { AgentTypes } from "./admission/agent-types.ts";
 import type { PlannedRestore } from "./admission/restore-plan.ts";
 import type { AlertSender } from "./alerts/sender.ts";
+import type { TaskHealth } from "./controllers/task-health.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import type { ChangeLog } from "./events/change-log.ts";
 import type { DatabaseListener } from "./events/database-watch.ts";
@@ -65,6 +66,8 @@ export interface ServiceFacade {
   readonly agents: Pick<AgentTypes, "installed" | "isUnregistered" | "show" | "callsHere">;
   /** This node's current findings. Other nodes receive only those that persist. */
   findings(): readonly NodeFinding[];
+  /** The health of this node's background tasks. */
+  readonly tasks: Pick<TaskHealth, "figures">;
   /** The single points of failure; null = not known for the cluster as it is now. */
   risks(): Risks | null;
   /**

@@ -41,6 +41,7 @@ import { openCommand, openTarget, sealCommand } from "./admission/secret-values.
 import { deliver } from "./alerts/delivery.ts";
 import { AlertSender } from "./alerts/sender.ts";
 import type { AlertSenderOptions } from "./alerts/sender.ts";
+import { TaskHealth } from "./controllers/task-health.ts";
 import { carriedCore } from "./directory/carried-core.ts";
 import { clusterPaths, nameOfNode, selfIn } from "./directory/cluster-files.ts";
 import type { ClusterConfiguration } from "./directory/cluster-files.ts";
@@ -101,6 +102,7 @@ export class ClusterService implements ServiceFacade {
   readonly #listeners = new Set<() => void>();
   readonly #watch = new DatabaseWatch();
   readonly changes = new ChangeLog();
+  readonly tasks: TaskHealth;
   readonly joining: Joining;
   readonly history: ServiceHistory;
   readonly output: OutputOfNodes;
@@ -129,6 +131,7 @@ export class ClusterService implements ServiceFacade {
     this.#options = options;
     const { directory, configuration, log } = options;
     const { host } = configuration;
+    this.tasks = new TaskHealth({ nodeName: options.node, nowMs: monotonicMs, log });
     const keys = (this.keys = host === undefined ? null : new NodeKeys(directory, configuration, host));
     const storedKeys = keys?.stored ?? readKey(directory);
     const secrets = (this.secrets = new Secrets(storedKeys, configuration.clusterId));
@@ -172,7 +175,7 @@ export class ClusterService implements ServiceFacade {
       self,
       state,
       log,
-      onEvent: (event) => this.alerts.onEvent(event),
+      onEvent: (event) => this.tasks.guardOf("alerts")(() => this.alerts.onEvent(event)),
     });
     this.alerts = this.#createAlerts(self, state);
     const isShared = configuration.host === undefined;
@@ -200,6 +203,7 @@ export class ClusterService implements ServiceFacade {
         lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer), this.#updates, this.#sampler],
         types: () => this.#types.loaded,
         alerts: this.alerts,
+        tasks: this.tasks,
         log,
         report: (name, text, next) => this.history.events.own(name, text, { next }),
         ...(start === undefined ? {} : { start }),
@@ -232,6 +236,7 @@ export class ClusterService implements ServiceFacade {
       isActive: () => this.#status.phase === "active",
       known: (query) => this.history.events.known(query),
       command: (command, timeoutMs) => this.command(command, timeoutMs),
+      guard: this.tasks.guardOf("alerts"),
       indicationOf: this.#options.indicationOf,
       deliver: (to, message, indication, mail = mailSettings(this.state())) =>
         deliver(openTarget(this.secrets, to), message, indication, {
@@ -281,9 +286,11 @@ export class ClusterService implements ServiceFacade {
 
   #onEntry(incarnation: Incarnation, entry: LogEntry, handled: Handled, replayed: boolean): void {
     const { input, result } = handled;
-    this.#watch.onEntry(entry, result);
-    this.changes.onEntry(entry, incarnation.node.stateMachine.state, replayed);
-    this.history.onEntry(entry, handled, incarnation.node.stateMachine, replayed);
+    const { stateMachine } = incarnation.node;
+    const guard = this.tasks.guardOf("notifications");
+    guard(() => this.#watch.onEntry(entry, result));
+    guard(() => this.changes.onEntry(entry, stateMachine.state, replayed));
+    this.tasks.guardOf("history")(() => this.history.onEntry(entry, handled, stateMachine, replayed));
     if (input.kind === "weights") this.#notifyEngines(incarnation);
     this.#followConfiguration(incarnation, result);
   }
@@ -354,7 +361,7 @@ export class ClusterService implements ServiceFacade {
   }
 
   #notify(): void {
-    for (const listener of this.#listeners) listener();
+    for (const listener of this.#listeners) this.tasks.guardOf("notifications")(listener);
   }
 
   // ---- facade --------------------------------------------------------------

@@ -35,6 +35,7 @@ import { TransferWatch } from "./checks/transfer-watch.ts";
 import { UnitWatch } from "./checks/unit-watch.ts";
 import { watchWitness } from "./checks/witness-watch.ts";
 import { ClusterAddresses } from "./cluster-addresses.ts";
+import type { TaskHealth } from "./controllers/task-health.ts";
 import { clusterPaths } from "./directory/cluster-files.ts";
 import type { EngineSource } from "./engines/engines.ts";
 import { Fencing } from "./fencing/fencing.ts";
@@ -73,6 +74,7 @@ export interface SubsystemOptions {
   readonly types: () => NodeTypes | null;
   readonly alerts: Pick<AlertSender, "problem" | "next">;
   readonly log: (line: string) => void;
+  readonly tasks: TaskHealth;
   readonly report: ReportOwnEvent;
   /** null = all nodes share one machine, which has no volumes. */
   readonly volumes: Volumes | null;
@@ -148,6 +150,7 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
     { findings: () => typeFindings(self, node.stateMachine.state, options.types()) },
     peers && { tick: (nowMs) => peers.tick(nowMs, Date.now()), findings: (nowMs) => peers.found(nowMs) },
     separate,
+    options.tasks,
     // Without their `close`, which the type only hides.
     ...options.lasting.map((one) => ({ tick: one?.tick?.bind(one), findings: one?.findings?.bind(one) })),
     new Housekeeping(options.directory, self.name, activeState),
@@ -170,11 +173,12 @@ export function createSubsystems(options: SubsystemOptions, incarnation: Parts, 
   };
 }
 
-function watchReadiness({ secrets }: SubsystemOptions, incarnation: Parts): ReadinessWatch {
+function watchReadiness({ secrets, tasks }: SubsystemOptions, incarnation: Parts): ReadinessWatch {
   const { member, node, monitor, lease } = incarnation;
   const state = (): ClusterState => node.stateMachine.state;
   return new ReadinessWatch({
     self: member,
+    guard: tasks.guardOf("readiness"),
     state,
     bridges: { read: bridgeCarriers, gatewaysOf: (bridge) => hostNeighbours(bridge, "gateway"), ask: askNeighbours },
     examine: (proposal) => monitor.examine(proposal),

@@ -1,4 +1,4 @@
-import { configuredWitness, ONLY, witnessState } from "../core/index.ts";
+import { configuredWitness, durableHash, ONLY, witnessState } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { ClusterBackup } from "../model/backup.ts";
 import { finding } from "../model/findings.ts";
@@ -16,22 +16,6 @@ export interface WitnessCopyOptions {
 const PAUSE_MS = 10_000;
 /** Making the backup of a large cluster takes at most this share of the main thread. */
 const SHARE = 0.01;
-/** The tables in a backup. */
-const TABLES = [
-  "cluster",
-  "nodes",
-  "groups",
-  "resources",
-  "groupSets",
-  "faultDomains",
-  "affinityRules",
-  "networks",
-  "networkInterfaces",
-  "users",
-  "realms",
-  "alerts",
-  "keys",
-] as const;
 
 /** The orderer keeps a backup on the disk of a disk witness. No command waits for it. */
 export class WitnessCopy {
@@ -61,7 +45,7 @@ export class WitnessCopy {
       return;
     }
     const { state, lineage } = source;
-    const hashes = JSON.stringify(TABLES.map((name) => state.tables[name].hash));
+    const hashes = durableHash(state);
     this.#nextMs = nowMs + PAUSE_MS;
     if (hashes === this.#written) return;
     const beganMs = monotonicMs();

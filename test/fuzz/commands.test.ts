@@ -11,6 +11,7 @@ import { commonProperties } from "../../src/model/properties.ts";
 import * as fc from "../support/fast-check.ts";
 import { Driver } from "../unit/core/driver.ts";
 import { ordersRole } from "../unit/core/replicated.ts";
+import { askAsServices } from "./ticked-queries.ts";
 
 /**
  * Whatever comes as a command: it is carried out, or refused with a reason and nothing is changed. Never does the
@@ -633,6 +634,8 @@ function throughTheLog(given: unknown): Command {
 function checkOne(driver: Driver, given: unknown): void {
   const before = driver.configuration();
   const everything = driver.everything();
+  const backup = core.describeBackup(driver.state);
+  const hash = core.durableHash(driver.state);
   const dry = core.dryRun(driver.state, throughTheLog(given));
   assert.equal(driver.everything(), everything, "a dry run changed something");
   const result = driver.command(throughTheLog(given));
@@ -650,6 +653,9 @@ function checkOne(driver: Driver, given: unknown): void {
   assert.equal(core.snapshot(core.restore(core.snapshot(driver.state))), core.snapshot(driver.state));
   core.describeCluster(driver.state);
   core.describeBackupStatus(driver.state);
+  askAsServices(driver.state);
+  // The copy on a disk witness is written only after this hash has changed.
+  if (core.durableHash(driver.state) === hash) assert.deepEqual(core.describeBackup(driver.state), backup);
 }
 
 test(`${RUNS} commands of every kind, one after the other on clusters that they change`, (context) => {

@@ -62,6 +62,7 @@ export function metricsRoutes(server: ApiServer, facade: ServiceFacade): void {
         calls: await facade.agents.callsHere(),
         events: facade.history.events.figures.levels,
         findings: facade.findings().map(({ code }) => code),
+        tasks: facade.tasks.figures(),
         readinessAgeMs: facade.readinessAgeMs(),
         validation: await facade.validationReports.newest(),
         process: processFigures(),

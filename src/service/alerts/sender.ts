@@ -14,6 +14,7 @@ import type { Incident } from "../../model/incidents.ts";
 import type { Command } from "../../model/inputs.ts";
 import { mailSettingsOf } from "../../model/mail.ts";
 import { sleepMs, withinMs } from "../../platform/clock.ts";
+import type { Guard } from "../controllers/task-health.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import { deliver } from "./delivery.ts";
 import { isClosing, reportOfEnd, reportOfEvents } from "./incidents.ts";
@@ -34,6 +35,8 @@ export interface AlertSenderOptions {
   readonly rpc: Pick<Rpc, "askOthers">;
   /** The indication for a management tool's listener; null = its query does not match the event. */
   readonly indicationOf?: (query: string, event: ClusterEvent) => string | null;
+  /** Runs the callbacks of timers and promises. */
+  readonly guard: Guard;
   readonly deliver?: typeof deliver;
   readonly pauseMs?: number;
 }
@@ -173,7 +176,7 @@ export class AlertSender {
     if (this.#isStopping) return;
     this.#later ??= setTimeout(() => {
       this.#later = null;
-      this.onEvent({ level: "critical", code: EventCatalogue.ViewActive.code });
+      this.#options.guard(() => this.onEvent({ level: "critical", code: EventCatalogue.ViewActive.code }));
     }, PAUSE_MS).unref();
   }
 
@@ -182,9 +185,11 @@ export class AlertSender {
     if (this.#isStopping || !this.#alerts.some(reportsIncidents) || !this.#isAlerting()) return;
     this.#ends ??= setTimeout(() => {
       this.#ends = null;
-      this.#refresh();
-      for (const alert of this.#alerts) if (this.#nextEnd(alert).report !== null) this.#begin(alert);
-      this.#watchEnds();
+      this.#options.guard(() => {
+        this.#refresh();
+        this.#watchEnds();
+        for (const alert of this.#alerts) if (this.#nextEnd(alert).report !== null) this.#begin(alert);
+      });
     }, ENDS_EVERY_MS).unref();
   }
 
@@ -234,12 +239,11 @@ export class AlertSender {
     work.hasNews = true;
     if (work.isRunning || this.#isStopping || work.timer !== null) return;
     work.isRunning = true;
-    void this.#run(alert.id, work)
-      .catch(() => undefined)
-      .then(() => {
-        work.isRunning = false;
-        if (work.hasNews && this.#alerts.some(({ id }) => id === alert.id)) this.#begin(alert);
-      });
+    // After an exception, the next event brings the next attempt.
+    this.#options.guard(async () => {
+      await this.#run(alert.id, work).finally(() => (work.isRunning = false));
+      if (work.hasNews && this.#alerts.some(({ id }) => id === alert.id)) this.#begin(alert);
+    });
   }
 
   async #run(id: string, work: Work): Promise<void> {

@@ -25,6 +25,7 @@ import { isVm, VM_RECORDS_LEVEL } from "../../model/vms.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { guestMountsOf } from "../../storage/file-servers.ts";
+import type { Guard } from "../controllers/task-health.ts";
 import { BridgeWatch } from "./bridge-watch.ts";
 import type { Bridges } from "./bridge-watch.ts";
 
@@ -38,6 +39,8 @@ export interface ReadinessWatchOptions {
   readonly valuesOf: (resource: ResourceRecord) => PropertyBag;
   /** Sends a report to the cluster. It may get lost. */
   readonly report: (report: ReadinessReport) => void;
+  /** Runs what the node, timers and promises call. */
+  readonly guard: Guard;
   /** Absent = this machine has no bridges. */
   readonly bridges?: Bridges;
   /** For tests; default: the monotonic clock, ms. */
@@ -137,7 +140,7 @@ export class ReadinessWatch {
 
   /** The resource has failed here. If a check finds the cause, the role leaves without further attempts. */
   recheck(resource: ResourceId): void {
-    this.#enqueue(this.#urgent, [resource]);
+    this.#options.guard(() => this.#enqueue(this.#urgent, [resource]));
   }
 
   /**
@@ -152,7 +155,7 @@ export class ReadinessWatch {
       const result = this.#results.get(id);
       if (result?.problem === null) this.#results.set(id, { ...result, problem: undefined });
     }
-    this.#enqueue(this.#urgent, added);
+    this.#options.guard(() => this.#enqueue(this.#urgent, added));
   }
 
   /** Checks everything now. Resolves when the state shows the outcome, or after `limitMs`. */
@@ -173,10 +176,12 @@ export class ReadinessWatch {
 
   /** Sends the results unless the state shows them. */
   report(): void {
-    const report = this.#current();
-    const isShown = this.#isShown(report);
-    this.#resendAtMs = isShown ? Number.POSITIVE_INFINITY : this.#nowMs() + RESEND_MS;
-    if (!isShown && !this.#isClosed) this.#options.report(report);
+    this.#resendAtMs = this.#nowMs() + RESEND_MS;
+    this.#options.guard(() => {
+      const report = this.#current();
+      if (this.#isShown(report)) this.#resendAtMs = Number.POSITIVE_INFINITY;
+      else if (!this.#isClosed) this.#options.report(report);
+    });
   }
 
   close(): void {
@@ -188,10 +193,12 @@ export class ReadinessWatch {
     if (this.#isClosed) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = null;
-      const round = this.#round;
-      this.#follow();
-      // The checks of a change that has just begun report when they are done.
-      if (this.#running.size === 0 || this.#round === round) this.report();
+      this.#options.guard(() => {
+        const round = this.#round;
+        this.#follow();
+        // The checks of a change that has just begun report when they are done.
+        if (this.#running.size === 0 || this.#round === round) this.report();
+      });
     }, PAUSE_PER_NODE_MS * this.#options.state().nodeIds().length).unref();
   }
 
@@ -240,15 +247,15 @@ export class ReadinessWatch {
         if (this.#running.has(id)) continue;
         this.#urgent.delete(id);
         this.#regular.delete(id);
-        if (this.#wanted.has(id)) void this.#check(id);
+        if (this.#wanted.has(id)) this.#options.guard(() => this.#check(id));
       }
   }
 
   async #check(id: ResourceId): Promise<void> {
     const { record, digest } = this.#wanted.get(id)!;
     const atMs = this.#nowMs();
-    this.#running.add(id);
     const ranHere = this.#options.mayRunHere(id);
+    this.#running.add(id);
     const problem = await this.#examine(record).catch((error: unknown) => (error as Error).message);
     this.#running.delete(id);
     // It was started meanwhile, so the check may have found its own port in use.

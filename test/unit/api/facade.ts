@@ -98,6 +98,7 @@ export class FacadeOfCore implements ServiceFacade {
   readonly #jobs = new Jobs<NamedOrder, never>();
   readonly #progress: Record<number, OperationProgress> = {};
   reportProgress = (id: number, fraction: number): void => void (this.#progress[id] = { fraction, leftMs: null });
+  tasks = { figures: () => [] };
   readinessAgeMs = (): null => null;
   checkReadiness = async (names: readonly string[]): Promise<void> => {
     for (const { id } of this.configuration.nodes.filter(({ name }) => names.includes(name)))

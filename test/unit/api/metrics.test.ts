@@ -53,6 +53,7 @@ function figures(change: Partial<ClusterFigures> = {}): ClusterFigures {
     level: "atRisk",
     events: new Map([["error", 3]]),
     findings: ["disk"],
+    tasks: [{ name: "schedule of backups", failures: 3, isFailing: true }],
     readinessAgeMs: 1_500,
     validation: null,
     clusterDisks: [{ name: "data", freeBytes: 1, sizeBytes: 2 }],

@@ -103,6 +103,7 @@ describe("subscriptions of management tools", () => {
 
   test("it hears each event that its query picks, one in a message", async () => {
     const sender = new AlertSender({
+      guard: (action) => void action(),
       self: () => ({ id: 1, name: "n1" }),
       cluster: "test",
       state: () => facade.state(),

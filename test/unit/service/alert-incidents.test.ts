@@ -38,6 +38,7 @@ class Cluster {
 
   #start(id: number): void {
     const sender: AlertSender = new AlertSender({
+      guard: (action) => void action(),
       self: () => ({ id, name: `node${id}` }),
       cluster: "test",
       state: () => this.driver.state,

@@ -45,6 +45,7 @@ class World {
 
   sender(id: number): AlertSender {
     return new AlertSender({
+      guard: (action) => void action(),
       self: () => ({ id, name: `node${id}` }),
       cluster: "test",
       state: () => this.driver.state,

@@ -24,6 +24,7 @@ class Watched {
     this.#t = t;
     t.mock.timers.enable({ apis: ["setTimeout"] });
     this.watch = new ReadinessWatch({
+      guard: (action) => void action(),
       self: this.driver.member(1),
       state: () => this.driver.state,
       examine: async (proposal) => {

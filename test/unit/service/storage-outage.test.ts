@@ -19,6 +19,7 @@ class Cluster extends Driver {
   readonly #t: TestContext;
   readonly #watches = [1, 2].map((node) => {
     const readiness = new ReadinessWatch({
+      guard: (action) => void action(),
       self: this.member(node),
       state: () => this.state,
       examine: async ({ type }) => (type === PHYSICAL_DISK ? this.found[node - 1] : null),
