@@ -36,6 +36,8 @@ interface Task {
 
 /** The failures of a service's background tasks, for its log, `status` and the metrics. It outlasts incarnations. */
 export class TaskHealth {
+  /** By the name of the controller. A pass that hangs can outlast its incarnation. */
+  readonly runningPasses = new Map<string, { advancedAtMs: number }>();
   readonly #options: TaskHealthOptions;
   readonly #tasks = new Map<string, Task>();
   #mapAtMs = Number.NEGATIVE_INFINITY;
