@@ -46,6 +46,15 @@ const BEYOND_CONTRACT: Readonly<Record<string, readonly string[]>> = {
 /** The programs that run types are no types. */
 const RUNS_TYPES = /-main\.ts$/;
 const WIDTH_MAX = 120;
+/**
+ * The classes of the service that may have a `tick`. Most are the essential parts of docs/safety.md, whose exception
+ * ends the service. The last four are the runner of controllers, a part that it runs, and the loop's own stopwatch.
+ */
+const TICKED = new Set(
+  `DiskWatch Fencing LostHosts WatchdogFollower OutageWatch PortKeeper RouteKeeper Replicas CopyKeeper CopyReporter
+  LeftoverDevices Volumes VolumeKeeper VolumeCoordinator MountWatch ScaleOutKeeper KeyKeeper ResourceFiles
+  Controllers Runner ReadinessWatch StallEvents`.split(/\s+/),
+);
 
 const problems: string[] = [];
 /** The files that each file of src/ imports, including dynamic imports and types. */
@@ -64,6 +73,7 @@ for (const file of globSync("src/**/*.{ts,tsx}", { cwd: root }).sort()) {
   );
   if (layers[layer]?.isPure === true) checkPurity(file, text);
   if (layer === "resources" && !RUNS_TYPES.test(file)) checkContract(file, text);
+  if (layer.startsWith("service") && file !== "src/service/subsystems.ts") checkTicks(file, text);
   checkWidth(file, text);
   const lines = text.split("\n").length - 1;
   if (lines > LINES_MAX && !text.includes("/** Made by `npm run docs`"))
@@ -95,6 +105,14 @@ function checkCycles(file: string, path: readonly string[]): void {
   if (path.includes(file)) problems.push(`import cycle: ${[...path.slice(path.indexOf(file)), file].join(" -> ")}`);
   else for (const target of graph.get(file) ?? []) checkCycles(target, [...path, file]);
   acyclic.add(file);
+}
+
+function checkTicks(file: string, text: string): void {
+  for (const { index } of text.matchAll(/^\s*(?:async |readonly )?tick\s*[(:=]|\bsetInterval\(/gm)) {
+    const owner = [...text.slice(0, index).matchAll(/\bclass (\w+)/g)].at(-1)?.[1] ?? "";
+    if (!TICKED.has(owner))
+      problems.push(`${file}: periodic work must be a controller (src/service/controllers/contract.ts)`);
+  }
 }
 
 function checkContract(file: string, text: string): void {

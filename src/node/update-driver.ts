@@ -147,6 +147,7 @@ export class UpdateDriver {
   }
 }
 
-function resultOf(error: string | null): UpdateTaskResult {
+/** The result of a task that has found nothing. */
+export function resultOf(error: string | null): UpdateTaskResult {
   return { error, updates: [], count: 0, restarts: NO_RESTARTS, warnings: [] };
 }

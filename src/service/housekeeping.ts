@@ -5,17 +5,20 @@ import { tryLock } from "../monitor/processes/flock.ts";
 import { lockPath } from "../monitor/processes/role-lock.ts";
 import { outputPath } from "../monitor/runtime/role-output.ts";
 import { ROTATE_EVERY_MS, rotateLog } from "../platform/log-rotation.ts";
+import type { Controller, Pass } from "./controllers/contract.ts";
 import { clusterPaths } from "./directory/cluster-files.ts";
 
 /** Nodes on one machine share these files, and one of them may not know of a new resource yet. */
 const UNUSED_MS = 600_000;
 
 /** Keeps the state directory bounded: rotates logs, and removes the files of deleted resources. */
-export class Housekeeping {
+export class Housekeeping implements Controller {
+  readonly name = "housekeeping";
+  readonly runsOn = "node";
+  readonly everyMs = ROTATE_EVERY_MS;
   readonly #directory: string;
   readonly #node: string;
   readonly #state: () => ClusterState | null;
-  #dueAtMs = 0;
 
   /** @param state null while this node's state may be out of date */
   constructor(directory: string, node: string, state: () => ClusterState | null) {
@@ -24,20 +27,14 @@ export class Housekeeping {
     this.#state = state;
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.#dueAtMs) return;
-    this.#dueAtMs = nowMs + ROTATE_EVERY_MS;
-    void this.run();
-  }
-
-  /** Never throws. What fails is tried again in the next run. */
-  async run(): Promise<void> {
+  /** A file that cannot be removed is tried again in the next pass. */
+  async reconcile({ progress }: Pick<Pass, "progress">): Promise<void> {
     await rotateLog(clusterPaths.serviceLog(this.#directory, this.#node));
     await rotateLog(clusterPaths.corosyncLog(this.#directory));
     for (const pathOf of [outputPath, lockPath]) {
       const folder = dirname(pathOf(this.#directory, "any"));
       for (const name of await readdir(folder).catch(() => []))
-        await this.#removeIfUnused(folder, name).catch(() => undefined);
+        await this.#removeIfUnused(folder, name).then(progress, progress);
     }
   }
 

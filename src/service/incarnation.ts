@@ -38,8 +38,9 @@ import type { StallEvents } from "./events/stall-events.ts";
 import { ownHypervisor } from "./hypervisor.ts";
 import { ServiceLoop } from "./loop.ts";
 import { rolesEnding } from "./roles-ending.ts";
+import type { SubsystemOptions } from "./subsystem-options.ts";
 import { createSubsystems } from "./subsystems.ts";
-import type { SubsystemOptions, Subsystems } from "./subsystems.ts";
+import type { Subsystems } from "./subsystems.ts";
 
 /** Everything that one incarnation of the service holds. */
 export interface Incarnation {
@@ -328,9 +329,7 @@ function environmentOf(
     onLeave: (cause, reason) => leave(options, listener, incarnation, cause, reason),
     onEntry: (entry, handled, replayed) => {
       incarnation.loop.stir();
-      if (!replayed) incarnation.subsystems.units.wake();
-      if (!replayed) incarnation.subsystems.readiness.wake();
-      if (!replayed) incarnation.subsystems.outages?.wake();
+      if (!replayed) incarnation.subsystems.onEntry();
       listener.onEntry(incarnation, entry, handled, replayed);
     },
   };
@@ -387,8 +386,7 @@ async function startParts(
         if (from.node !== incarnation.member.node) incarnation.connections.heard(payload);
         return;
       }
-      if (payload[0] === GREETING_MARK)
-        return incarnation.subsystems.peers?.greeted(from.node, payload, monotonicMs(), Date.now());
+      if (payload[0] === GREETING_MARK) return incarnation.subsystems.greeted(from.node, payload);
       listener.guarded(() => incarnation.node.replica.onDatagram(from, payload));
       listener.onMessage(incarnation);
     },
@@ -422,7 +420,7 @@ function monitorListener(
       log(`a resource monitor died: ${reason}`);
       if (incarnation.over) return;
       // Before its resources are started again.
-      incarnation.subsystems.separate.died(reason, loss);
+      incarnation.subsystems.monitorDied(reason, loss);
       withdrawMounts(loss.lost);
       listener.guarded(() => incarnation.node.onMonitorDied(reason, loss.lost));
     },

@@ -109,7 +109,7 @@ export class RpcHandlers implements Rpc {
         this.#backupJobs.answer(about, async (order, control) =>
           (await import("./backups/orders.ts")).answerBackupOrder(order, options, control),
         ),
-      backupProgress: ({ subsystems }) => subsystems.backups.progress(),
+      backupProgress: ({ subsystems, node }) => subsystems.backups.progress(node.stateMachine.state),
       shareSessions: async (_incarnation, order) => (await import("./share-sessions.ts")).sessionsHere(order),
       controlProgram: async ({ node, monitor }, order) => {
         const { controlProgram } = await import("./program-control.ts");

@@ -1,16 +1,17 @@
 import type { ClusterState } from "../core/index.ts";
 import type { OwnEventName } from "../model/events.ts";
 import type { Member, ResourceId } from "../model/identifiers.ts";
+import type { Command } from "../model/inputs.ts";
 import { numberPropertyOf, resourceProperties } from "../model/properties.ts";
 import { quoteWord } from "../model/quote.ts";
 import { SeparateMonitor } from "../model/states.ts";
 import type { MonitorLoss } from "../monitor/contract.ts";
 import type { ClusterNode } from "../node/node.ts";
+import type { Controller, Pass } from "./controllers/contract.ts";
 
 /** Writes down what happened to this node. */
 export type ReportOwnEvent = (name: OwnEventName, text: string, next: string | null) => void;
 
-const POLL_MS = 600_000;
 /** A resource that worked for that long in a monitor of its own may share one again. */
 const STEADY_MS = 86_400_000;
 const NAMES_MAX = 5;
@@ -19,11 +20,13 @@ const NAMES_MAX = 5;
  * A resource whose call crashed or blocked a shared monitor gets one of its own, on every node (Windows: restart and
  * failover policy). That is stored in its properties, where administrators see it and can undo it.
  */
-export class SeparateMonitors {
+export class SeparateMonitors implements Controller {
+  readonly name = "separate monitors";
+  readonly runsOn = "member";
+  readonly everyMs = 600_000;
   readonly #incarnation: { readonly member: Member; readonly node: ClusterNode };
   readonly #nodeName: string;
   readonly #report: ReportOwnEvent;
-  #checkAtMs = 0;
 
   constructor(
     incarnation: { readonly member: Member; readonly node: ClusterNode },
@@ -35,6 +38,7 @@ export class SeparateMonitors {
     this.#report = report;
   }
 
+  /** Reports the death of a monitor. @throws MusterError MUSTER_BUSY if the queue of commands is full */
   died(reason: string, { lost, blamed }: MonitorLoss): void {
     const ran = lost.slice(0, NAMES_MAX).map(({ resource }) => `'${this.#nameOf(resource)}'`);
     const more = lost.length > NAMES_MAX ? ` and ${lost.length - NAMES_MAX} more` : "";
@@ -46,7 +50,7 @@ export class SeparateMonitors {
     );
     for (const { resource, what: call } of blamed) {
       const name = this.#nameOf(resource);
-      this.#set(resource, SeparateMonitor.AfterCrash);
+      this.#incarnation.node.command(setting(resource, SeparateMonitor.AfterCrash), () => undefined);
       this.#report(
         "MonitorSeparated",
         `Resource '${name}' gets a resource monitor of its own, because ${call} crashed or blocked a shared one.`,
@@ -56,24 +60,19 @@ export class SeparateMonitors {
   }
 
   /** A resource that has been stable here shares a monitor again from its next start. */
-  tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs) return;
-    this.#checkAtMs = nowMs + POLL_MS;
+  reconcile({ state, send }: Pass): void {
     const { member, node } = this.#incarnation;
-    for (const resource of steadyOnes(node.stateMachine.state, member, node.clusterNowMs()))
-      this.#set(resource, SeparateMonitor.Shared);
-  }
-
-  #set(resource: ResourceId, value: number): void {
-    this.#incarnation.node.command(
-      { verb: "resource.set", resource, properties: { SeparateMonitor: value } },
-      () => undefined,
-    );
+    for (const resource of steadyOnes(state, member, node.clusterNowMs()))
+      void send(setting(resource, SeparateMonitor.Shared));
   }
 
   #nameOf(resource: ResourceId): string {
     return this.#incarnation.node.stateMachine.state.tables.resources.get(resource)?.name ?? resource;
   }
+}
+
+function setting(resource: ResourceId, value: number): Command {
+  return { verb: "resource.set", resource, properties: { SeparateMonitor: value } };
 }
 
 /** Resources on this node that were separated after a crash and have been online for long. */

@@ -189,8 +189,6 @@ export class ClusterService implements ServiceFacade {
 
   #createIncarnations(self: () => ReturnType<typeof selfIn>, storedKeys: KeySource): Incarnations {
     const { directory, configuration, workingDirectory, start, log } = this.#options;
-    const isOrderer = (): boolean =>
-      this.#status.phase === "active" && this.#incarnations.current?.node.replica.isOrderer === true;
     return new Incarnations(
       {
         directory,
@@ -200,7 +198,9 @@ export class ClusterService implements ServiceFacade {
         engines: this.#engines,
         secrets: this.secrets,
         storedKeys,
-        lasting: [this.history, this.keyKeeper, new DomainKeeper(this, isOrderer), this.#updates, this.#sampler],
+        keyKeeper: this.keyKeeper,
+        history: this.history,
+        lasting: [new DomainKeeper(this), this.#updates, this.#sampler],
         types: () => this.#types.loaded,
         alerts: this.alerts,
         tasks: this.tasks,
@@ -219,12 +219,12 @@ export class ClusterService implements ServiceFacade {
   }
 
   #createSampler(): Sampler {
-    const { node, directory, configuration, log } = this.#options;
+    const { node, directory, configuration } = this.#options;
     const running = () => {
       const { current } = this.#incarnations;
       return current && { state: current.node.stateMachine.state, inventory: current.monitor.inventory() };
     };
-    return new Sampler({ node, directory, clusterId: configuration.clusterId, running, log });
+    return new Sampler({ node, directory, clusterId: configuration.clusterId, running });
   }
 
   #createAlerts(self: AlertSenderOptions["self"], state: AlertSenderOptions["state"]): AlertSender {

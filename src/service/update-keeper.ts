@@ -1,16 +1,16 @@
 import { join } from "node:path";
 import { runningUpdate } from "../core/index.ts";
 import type { UpdateSettings } from "../model/updates.ts";
-import { UpdateDriver } from "../node/update-driver.ts";
+import { resultOf, UpdateDriver } from "../node/update-driver.ts";
 import { monotonicMs } from "../platform/clock.ts";
 import { clearNoout, prepareReboot } from "../updating/ceph.ts";
 import type { UpdatedHost } from "../updating/contract.ts";
 import { createUpdatedHost } from "../updating/host.ts";
 import { nextScheduledWallMs } from "../updating/schedule.ts";
+import type { Controller, Pass, PassResult } from "./controllers/contract.ts";
 import type { ServiceFacade } from "./facade.ts";
 import type { Incarnation } from "./incarnation.ts";
 
-const POLL_MS = 1_000;
 const POLL_IN_RUN_MS = 100;
 const COMMAND_LIMIT_MS = 10_000;
 
@@ -22,11 +22,13 @@ export interface UpdateKeeperOptions {
 }
 
 /** Joins the driver of update runs to this service, its machine and the clock. */
-export class UpdateKeeper {
+export class UpdateKeeper implements Controller {
+  readonly name = "update runs";
+  readonly runsOn = "member";
+  readonly everyMs = 1_000;
   readonly #options: UpdateKeeperOptions;
   #driver: UpdateDriver | null = null;
   readonly #host: UpdatedHost;
-  #checkAtMs = 0;
   #clearProblem: string | null = null;
   #due: { readonly settings: UpdateSettings; readonly atWallMs: number | null } | null = null;
 
@@ -42,12 +44,10 @@ export class UpdateKeeper {
     });
   }
 
-  tick(nowMs: number): void {
-    const { service } = this.#options;
-    if (nowMs < this.#checkAtMs || service.status.phase !== "active") return;
-    const isInRun = runningUpdate(service.state()) !== null;
-    this.#checkAtMs = nowMs + (isInRun ? POLL_IN_RUN_MS : POLL_MS);
-    (this.#driver ??= this.#createDriver()).check(Date.now());
+  reconcile({ state, wallMs }: Pass): PassResult {
+    // The incarnation of a service that is stopping is still in the view.
+    if (this.#options.service.status.phase === "active") (this.#driver ??= this.#createDriver()).check(wallMs);
+    return runningUpdate(state) === null ? {} : { againInMs: POLL_IN_RUN_MS };
   }
 
   /** The last line of the task that is running on this node. */
@@ -68,7 +68,7 @@ export class UpdateKeeper {
       run: (task, done) => {
         waiting.abort();
         waiting = new AbortController();
-        void this.#host.run(task, waiting.signal).then(done);
+        void this.#host.run(task, waiting.signal).then(done, (error: unknown) => done(resultOf(String(error))));
       },
       cancel: () => {
         try {
@@ -82,13 +82,15 @@ export class UpdateKeeper {
         log(kind === "reboot" ? "reboots the machine for an update run" : "restarts for an update run");
         this.#host.restart(kind).catch((error: Error) => onRefused(error.message));
       },
-      prepareReboot: (daemons, noout, done) => void prepareReboot(daemons, noout).then(done),
+      prepareReboot: (daemons, noout, done) => void prepareReboot(daemons, noout).catch(String).then(done),
       clearNoout: (noout, done) =>
-        void clearNoout(noout).then((why) => {
-          if (why !== null && why !== this.#clearProblem) log(`cannot clear Ceph's flag noout: ${why}`);
-          this.#clearProblem = why;
-          done(why);
-        }),
+        void clearNoout(noout)
+          .catch(String)
+          .then((why) => {
+            if (why !== null && why !== this.#clearProblem) log(`cannot clear Ceph's flag noout: ${why}`);
+            this.#clearProblem = why;
+            done(why);
+          }),
       nextDueWallMs: (settings) => this.#nextDue(settings),
     });
   }

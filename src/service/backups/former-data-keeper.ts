@@ -1,61 +1,32 @@
-import { allFormerData, formerDataDuties, isRestoreRunning, siteOfFormer } from "../../core/index.ts";
+import { allFormerData, isRestoreRunning, siteOfFormer } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { isSpaceShort, stagedIdOf, usedBytesOfFormer } from "../../model/backups/former-data.ts";
 import type { FormerData } from "../../model/backups/former-data.ts";
 import type { Command } from "../../model/inputs.ts";
-import type { ClusterNode } from "../../node/node.ts";
+import type { Controller } from "../controllers/contract.ts";
 
-const POLL_MS = 10_000;
-const AFTER_FAILURE_MS = 600_000;
-
-interface Options {
-  readonly nodeName: string;
-  readonly node: ClusterNode;
-  readonly log: (line: string) => void;
-}
+const AFTER_FAILURE_MS = 40_000;
 
 /** Watches the space beside the data that restores have kept on this node, and deletes those that are discarded. */
-export class FormerDataKeeper {
-  readonly #options: Options;
-  readonly #closed = new AbortController();
-  /** By the id of the data. Storage that hangs keeps only its own data waiting. */
-  readonly #notBeforeMs = new Map<string, number>();
-  #checkAtMs = 0;
-
-  constructor(options: Options) {
-    this.#options = options;
-  }
-
-  tick(nowMs: number): void {
-    const { node, nodeName, log } = this.#options;
-    if (nowMs < this.#checkAtMs || node.replica.status.phase !== "active") return;
-    this.#checkAtMs = nowMs + POLL_MS;
-    const { state } = node.stateMachine;
-    for (const duty of node.replica.isOrderer ? formerDataDuties(state, Date.now()) : []) this.#send(duty);
-    for (const [id, atMs] of this.#notBeforeMs) if (nowMs >= atMs) this.#notBeforeMs.delete(id);
-    for (const former of allFormerData(state).filter(({ id }) => !this.#notBeforeMs.has(id))) {
-      this.#notBeforeMs.set(former.id, Infinity);
-      tendFormerData(state, former, nodeName, this.#closed.signal).then(
-        (report) => (this.#notBeforeMs.delete(former.id), report && this.#send(report)),
-        ({ message }: Error) => {
-          log(`former data ${former.id}: ${message}`);
-          this.#notBeforeMs.set(former.id, nowMs + AFTER_FAILURE_MS);
-        },
-      );
-    }
-  }
-
-  close(): void {
-    this.#closed.abort(new Error("its node has left the cluster"));
-  }
-
-  #send(command: Command): void {
-    try {
-      this.#options.node.command(command, () => undefined);
-    } catch {
-      // The queue is full, and it is sent again.
-    }
-  }
+export function formerDataKeeper(nodeName: string): Controller {
+  /** By the id of the data. */
+  const notBeforeMs = new Map<string, number>();
+  return {
+    name: "former data",
+    runsOn: "member",
+    everyMs: 10_000,
+    reconcile({ state, nowMs, send, start }) {
+      for (const [id, atMs] of notBeforeMs) if (nowMs >= atMs) notBeforeMs.delete(id);
+      // Each by itself, so that storage which hangs keeps only its own data waiting.
+      for (const former of allFormerData(state).filter(({ id }) => !notBeforeMs.has(id)))
+        start(former.id, async (signal) => {
+          notBeforeMs.set(former.id, nowMs + AFTER_FAILURE_MS);
+          const report = await tendFormerData(state, former, nodeName, signal);
+          notBeforeMs.delete(former.id);
+          if (report !== null) await send(report);
+        });
+    },
+  };
 }
 
 /** Does this node's work for the data. @returns what is to be reported; null = nothing @throws Error, as a clause */

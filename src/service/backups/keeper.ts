@@ -1,16 +1,34 @@
 import { randomBytes } from "node:crypto";
-import { backupDuties, backupTasks, nextBackupTask, viewOfAttempt } from "../../core/index.ts";
+import { backupTasks, nextBackupTask, viewOfAttempt } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import { PROBLEM_LENGTH_MAX, taskKey } from "../../model/backups/records.ts";
-import type { BackupJob, BackupTask } from "../../model/backups/records.ts";
+import type { BackupTask } from "../../model/backups/records.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
-import type { Command } from "../../model/inputs.ts";
-import type { ClusterNode } from "../../node/node.ts";
-import type { TaskOptions } from "./tasks.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
+import type { TaskOptions, TaskResult } from "./tasks.ts";
 
-export interface BackupKeeperOptions extends Omit<TaskOptions, "state"> {
+/** What backups need of this machine. */
+export interface BackupTools {
+  /** Removes what a service that was killed has left. */
+  removeLeftovers(): Promise<void>;
+  run(task: BackupTask, stop: AbortSignal, onProgress: (readBytes: number) => void): Promise<TaskResult>;
+  /** Eight random hexadecimal digits. */
+  newId(): string;
+}
+
+/** The real tools. Their code is loaded only in a cluster that has backups. */
+export function backupTools(options: TaskOptions): BackupTools {
+  return {
+    removeLeftovers: async () => (await import("./tasks.ts")).removeLeftovers(options),
+    run: async (...args) => (await import("./tasks.ts")).runTask(options, ...args),
+    newId: () => randomBytes(4).toString("hex"),
+  };
+}
+
+export interface BackupKeeperOptions {
+  readonly nodeName: string;
   readonly incarnation: number;
-  readonly node: ClusterNode;
+  readonly tools: BackupTools;
   readonly log: (line: string) => void;
 }
 
@@ -21,40 +39,37 @@ interface Run {
   /** As `viewOfAttempt` had it at the start. */
   readonly view: string | null;
   readBytes: number;
-  /** It is sent until the claim is gone. */
+  /** The outcome, which is sent until the claim is gone. */
   report: Report | null;
 }
 
 /** A move must not wait for a reader of the role's disk, so a running attempt is checked more often. */
-const POLL_MS = { running: 100, idle: 1_000 } as const;
-const REFUSED_AGAIN_MS = 5_000;
+const RUNNING_POLL_MS = 100;
 
-/**
- * This node's part of backups. It claims a task in the log, and works only while that claim stands. The orderer also
- * sends what is due.
- */
-export class BackupKeeper {
+/** This node's part of backups. It claims a task in the log, and works only while that claim stands. */
+export class BackupKeeper implements Controller {
+  readonly name = "backups";
+  readonly runsOn = "member";
+  readonly everyMs = 1_000;
   readonly #options: BackupKeeperOptions;
   /** By the id of the claim. */
   readonly #runs = new Map<string, Run>();
-  /** Commands that wait for their answer, or are not to be repeated yet. */
-  readonly #notBeforeMs = new Map<string, number>();
-  #checkAtMs = 0;
-  #dutiesAtMs = 0;
+  #claimAtMs = 0;
   #tidied: Promise<void> | null = null;
 
   constructor(options: BackupKeeperOptions) {
     this.#options = options;
   }
 
-  tick(nowMs: number): void {
-    const { node, nodeName: name, incarnation } = this.#options;
-    if (nowMs < this.#checkAtMs || node.replica.status.phase !== "active") return;
-    this.#checkAtMs = nowMs + (this.#runs.size > 0 ? POLL_MS.running : POLL_MS.idle);
-    const { state } = node.stateMachine;
-    if (state.tables.backupTargets.size + state.tables.backupTasks.size + this.#runs.size === 0) return;
-    this.#tidied ??= this.#tidy();
-    for (const [key, atMs] of this.#notBeforeMs) if (nowMs >= atMs) this.#notBeforeMs.delete(key);
+  wakesOn({ tables }: ClusterState): number {
+    return tables.backupTasks.hash.low;
+  }
+
+  reconcile(pass: Pass): PassResult {
+    const { nodeName: name, incarnation, tools, log } = this.#options;
+    const { state } = pass;
+    if (state.tables.backupTargets.size + state.tables.backupTasks.size + this.#runs.size === 0) return {};
+    this.#tidied ??= tools.removeLeftovers().catch((error: unknown) => log(`backups: ${String(error)}`));
     const own = backupTasks(state).filter(({ claim }) => claim?.node === name && claim.incarnation === incarnation);
     for (const [id, run] of this.#runs) {
       if (own.some(({ claim }) => claim!.id === id)) continue;
@@ -63,92 +78,57 @@ export class BackupKeeper {
     }
     // An attempt that was cancelled still removes its mounts, which the next one would use.
     const isFree = [...this.#runs.keys()].every((id) => own.some(({ claim }) => claim!.id === id));
-    for (const task of own) this.#follow(state, task, isFree, nowMs);
-    if (nowMs < this.#dutiesAtMs) return;
-    this.#dutiesAtMs = nowMs + POLL_MS.idle;
-    const { isOrderer } = node.replica;
-    for (const duty of isOrderer ? backupDuties(state, Date.now(), nextTimeOf) : [])
-      this.#send(JSON.stringify(duty), duty, nowMs);
-    const next = isFree ? nextBackupTask(state, { name, isOrderer }, Date.now()) : null;
-    if (next === null) return;
-    const id = randomBytes(4).toString("hex");
-    this.#send("begin", { verb: "backup.begin", task: taskKey(next.work), id, node: name, incarnation }, nowMs);
+    for (const task of own) this.#follow(pass, task, isFree);
+    if (isFree && (this.#runs.size === 0 || pass.nowMs >= this.#claimAtMs)) this.#claimNext(pass);
+    return this.#runs.size === 0 ? {} : { againInMs: RUNNING_POLL_MS };
   }
 
   /** What the running backups have read, by the keys of their tasks. */
-  progress(): Record<string, number> {
-    const tasks = backupTasks(this.#options.node.stateMachine.state);
+  progress(state: ClusterState): Record<string, number> {
+    const tasks = backupTasks(state);
     const running = tasks.filter(({ claim }) => this.#runs.has(claim?.id ?? ""));
     return Object.fromEntries(running.map(({ work, claim }) => [taskKey(work), this.#runs.get(claim!.id)!.readBytes]));
   }
 
-  close(): void {
-    for (const { abort } of this.#runs.values()) abort.abort(new Error("its node has left the cluster"));
+  #claimNext({ state, isOrderer, nowMs, wallMs, send }: Pass): void {
+    const { nodeName: node, incarnation, tools } = this.#options;
+    const next = nextBackupTask(state, { name: node, isOrderer }, wallMs);
+    if (next === null) this.#claimAtMs = nowMs + this.everyMs;
+    else
+      void send(
+        { verb: "backup.begin", task: taskKey(next.work), id: tools.newId(), node, incarnation },
+        { key: "begin" },
+      );
   }
 
-  get #taskOptions(): TaskOptions {
-    return { ...this.#options, state: () => this.#options.node.stateMachine.state };
-  }
-
-  async #tidy(): Promise<void> {
-    const { removeLeftovers } = await import("./tasks.ts");
-    await removeLeftovers(this.#taskOptions).catch(({ message }: Error) => this.#options.log(`backups: ${message}`));
-  }
-
-  #follow(state: ClusterState, task: BackupTask, mayStart: boolean, nowMs: number): void {
+  #follow({ state, send, start }: Pass, task: BackupTask, mayStart: boolean): void {
     const { id } = task.claim!;
     const view = viewOfAttempt(state, task.work, this.#options.nodeName);
-    if (!this.#runs.has(id) && !mayStart) return;
-    const run = this.#runs.get(id) ?? this.#start(task, view);
+    if (!this.#runs.has(id) && mayStart) start(id, (signal) => this.#carryOut(task, view, signal));
+    const run = this.#runs.get(id);
+    if (run === undefined) return;
     if (view === null || view !== run.view) run.abort.abort(new Error("its role was moved, stopped or changed"));
-    if (run.report !== null) this.#send(id, run.report, nowMs);
+    if (run.report !== null) void send(run.report, { key: id });
   }
 
-  #start(task: BackupTask, view: string | null): Run {
-    const { log } = this.#options;
+  async #carryOut(task: BackupTask, view: string | null, stop: AbortSignal): Promise<void> {
+    const { tools, log } = this.#options;
     const run: Run = { abort: new AbortController(), view, readBytes: 0, report: null };
-    const [key, { id }] = [taskKey(task.work), task.claim!];
-    this.#runs.set(id, run);
-    const work = async () => {
-      await this.#tidied;
-      return (await import("./tasks.ts")).runTask(
-        this.#taskOptions,
-        task,
-        run.abort.signal,
-        (bytes) => (run.readBytes = bytes),
-      );
-    };
-    void work().then(({ problem, ...result }) => {
+    const key = taskKey(task.work);
+    const { id } = task.claim!;
+    const finish = ({ problem, ...result }: TaskResult): void => {
       if (problem !== undefined) log(`${key}: ${result.outcome}: ${problem}`);
       const cut = problem?.slice(0, PROBLEM_LENGTH_MAX);
       run.report = { verb: "backup.finish", task: key, id, ...result, ...(cut !== undefined && { problem: cut }) };
-    });
-    return run;
-  }
-
-  #send(key: string, command: Command, nowMs: number): void {
-    if (this.#notBeforeMs.has(key)) return;
-    this.#notBeforeMs.set(key, nowMs + REFUSED_AGAIN_MS);
+    };
+    this.#runs.set(id, run);
     try {
-      this.#options.node.command(command, ({ error }) => {
-        if (error !== null) return;
-        this.#notBeforeMs.delete(key);
-        [this.#checkAtMs, this.#dutiesAtMs] = [0, 0];
-      });
-    } catch {
-      // The queue is full, and it is sent again.
+      await this.#tidied;
+      finish(await tools.run(task, AbortSignal.any([stop, run.abort.signal]), (bytes) => (run.readBytes = bytes)));
+    } catch (error) {
+      // Without a report the claim would stand for ever.
+      finish({ outcome: "failed", problem: String(error), mayHaveSnapshots: true });
+      throw error;
     }
   }
-}
-
-/** In this node's time zone. A time that the change to summer time skips comes an hour later. */
-function nextTimeOf({ at }: BackupJob): number {
-  const now = new Date();
-  const times = [0, 1].flatMap((days) =>
-    at.map((time) => {
-      const [hours, minutes] = time.split(":").map(Number);
-      return new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, hours, minutes).getTime();
-    }),
-  );
-  return Math.min(...times.filter((time) => time > now.getTime()));
 }

@@ -38,7 +38,10 @@ export interface TaskOptions extends RepositoryAccess {
   readonly state: () => ClusterState;
 }
 
-type Result = Pick<CommandOf<"backup.finish">, "outcome" | "problem" | "backup" | "findings" | "mayHaveSnapshots">;
+export type TaskResult = Pick<
+  CommandOf<"backup.finish">,
+  "outcome" | "problem" | "backup" | "findings" | "mayHaveSnapshots"
+>;
 
 /** Not in the state directory, which the users of databases cannot enter. */
 const SPOOL_PARENT = process.getuid!() === 0 ? "/var/lib/muster-backup" : tmpdir();
@@ -79,7 +82,7 @@ export async function runTask(
   { work, claim }: BackupTask,
   stop: AbortSignal,
   onProgress: (readBytes: number) => void,
-): Promise<Result> {
+): Promise<TaskResult> {
   // Whatever is still running when the attempt has failed is stopped with it.
   const over = new AbortController();
   const signal = AbortSignal.any([stop, over.signal]);
@@ -108,7 +111,7 @@ export async function runTask(
   }
 }
 
-async function sweep(sources: readonly BackupSource[]): Promise<Result> {
+async function sweep(sources: readonly BackupSource[]): Promise<TaskResult> {
   for (const source of sources) {
     if (source.kind === "guest") await removeSnapshotsOfGuest(source);
     if (source.kind === "files") await removeSnapshotsOfFiles(source);

@@ -1,10 +1,9 @@
 import { cephClientsOf } from "../../core/index.ts";
-import type { ClusterState } from "../../core/index.ts";
 import type { CephClient } from "../../model/cephfs.ts";
 import { CEPH_HEALTH_MS } from "../../model/fault-times.ts";
 import { finding } from "../../model/findings.ts";
-import type { NodeFinding } from "../../model/findings.ts";
 import { attempt, commandFor } from "../../storage/ceph/programs.ts";
+import type { Controller } from "../controllers/contract.ts";
 
 /** The health checks of Ceph under which I/O may wait or fail (docs.ceph.com, "Health checks"). */
 const STOPS_IO: ReadonlySet<string> = new Set([
@@ -39,33 +38,17 @@ export function harmfulChecks(text: string): string[] {
  * Passes on what Ceph reports about itself. The checks of resources touch only a few objects, so they miss a Ceph that
  * is full or has lost a part of its data. No role is moved for that, because no node is better off.
  */
-export class CephHealth {
-  readonly #state: () => ClusterState | null;
-  #problem: string | null = null;
-  #askAtMs = 0;
-
-  /** @param state null = another node asks, or there is no view */
-  constructor(state: () => ClusterState | null) {
-    this.#state = state;
-  }
-
-  /** To be called often. */
-  tick(nowMs: number): void {
-    const state = this.#state();
-    if (state === null) return void (this.#problem = null);
-    if (nowMs < this.#askAtMs) return;
-    this.#askAtMs = nowMs + CEPH_HEALTH_MS;
-    void Promise.all(cephClientsOf(state).map(problemOf)).then((all) => {
-      const problem = all.join(" ").trim();
-      // Silence is no repair, and a resolved finding would start failed programs again.
-      if (problem !== "" || !all.includes(null)) this.#problem = problem;
-    });
-  }
-
-  findings(): NodeFinding[] {
-    return finding("ceph", this.#problem);
-  }
-}
+export const cephHealth: Controller = {
+  name: "health of Ceph",
+  runsOn: "orderer",
+  everyMs: CEPH_HEALTH_MS,
+  async reconcile({ state }) {
+    const all = await Promise.all(cephClientsOf(state).map(problemOf));
+    const problem = all.join(" ").trim();
+    // Silence is no repair, and a resolved finding would start failed programs again.
+    return problem === "" && all.includes(null) ? {} : { findings: finding("ceph", problem) };
+  },
+};
 
 /** Empty = it has none. null = it has not answered, which the resources report. */
 async function problemOf(client: CephClient): Promise<string | null> {

@@ -6,11 +6,10 @@ import type { LoadReport } from "../../model/load.ts";
 import { isVm } from "../../model/vms.ts";
 import * as platform from "../../platform/usage.ts";
 import type { Usage } from "../../platform/usage.ts";
+import type { Controller, Pass } from "../controllers/contract.ts";
 
 export interface LoadWatchOptions {
   readonly self: NodeId;
-  /** null = there is no view. */
-  readonly state: () => ClusterState | null;
   readonly inventory: () => readonly InventoryItem[];
   readonly report: (report: LoadReport) => void;
   /** Default: this machine. */
@@ -24,7 +23,6 @@ interface Sample {
   readonly machines: ReadonlyMap<string, number>;
 }
 
-const POLL_MS = 1_000;
 const SAMPLE_MS = 15_000;
 /** Five minutes, as Windows' balancer averages. */
 const SAMPLES_KEPT = 20;
@@ -32,12 +30,14 @@ const SAMPLES_KEPT = 20;
 const CHANGE_MIN = 0.03;
 
 /** Measures this node for the placement and balancing of virtual machines. It is idle in a cluster without any. */
-export class LoadWatch {
+export class LoadWatch implements Controller {
+  readonly name = "load of the node";
+  readonly runsOn = "member";
+  readonly everyMs = 1_000;
   readonly #options: LoadWatchOptions;
   readonly #system: NonNullable<LoadWatchOptions["system"]>;
   #samples: Sample[] = [];
   #last: { readonly atMs: number; readonly all: Usage; readonly byProcess: ReadonlyMap<number, Usage> } | null = null;
-  #checkAtMs = 0;
   #known: { readonly revision: number; readonly hasVms: boolean } | null = null;
 
   constructor(options: LoadWatchOptions) {
@@ -45,11 +45,8 @@ export class LoadWatch {
     this.#system = options.system ?? platform;
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs) return;
-    this.#checkAtMs = nowMs + POLL_MS;
-    const state = this.#options.state();
-    if (state === null || !this.#hasVms(state)) return;
+  reconcile({ state, nowMs }: Pick<Pass, "state" | "nowMs">): void {
+    if (!this.#hasVms(state)) return;
     if (this.#last === null || nowMs - this.#last.atMs >= SAMPLE_MS) this.#sample(state, nowMs);
     const [shown, now] = [state.tables.loads.get(String(this.#options.self)), this.#average()];
     if (shown === undefined || differs(shown, now)) this.#options.report(now);

@@ -1,6 +1,7 @@
 import { checkLoss, lossesOf, risksByKind, risksOf } from "../../core/index.ts";
 import type { ClusterState, LossOutcome, RisksByKind } from "../../core/index.ts";
 import type { Risks } from "../../model/health.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 
 /** After the last change it waits this long: what follows from a change mostly comes at once. */
 const QUIET_MS = 500;
@@ -21,16 +22,19 @@ interface Round {
  * Caches the effect of each single loss on the cluster. It is recomputed when an input of decisions has changed, in
  * slices between the service's other work, and never for a request.
  */
-export class LossWatch {
+export class LossWatch implements Controller {
+  readonly name = "forecast of failures";
+  readonly runsOn = "member";
+  readonly everyMs = 0;
   readonly #state: () => ClusterState | null;
-  readonly #log: (line: string) => void;
+  readonly #clock: () => number;
   #round: Round | null = null;
-  #nextMs = 0;
+  #quietAtMs = 0;
 
-  /** @param state null = this node is in no active view */
-  constructor(state: () => ClusterState | null, log: (line: string) => void) {
+  /** @param state null = this node is in no active view @param clock monotonic, ms */
+  constructor(state: () => ClusterState | null, clock: () => number) {
     this.#state = state;
-    this.#log = log;
+    this.#clock = clock;
   }
 
   /** null = not known for the cluster as it is now. */
@@ -44,29 +48,19 @@ export class LossWatch {
     return this.risks === null ? null : risksByKind(this.#round!.state, this.#round!.outcomes);
   }
 
-  /** To be called often. @param clock monotonic, ms */
-  tick(clock: () => number): void {
-    const state = this.#state();
-    const nowMs = clock();
-    if (state === null) return void (this.#round = null);
-    if (!this.#isOf(state)) {
+  reconcile({ state, nowMs, isFirst }: Pass): PassResult {
+    if (isFirst || !this.#isOf(state)) {
       this.#round = { state, revision: state.revision, losses: lossesOf(state), outcomes: [], risks: null };
-      this.#nextMs = nowMs + QUIET_MS;
+      this.#quietAtMs = nowMs + QUIET_MS;
     }
     const round = this.#round!;
-    if (round.risks !== null || nowMs < this.#nextMs) return;
-    try {
-      for (const loss of round.losses.slice(round.outcomes.length)) {
-        round.outcomes.push(checkLoss(state, loss));
-        if (clock() - nowMs >= SLICE_MS) break;
-      }
-      if (round.outcomes.length === round.losses.length) round.risks = risksOf(state, round.outcomes);
-      this.#nextMs = nowMs + (1 + PAUSES) * (clock() - nowMs);
-    } catch (error) {
-      // A forecast that fails must not stop the node. It stays unknown until something changes.
-      this.#log(`the effect of the next failure could not be computed: ${String(error)}`);
-      this.#nextMs = Number.POSITIVE_INFINITY;
+    if (round.risks !== null || nowMs < this.#quietAtMs) return {};
+    for (const loss of round.losses.slice(round.outcomes.length)) {
+      round.outcomes.push(checkLoss(state, loss));
+      if (this.#clock() - nowMs >= SLICE_MS) break;
     }
+    if (round.outcomes.length === round.losses.length) round.risks = risksOf(state, round.outcomes);
+    return { againInMs: (1 + PAUSES) * (this.#clock() - nowMs) };
   }
 
   #isOf(state: ClusterState): boolean {

@@ -3,6 +3,7 @@ import type { LeaseHost } from "../../lease/thread/host.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { ClusterNode } from "../../node/node.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import type { EngineSource } from "../engines/engines.ts";
 import { ClockDifference } from "./clock-difference.ts";
 
@@ -58,7 +59,10 @@ const PAUSED_MS = 2_000;
  * once: changes are slower, and a partial cut is noticed too late. Without this check, it would go unnoticed until
  * then.
  */
-export class PeerWatch {
+export class PeerWatch implements Controller {
+  readonly name = "check of ports and clocks";
+  readonly runsOn = "node";
+  readonly everyMs = 250;
   readonly #options: PeerWatchOptions;
   readonly #heartbeats = new Arrivals();
   readonly #datagrams = new Arrivals();
@@ -70,8 +74,12 @@ export class PeerWatch {
     this.#options = options;
   }
 
-  /** To be called often. @param wallMs this machine's wall clock */
-  tick(nowMs: number, wallMs: number): void {
+  reconcile({ nowMs, wallMs }: Pick<Pass, "nowMs" | "wallMs">): PassResult {
+    this.#listenAndGreet(nowMs, wallMs);
+    return { findings: this.found(nowMs) };
+  }
+
+  #listenAndGreet(nowMs: number, wallMs: number): void {
     const { self, members, hears, send } = this.#options;
     const others = members()
       .map(({ node }) => node)

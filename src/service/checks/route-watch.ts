@@ -6,6 +6,7 @@ import { ROUTE_TARGETS_MAX, ROUTES_LEVEL, WITNESS_TARGET } from "../../model/rou
 import type { Route, RoutesReport } from "../../model/routes.ts";
 import { blockDevices } from "../../storage/devices.ts";
 import { allGuestAdapters, cablesBelow, routesToStorage, routesToWitness } from "../admission/route-discovery.ts";
+import type { Controller, Pass } from "../controllers/contract.ts";
 
 export interface RouteWatchOptions {
   readonly self: NodeId;
@@ -13,52 +14,51 @@ export interface RouteWatchOptions {
   readonly state: () => ClusterState | null;
   /** It may get lost. */
   readonly report: (report: RoutesReport) => void;
-  readonly log: (line: string) => void;
 }
 
-const CHECK_MS = 1_000;
 /** Without a change of the configuration, the machine is asked this often. */
 const READ_MS = 30_000;
 const NO_ROUTES: RoutesReport = { targets: {}, cables: {} };
 
 /** Reports how this node reaches the witness and the storage, whenever the state shows something else. */
-export class RouteWatch {
+export class RouteWatch implements Controller {
+  readonly name = "routes to storage";
+  readonly runsOn = "member";
+  readonly everyMs = 1_000;
   readonly #options: RouteWatchOptions;
   #found: RoutesReport | null = null;
   #configuration = "";
   #witness: string | undefined;
-  #checkAtMs = 0;
   #readAtMs = 0;
-  #isReading = false;
 
   constructor(options: RouteWatchOptions) {
     this.#options = options;
   }
 
-  tick(nowMs: number): void {
-    const state = this.#options.state();
-    if (state === null || this.#isReading) return;
-    const witness = configuredWitness(state)?.id;
-    if (witness !== this.#witness) this.#found = null;
-    else if (nowMs < this.#checkAtMs) return;
-    this.#witness = witness;
-    this.#checkAtMs = nowMs + CHECK_MS;
-    if (levelOf(state) < ROUTES_LEVEL) return;
-    const configuration = [witness, state.readinessDigest, state.tables.networkInterfaces.size].join();
-    if (configuration === this.#configuration && nowMs < this.#readAtMs) return this.#report();
-    this.#configuration = configuration;
-    this.#readAtMs = nowMs + READ_MS;
-    this.#isReading = true;
-    void this.#read(state)
-      .catch((error: unknown) => this.#options.log(`the routes to witness and storage are not known: ${String(error)}`))
-      .finally(() => (this.#isReading = false));
+  wakesOn(state: ClusterState): string | undefined {
+    return configuredWitness(state)?.id;
   }
 
-  async #read(state: ClusterState): Promise<void> {
+  async reconcile({ state, nowMs, progress }: Pass): Promise<void> {
+    const witness = configuredWitness(state)?.id;
+    if (witness !== this.#witness) this.#found = null;
+    this.#witness = witness;
+    if (levelOf(state) < ROUTES_LEVEL) return;
+    const configuration = [witness, state.readinessDigest, state.tables.networkInterfaces.size].join();
+    if (configuration !== this.#configuration || nowMs >= this.#readAtMs) {
+      await this.#read(state, progress);
+      this.#configuration = configuration;
+      this.#readAtMs = nowMs + READ_MS;
+    }
+    this.#report();
+  }
+
+  async #read(state: ClusterState, progress: () => void): Promise<void> {
     const [witness, storage] = [configuredWitness(state), sharedStorage(state).slice(0, ROUTE_TARGETS_MAX)];
     const devices = storage.length === 0 ? [] : blockDevices();
     const targets: [string, readonly Route[]][] = [];
     const note = (target: string, found: readonly Route[]): void => {
+      progress();
       const routes = keptRoutes(this.#found?.targets[target] ?? [], found);
       if (routes.length > 0) targets.push([target, routes]);
     };
@@ -77,7 +77,6 @@ export class RouteWatch {
       targets: Object.fromEntries(targets),
       cables: Object.fromEntries(cables.filter(([, below]) => below.length > 0)),
     };
-    this.#report();
   }
 
   #report(): void {

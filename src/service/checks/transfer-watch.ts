@@ -1,20 +1,19 @@
+import { steppedEpoch } from "../../core/index.ts";
 import { MusterError } from "../../model/errors.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 
 export interface TransferWatchOptions {
   readonly self: NodeId;
-  /** The members of the view; none while there is none. */
-  readonly members: () => readonly Member[];
   readonly nameOf: (node: NodeId) => string;
   /** Connects, and asks for nothing. @throws MusterError */
   readonly ping: (member: Member) => Promise<unknown>;
   readonly port: number;
 }
 
-const INTERVAL_MS = 45_000;
-/** After a failure, and after the start. */
+/** After a failure, and after a change of the view, when the nodes have more urgent work. */
 const RETRY_MS = 4_000;
 /** A busy node misses one. */
 const FAILURES_REPORTED = 2;
@@ -25,39 +24,33 @@ const PEERS_MAX = 4;
  * Checks that this node can open TCP connections to its peers. A running view needs none, so a closed port would stay
  * unnoticed until a node is lost and the others have to catch up with each other.
  */
-export class TransferWatch {
+export class TransferWatch implements Controller {
+  readonly name = "check of connections";
+  readonly runsOn = "member";
+  readonly everyMs = 45_000;
+  readonly wakesOn = steppedEpoch;
   readonly #options: TransferWatchOptions;
   readonly #failures = new Map<NodeId, { readonly count: number; readonly error: unknown }>();
-  #lastMs: number | null = null;
-  #intervalMs = RETRY_MS;
-  #isRunning = false;
+  #epoch: number | null = null;
 
   constructor(options: TransferWatchOptions) {
     this.#options = options;
   }
 
-  /** To be called often. */
-  tick(nowMs: number): void {
-    this.#lastMs ??= nowMs;
-    if (this.#isRunning || nowMs - this.#lastMs < this.#intervalMs) return;
-    this.#lastMs = nowMs;
-    this.#isRunning = true;
-    void this.check().finally(() => (this.#isRunning = false));
-  }
-
   /** Tries each peer once. */
-  async check(): Promise<void> {
-    const peers = this.#peers();
+  async reconcile({ state, members }: Pass): Promise<PassResult> {
+    const peers = this.#peers(members);
     for (const node of this.#failures.keys()) if (!peers.some((one) => one.node === node)) this.#failures.delete(node);
-    await Promise.all(peers.map((peer) => this.#try(peer)));
-    this.#intervalMs = this.#failures.size > 0 ? RETRY_MS : INTERVAL_MS;
+    const isNewView = steppedEpoch(state) !== this.#epoch;
+    this.#epoch = steppedEpoch(state);
+    if (!isNewView) await Promise.all(peers.map((peer) => this.#try(peer)));
+    return { findings: this.#findings(), ...((isNewView || this.#failures.size > 0) && { againInMs: RETRY_MS }) };
   }
 
-  findings(): NodeFinding[] {
+  #findings(): NodeFinding[] {
     const { self, nameOf, port } = this.#options;
-    const present = new Set(this.#options.members().map(({ node }) => node));
     const failed = [...this.#failures]
-      .filter(([node, { count }]) => count >= FAILURES_REPORTED && present.has(node))
+      .filter(([, { count }]) => count >= FAILURES_REPORTED)
       .sort(([left], [right]) => left - right);
     if (failed.length === 0) return [];
     const { error } = failed[0]![1];
@@ -68,9 +61,9 @@ export class TransferWatch {
     return finding("transfers", text, "muster interface list");
   }
 
-  #peers(): Member[] {
-    const { self, members } = this.#options;
-    const others = members().filter(({ node }) => node !== self);
+  #peers(members: readonly Member[]): Member[] {
+    const { self } = this.#options;
+    const others = members.filter(({ node }) => node !== self);
     const place = ({ node }: Member): number => (node > self ? node : node + Number.MAX_SAFE_INTEGER / 2);
     return others.toSorted((left, right) => place(left) - place(right)).slice(0, PEERS_MAX);
   }

@@ -13,6 +13,7 @@ import { hangSignal, withinMs } from "../../platform/clock.ts";
 import { readProcess } from "../../platform/process-table.ts";
 import { isCopyRunning, stopCopy } from "../../resources/systemd/pid-file.ts";
 import { unitNameOf } from "../../resources/systemd/unit-view.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import type { UnitFixRequest } from "../peers/payloads.ts";
 import { UnitInspector } from "./unit-inspector.ts";
 import type { UnitSighting } from "./unit-inspector.ts";
@@ -37,6 +38,8 @@ const POLL_MS = 30_000;
 const RECHECK_MS = 1_000;
 /** Starts on other nodes wait for a check. After this time they go by what was known before. */
 const POLL_LIMIT_MS = 10_000;
+/** A check that had just begun, the one that was asked for, and its report. */
+const OVERDUE_MS = 2 * POLL_LIMIT_MS + 2 * RECHECK_MS;
 /** Services may take their time to stop. */
 const RUN_LIMIT_MS = 60_000;
 
@@ -45,7 +48,10 @@ const RUN_LIMIT_MS = 60_000;
  * that no lease stops. It checks when systemd has a job for one of their units, when a role is about to start on
  * another node, in every new view, and every 30 s. Mounts of cluster disks go into the same report.
  */
-export class UnitWatch {
+export class UnitWatch implements Controller {
+  readonly name = "check of unmanaged copies";
+  readonly runsOn = "node";
+  readonly everyMs = RECHECK_MS;
   readonly #options: UnitWatchOptions;
   readonly #systemd = new UnitInspector((unit) => this.#onJob(unit));
   /** By the unit that resources name. */
@@ -53,14 +59,11 @@ export class UnitWatch {
   readonly #problems = new Map<string, string>();
   readonly #changed = new Set<string>();
   #mounts: readonly UnmanagedCopy[] = [];
-  /** The time of the last tick; null = there was none, or the watch is closed. */
-  #nowMs: number | null = null;
+  #wake = (): void => {};
   #checkAtMs = Number.NEGATIVE_INFINITY;
-  #recheckAtMs = Number.NEGATIVE_INFINITY;
   #epoch = 0;
   #checked = 0;
   #isReported = true;
-  #isChecking = false;
 
   constructor(options: UnitWatchOptions) {
     this.#options = options;
@@ -71,7 +74,7 @@ export class UnitWatch {
     return [...this.#problems.values()].join(" ");
   }
 
-  findings(): NodeFinding[] {
+  #findings(): NodeFinding[] {
     const { name } = this.#options.self;
     const { resources } = this.#options.state().tables;
     const mounts = this.#mounts.map(
@@ -84,37 +87,29 @@ export class UnitWatch {
     ];
   }
 
-  /** To be called often. */
-  tick(nowMs: number): void {
-    this.#nowMs = nowMs;
-    this.wake();
+  wakesOn(state: ClusterState): string {
+    return `${steppedEpoch(state)} ${newestCopyCheck(state)}`;
   }
 
-  /** Begins a check if one is due. Cheap if none is. */
-  wake(): void {
-    const nowMs = this.#nowMs;
-    if (nowMs === null || this.#isChecking) return;
-    const state = this.#options.state();
+  async reconcile({ state, nowMs, signal, wake }: Pass): Promise<PassResult> {
+    this.#wake = wake;
     const epoch = steppedEpoch(state);
     const asked = newestCopyCheck(state);
     const isWhole = nowMs >= this.#checkAtMs || epoch !== this.#epoch;
     const isOpen = !this.#isReported || copiesOnNode(state, this.#options.self.id).length > 0;
-    if (!isWhole && asked <= this.#checked && this.#changed.size === 0 && !(isOpen && nowMs >= this.#recheckAtMs))
-      return;
-    if (isWhole) this.#checkAtMs = nowMs + POLL_MS;
-    this.#recheckAtMs = nowMs + RECHECK_MS;
-    this.#epoch = epoch;
-    this.#isChecking = true;
-    void withinMs(this.#check(isWhole), POLL_LIMIT_MS, undefined).then(() => {
+    if (isWhole || isOpen || asked > this.#checked || this.#changed.size > 0) {
+      if (isWhole) this.#checkAtMs = nowMs + POLL_MS;
+      // If this pass fails, the next one checks everything.
+      this.#epoch = -1;
+      await withinMs(this.#check(isWhole), POLL_LIMIT_MS, undefined);
       this.#checked = Math.max(this.#checked, asked);
-      this.#isChecking = false;
-      this.#report();
-      this.wake();
-    });
+      if (!signal.aborted) this.#report();
+      this.#epoch = epoch;
+    }
+    return { findings: this.#findings() };
   }
 
   close(): void {
-    this.#nowMs = null;
     this.#systemd.close();
   }
 
@@ -141,12 +136,13 @@ export class UnitWatch {
       });
     }
     this.#checkAtMs = Number.NEGATIVE_INFINITY;
+    this.#wake();
     return { node: self.name, commands, problems };
   }
 
   #onJob(name: string): void {
     for (const [unit, { units }] of this.#sightings) if (units.includes(name)) this.#changed.add(unit);
-    this.wake();
+    if (this.#changed.size > 0) this.#wake();
   }
 
   async #check(isWhole: boolean): Promise<void> {
@@ -218,6 +214,28 @@ export class UnitWatch {
       .filter((one) => one.possibleOwners?.includes(this.#options.self.id) !== false);
     return Map.groupBy(services, ({ privateProperties }) => unitNameOf(String(privateProperties[SERVICE_NAME] ?? "")));
   }
+}
+
+/**
+ * Answers for a `UnitWatch` that fails or hangs, so that no start on another node waits for it without end. As when
+ * systemd does not answer, the start then goes by what this node reported last.
+ */
+export function overdueCopyChecks({ self, report }: Pick<UnitWatchOptions, "self" | "report">): Controller {
+  let waiting: { readonly asked: number; readonly sinceMs: number } | null = null;
+  return {
+    name: "overdue checks of copies",
+    runsOn: "member",
+    everyMs: RECHECK_MS,
+    reconcile({ state, nowMs, isFirst }) {
+      const asked = newestCopyCheck(state);
+      const answered = state.tables.unmanagedCopies.get(String(self.id))?.checked ?? 0;
+      if (isFirst || answered >= Math.min(asked, waiting?.asked ?? asked)) waiting = null;
+      if (asked > answered) waiting ??= { asked, sinceMs: nowMs };
+      if (waiting === null || nowMs - waiting.sinceMs < OVERDUE_MS) return;
+      const units = copiesOnNode(state, self.id).filter(({ process }) => process === undefined);
+      report({ checked: waiting.asked, units, exited: [] });
+    },
+  };
 }
 
 /** On hold, an administrator may start the service by hand. */

@@ -8,6 +8,7 @@ import { lossTimes, WITNESS_MS } from "../../model/time-limits.ts";
 import type { ClusterNode } from "../../node/node.ts";
 import { monotonicMs } from "../../platform/clock.ts";
 import type { Witness, WitnessAnswer } from "../../quorum/witness.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import type { EngineSource } from "../engines/engines.ts";
 
 export interface WitnessWatchOptions {
@@ -63,7 +64,10 @@ export function watchWitness(
  * Whether this node sees the witness that the orderer reports as working (Windows: witnesses). A share that is mounted
  * on one node alone, or a store that one node cannot reach, would come to light only when its vote is needed.
  */
-export class WitnessWatch {
+export class WitnessWatch implements Controller {
+  readonly name = "check of the witness";
+  readonly runsOn = "node";
+  readonly everyMs = 1_000;
   readonly #options: WitnessWatchOptions;
   #lastCheck: { readonly witness: string; readonly atMs: number; isAnswered: boolean } | null = null;
   #problem: string | null = null;
@@ -97,17 +101,22 @@ export class WitnessWatch {
     );
   }
 
-  /** @param nowMs monotonic */
-  tick(nowMs: number): void {
+  /** No pass waits for the witness, so one that hangs does not keep its replacement from being checked. */
+  reconcile({ nowMs }: Pick<Pass, "nowMs">): PassResult {
+    this.#askIfDue(nowMs);
+    return { findings: this.findings() };
+  }
+
+  #askIfDue(nowMs: number): void {
     const record = this.#options.watched();
     if (record === null) return this.#forget();
     if (this.#lastCheck !== null && this.#lastCheck.witness !== record.id) this.#forget();
     if (this.#lastCheck !== null && nowMs - this.#lastCheck.atMs < POLL_MS) return;
     // A witness that never answers is not asked again: the keeper of the orderer has a limit, and takes its vote away.
     if (this.#lastCheck?.isAnswered === false) return;
+    const witness = this.#options.connect(record);
     const lastCheck = { witness: record.id, atMs: nowMs, isAnswered: false };
     this.#lastCheck = lastCheck;
-    const witness = this.#options.connect(record);
     if (witness === null) return;
     const askedAtMs = this.#options.nowMs();
     witness.read((answer) => {

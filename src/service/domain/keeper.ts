@@ -3,11 +3,10 @@ import { registerAddresses, registeredAddresses } from "../../domain/secure-dns.
 import type { DomainRecord } from "../../model/domain.ts";
 import { MusterError } from "../../model/errors.ts";
 import { finding } from "../../model/findings.ts";
-import type { NodeFinding } from "../../model/findings.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import { asCluster, changePassword, readAccount } from "./cluster-account.ts";
 import type { DomainService } from "./cluster-account.ts";
 
-const POLL_MS = 2_000;
 const ROUND_MS = 600_000;
 const RETRY_MS = 20_000;
 /** Name servers delete dynamic records that are not refreshed. */
@@ -19,56 +18,42 @@ const PASSWORD_AGE_MS = 30 * 86_400_000;
  * On the orderer: keeps the names of the cluster and its roles in DNS, and changes the cluster's password. A failure is
  * a finding and nothing else: no role depends on this.
  */
-export class DomainKeeper {
+export class DomainKeeper implements Controller {
+  readonly name = "names in the domain";
+  readonly runsOn = "orderer";
+  readonly everyMs = 2_000;
   readonly #service: DomainService;
-  readonly #isOrderer: () => boolean;
-  #checkAtMs = 0;
   #roundAtMs = 0;
   #refreshAtMs = 0;
   /** The input of the last round. */
   #known = "";
-  #isRunning = false;
-  #problem: MusterError | null = null;
 
-  constructor(service: DomainService, isOrderer: () => boolean) {
+  constructor(service: DomainService) {
     this.#service = service;
-    this.#isOrderer = isOrderer;
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs || this.#isRunning) return;
-    this.#checkAtMs = nowMs + POLL_MS;
-    if (!this.#isOrderer() || domainOf(this.#service.state()) === null) {
-      [this.#problem, this.#known] = [null, ""];
-      return;
-    }
-    const wanted = JSON.stringify(describeDomain(this.#service.state()));
-    if (wanted === this.#known && nowMs < this.#roundAtMs) return;
+  async reconcile({ state, nowMs, isFirst, progress }: Pass): Promise<PassResult> {
+    if (isFirst || domainOf(state) === null) this.#known = "";
+    if (domainOf(state) === null) return { findings: [] };
+    const wanted = JSON.stringify(describeDomain(state));
+    if (wanted === this.#known && nowMs < this.#roundAtMs) return {};
     this.#known = wanted;
-    this.#isRunning = true;
-    void this.#round(nowMs >= this.#refreshAtMs)
-      .then(() => null, MusterError.from)
-      .then((problem) => {
-        this.#problem = problem;
-        this.#roundAtMs = nowMs + (problem === null ? ROUND_MS : RETRY_MS);
-        if (problem === null && nowMs >= this.#refreshAtMs) this.#refreshAtMs = nowMs + REFRESH_MS;
-        this.#isRunning = false;
-      });
+    const problem = await this.#round(nowMs >= this.#refreshAtMs, progress).then(() => null, MusterError.from);
+    this.#roundAtMs = nowMs + (problem === null ? ROUND_MS : RETRY_MS);
+    if (problem === null && nowMs >= this.#refreshAtMs) this.#refreshAtMs = nowMs + REFRESH_MS;
+    return { findings: finding("domain", problem?.sentences ?? null, "muster cluster domain") };
   }
 
-  findings(): NodeFinding[] {
-    return finding("domain", this.#problem?.sentences ?? null, "muster cluster domain");
-  }
-
-  async #round(refreshes: boolean): Promise<void> {
+  async #round(refreshes: boolean, progress: () => void): Promise<void> {
     const record = await readAccount(this.#service);
-    const failures = await this.#register(record, refreshes);
+    const failures = await this.#register(record, refreshes, progress);
+    progress();
     if (isPasswordDue(record, Date.now())) await changePassword(this.#service);
     if (failures.length > 0) throw failures[0];
   }
 
   /** It logs on even if no name needs it: that checks the account. @returns the errors of single names */
-  #register(record: DomainRecord, refreshes: boolean): Promise<unknown[]> {
+  #register(record: DomainRecord, refreshes: boolean, progress: () => void): Promise<unknown[]> {
     return asCluster(this.#service, record, async (session) => {
       const failures: unknown[] = [];
       // After the logon, which takes a while: a name that was removed meanwhile must not come back.
@@ -76,6 +61,7 @@ export class DomainKeeper {
       // Otherwise a change back to the round's first input would not be noticed.
       if (JSON.stringify(wanted) !== this.#known) this.#known = "";
       for (const { name, addresses, ttlS } of wanted.names.filter((one) => one.addresses.length > 0)) {
+        progress();
         if (!refreshes && String(await registeredAddresses(session, name)) === String([...addresses].sort())) continue;
         await registerAddresses(session, name, addresses, ttlS).catch((error: unknown) => failures.push(error));
       }

@@ -2,18 +2,22 @@ import { operationDuties, runningDiskOperations, runningOperations } from "../..
 import type { ClusterState } from "../../core/index.ts";
 import { diskOf } from "../../model/disks.ts";
 import { isResyncing } from "../../model/drbd.ts";
-import type { NodeFinding } from "../../model/findings.ts";
 import type { Command } from "../../model/inputs.ts";
 import type { DiskOperation, OperationProgress } from "../../model/operations.ts";
-import type { ClusterNode } from "../../node/node.ts";
 import { checkProgressOf } from "../../storage/check-progress.ts";
 import { namesOf, statusOf } from "../../storage/drivers/drbd/status.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import { verifyCopies } from "../storage/verification.ts";
 import { Verifications } from "./verifications.ts";
 
+/** What operations need of this machine. */
+export const OPERATION_TOOLS = { verify: verifyCopies, fractionOf };
+
 export interface OperationRunnerOptions {
   readonly nodeName: string;
-  readonly node: ClusterNode;
+  readonly tools: typeof OPERATION_TOOLS;
+  /** How far this node has copied the database of a replicated role, from 0 to 1. */
+  readonly copiedOf: (role: string) => number | null | undefined;
   /** The ids of the resources that this node is starting. */
   readonly starting: () => readonly string[];
 }
@@ -23,62 +27,54 @@ interface Sample {
   readonly fraction: number;
 }
 
-const POLL_MS = 1_000;
 /** The time left follows the speed of this many looks. */
 const SAMPLES_KEPT = 30;
 /** Before this fraction, the speed is mostly that of the preparation. */
 const ESTIMATE_FROM = 0.01;
-/** More wait for the next look. */
-const COMMANDS_MAX = 32;
 
-/** This node's part of operations. The orderer also records what follows from the state (core/operations). */
-export class OperationRunner {
+/** Records the beginnings and ends of operations that follow from the state (core/operations). */
+export const operationRecords: Controller = {
+  name: "records of operations",
+  runsOn: "orderer",
+  everyMs: 1_000,
+  reconcile({ state, send }) {
+    for (const duty of operationDuties(state)) void send(duty, { afterRefusalMs: 1_000 });
+  },
+};
+
+/** This node's part of operations. */
+export class OperationRunner implements Controller {
+  readonly name = "operations";
+  readonly runsOn = "member";
+  readonly everyMs = 1_000;
   readonly #options: OperationRunnerOptions;
   readonly #samples = new Map<number, readonly Sample[]>();
   readonly #verifications: Verifications;
-  #checkAtMs = 0;
-  #commandsWaiting = 0;
 
   constructor(options: OperationRunnerOptions) {
     this.#options = options;
-    this.#verifications = new Verifications({
-      nodeName: options.nodeName,
-      verify: verifyCopies,
-      finish: (id, verdict) => this.#send({ verb: "operation.finish", id, ...verdict }),
-    });
+    this.#verifications = new Verifications({ nodeName: options.nodeName, verify: options.tools.verify });
   }
 
-  tick(nowMs: number): void {
-    const { node, nodeName } = this.#options;
-    if (nowMs < this.#checkAtMs || node.replica.status.phase !== "active") return;
-    this.#checkAtMs = nowMs + POLL_MS;
-    const { state } = node.stateMachine;
+  reconcile(pass: Pass): PassResult {
+    const { nodeName, tools, copiedOf } = this.#options;
+    const { state, nowMs } = pass;
     const own = runningDiskOperations(state).filter((operation) => operation.node === nodeName);
     const running = runningOperations(state);
     for (const id of this.#samples.keys()) if (!running.some((one) => one.id === id)) this.#samples.delete(id);
-    const compared = this.#verifications.tick(state, own, nowMs);
+    const compared = this.#verifications.follow(pass, own);
     for (const operation of own) {
       const role = state.tables.resources.get(operation.resource)?.group ?? "";
-      const fraction =
-        operation.kind === "replica.copy" ? node.replicas.figures()[role]?.fraction : fractionOf(state, operation);
+      const fraction = operation.kind === "replica.copy" ? copiedOf(role) : tools.fractionOf(state, operation);
       this.sample(operation.id, fraction ?? compared.get(operation.id) ?? null, nowMs);
     }
-    if (this.#commandsWaiting > 0) return;
-    const duties = [...this.#newChecks(state, own), ...(node.replica.isOrderer ? operationDuties(state) : [])];
-    for (const command of duties.slice(0, COMMANDS_MAX)) this.#send(command);
+    for (const command of this.#newChecks(state, own)) void pass.send(command);
+    return { findings: this.#verifications.findings() };
   }
 
   /** The progress of this node's operations, by id. */
   progress(): Record<number, OperationProgress> {
     return Object.fromEntries([...this.#samples].map(([id, samples]) => [id, progressOf(samples)]));
-  }
-
-  findings(): NodeFinding[] {
-    return this.#verifications.findings();
-  }
-
-  close(): void {
-    this.#verifications.close();
   }
 
   /** Records the progress of an operation of this node. @param fraction from 0 to 1; null = not known */
@@ -93,20 +89,10 @@ export class OperationRunner {
     return this.#options.starting().flatMap((resource): Command[] => {
       const check = { kind: "disk.check", resource, node: this.#options.nodeName } as const;
       const isKnown = own.some((one) => one.kind === check.kind && one.resource === resource);
-      return isKnown || fractionOf(state, check) === null ? [] : [{ verb: "operation.begin", ...check }];
+      return isKnown || this.#options.tools.fractionOf(state, check) === null
+        ? []
+        : [{ verb: "operation.begin", ...check }];
     });
-  }
-
-  /** @returns false = the queue of commands is full */
-  #send(command: Command): boolean {
-    this.#commandsWaiting++;
-    try {
-      this.#options.node.command(command, () => this.#commandsWaiting--);
-      return true;
-    } catch {
-      this.#commandsWaiting--;
-      return false;
-    }
   }
 }
 

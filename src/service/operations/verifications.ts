@@ -5,23 +5,24 @@ import type { NodeFinding } from "../../model/findings.ts";
 import { copyOn } from "../../model/ledger.ts";
 import type { DiskOperation } from "../../model/operations.ts";
 import { namesOf } from "../../storage/drivers/drbd/status.ts";
+import type { Pass } from "../controllers/contract.ts";
 import type { Verdict, verifyCopies } from "../storage/verification.ts";
 
 export interface VerificationsOptions {
   readonly nodeName: string;
   readonly verify: typeof verifyCopies;
-  /** Records the outcome of an operation. @returns false = it cannot be sent */
-  readonly finish: (id: number, verdict: Verdict) => boolean;
 }
 
 interface Run {
   readonly abort: AbortController;
   readonly disk: ReplicatedDisk;
-  /** null = it has compared nothing since the last tick. */
+  /** null = it has compared nothing since the last pass. */
   fraction: number | null;
   /** In all. */
   waitedMs: number;
   lastWhy: string;
+  /** The outcome, which is sent until the operation has finished. */
+  verdict: Verdict | null;
 }
 
 /** Roles start one after the other, with pauses in between, and are busy for a while after that. */
@@ -43,14 +44,19 @@ export class Verifications {
 
   /**
    * @param own the running operations of this node
-   * @returns the progress of each comparison since the last tick, by id; null = it waits
+   * @returns the progress of each comparison since the last pass, by id; null = it waits
    */
-  tick(state: ClusterState, own: readonly DiskOperation[], nowMs: number): Map<number, number | null> {
+  follow(
+    pass: Pick<Pass, "state" | "nowMs" | "send" | "start">,
+    own: readonly DiskOperation[],
+  ): Map<number, number | null> {
+    const { state, nowMs } = pass;
     const disks = replicatedDisks(state).filter(({ copies }) => copyOn(copies, this.#options.nodeName) !== undefined);
     if (disks.length > 0) this.#followPauses(state, disks, nowMs);
     const fractions = new Map([...this.#runs].map(([id, { fraction }]) => [id, fraction]));
     for (const [id, run] of this.#runs) {
       if (!own.some((one) => one.id === id) && this.#runs.delete(id)) run.abort.abort();
+      else if (run.verdict !== null) void pass.send({ verb: "operation.finish", id, ...run.verdict });
       if (run.fraction === null) run.waitedMs += nowMs - this.#lastMs;
       run.lastWhy = this.#pauses.get(run.disk.resource.id)?.why ?? run.lastWhy;
       run.fraction = null;
@@ -58,7 +64,8 @@ export class Verifications {
     this.#lastMs = nowMs;
     for (const { id, kind, resource } of own) {
       const disk = disks.find((one) => one.resource.id === resource);
-      if (kind === "disk.verify" && disk !== undefined && !this.#runs.has(id)) this.#begin(id, disk);
+      if (kind === "disk.verify" && disk !== undefined && !this.#runs.has(id))
+        pass.start(`verify ${id}`, (signal) => this.#compare(id, disk, signal));
     }
     return fractions;
   }
@@ -73,11 +80,6 @@ export class Verifications {
     return finding("verification", text, `muster operation show ${id}`);
   }
 
-  /** Stops them all. The next incarnation begins them again. */
-  close(): void {
-    for (const { abort } of this.#runs.values()) abort.abort();
-  }
-
   #followPauses(state: ClusterState, disks: readonly ReplicatedDisk[], nowMs: number): void {
     for (const [id, { untilMs }] of this.#pauses) if (nowMs >= untilMs) this.#pauses.delete(id);
     const busy = busyNodes(state);
@@ -87,19 +89,20 @@ export class Verifications {
     }
   }
 
-  #begin(id: number, disk: ReplicatedDisk): void {
+  async #compare(id: number, disk: ReplicatedDisk, stop: AbortSignal): Promise<void> {
     const abort = new AbortController();
-    const run: Run = { abort, disk, fraction: null, waitedMs: 0, lastWhy: "the copies are not connected" };
+    const lastWhy = "the copies are not connected";
+    const run: Run = { abort, disk, fraction: null, waitedMs: 0, lastWhy, verdict: null };
     this.#runs.set(id, run);
-    void this.#options
-      .verify(namesOf(disk.disk), abort.signal, {
+    try {
+      run.verdict = await this.#options.verify(namesOf(disk.disk), AbortSignal.any([stop, abort.signal]), {
         mustWait: () => this.#pauses.has(disk.resource.id),
         progress: (fraction) => (run.fraction = fraction),
-      })
-      .catch((error: Error) => ({ status: "failed", result: `It could not be started: ${error.message}` }) as const)
-      .then((verdict) => {
-        // If the outcome cannot be sent, the verification is repeated.
-        if (!abort.signal.aborted && !this.#options.finish(id, verdict)) this.#runs.delete(id);
       });
+    } catch (error) {
+      run.verdict = { status: "failed", result: `It could not be started: ${(error as Error).message}` };
+    }
+    // A later pass, or the next incarnation, begins it again.
+    if (stop.aborted) this.#runs.delete(id);
   }
 }

@@ -2,11 +2,10 @@ import { isConnected, hostsOf, pairIn } from "../../core/index.ts";
 import type { ClusterState, DataPath } from "../../core/index.ts";
 import { LINK_PROBE } from "../../model/fault-times.ts";
 import type { NodeId } from "../../model/identifiers.ts";
+import type { Controller, Pass } from "../controllers/contract.ts";
 
 export interface LinkWatchOptions {
   readonly self: NodeId;
-  /** null = this node is in no active view. */
-  readonly state: () => ClusterState | null;
   /** Those of this node's storage traffic that have a fallback network. */
   readonly paths: () => readonly DataPath[];
   readonly mtuOf: (adapter: string) => number;
@@ -30,13 +29,15 @@ const PEERS_PER_ROUND = 3;
  * Finds links that carry heartbeats but are unfit for storage traffic: they drop large packets, drop many, or flap.
  * Nothing is sent unless storage traffic has a second network to move to.
  */
-export class LinkWatch {
+export class LinkWatch implements Controller {
+  readonly name = "check of storage links";
+  readonly runsOn = "member";
+  readonly everyMs = LINK_PROBE.roundMs;
   readonly #options: LinkWatchOptions;
   /** By the peer's address. */
   #links = new Map<string, Link>();
   /** The probes of the last round, and whether each has been answered. */
   #asked = new Map<Link, boolean>();
-  #roundAtMs = 0;
   #turn = 0;
 
   constructor(options: LinkWatchOptions) {
@@ -49,14 +50,10 @@ export class LinkWatch {
     return [...new Set(lossy.map(({ peer }) => peer))].sort((left, right) => left - right);
   }
 
-  /** To be called often. */
-  tick(nowMs: number): void {
-    if (nowMs < this.#roundAtMs) return;
-    this.#roundAtMs = nowMs + LINK_PROBE.roundMs;
+  reconcile({ state }: Pick<Pass, "state">): void {
     this.#judge();
     this.#asked = new Map();
-    const state = this.#options.state();
-    if (state !== null) this.#ask(state);
+    this.#ask(state);
   }
 
   #judge(): void {

@@ -5,11 +5,16 @@ import type { MemberActivity } from "../../model/pool-orders.ts";
 import type { MemberStep, MemberSurvey } from "../../model/pool-survey.ts";
 import { snapshotOfVolume } from "../../model/pools.ts";
 import type { MemberState } from "../../model/pools.ts";
-import { monotonicMs } from "../../platform/clock.ts";
-import { changeMember, pathsOf, surveyMember } from "../../storage/pool/member.ts";
+import { pathsOf } from "../../storage/pool/member.ts";
+import type { changeMember, surveyMember } from "../../storage/pool/member.ts";
+import type { Pass } from "../controllers/contract.ts";
 
 export interface PoolKeeperOptions {
   readonly poolName: string;
+  readonly tools: { readonly surveyMember: typeof surveyMember; readonly changeMember: typeof changeMember };
+  /** Monotonic. */
+  readonly nowMs: () => number;
+  readonly start: Pass["start"];
   /** Resolves when the command is committed or refused. @param report undefined = the member is gone */
   readonly send: (report: MemberState | undefined, erased: readonly string[]) => Promise<unknown>;
   readonly log: (line: string) => void;
@@ -31,9 +36,9 @@ const NOTHING = { capacityBytes: 0, usedBytes: 0, metadataPercent: 0, devices: [
 /** Keeps one member of a pool as the log wants it, and the log informed (core/pools/member-steps.ts). */
 export class PoolKeeper {
   readonly #options: PoolKeeperOptions;
-  #work: Promise<void> | null = null;
+  #isBusy = false;
   /** A `pvmove` runs beside the other steps, because it can take hours. */
-  #move: Promise<void> | null = null;
+  #isMoving = false;
   /** The LVM command that is under way, or was last. */
   #command = { beganAtMs: 0, limitMs: HUNG_MS };
   #dueAtMs = 0;
@@ -65,19 +70,28 @@ export class PoolKeeper {
     return this.#prepared.has(`${volume} ${sizeBytes}`);
   }
 
-  /** Has the next tick survey the member, because something else has changed it. */
+  /** Has the next pass survey the member, because something else has changed it. */
   refresh(): void {
     this.#planText = "";
   }
 
   /** @param recorded the report that the log has from this incarnation */
-  tick(plan: MemberPlan, recorded: MemberState | undefined, nowMs: number): void {
-    if (this.#work !== null) return this.#watch(recorded, nowMs);
+  follow(plan: MemberPlan, recorded: MemberState | undefined, nowMs: number): void {
+    if (this.#isBusy) return this.#watch(recorded, nowMs);
     const planText = JSON.stringify(plan);
     if (nowMs < this.#dueAtMs && planText === this.#planText) return;
     this.#isWorking ||= planText !== this.#planText;
-    this.#planText = planText;
-    this.#work = this.#pass(plan, recorded).finally(() => ([this.#work, this.#isHung] = [null, false]));
+    this.#options.start(`member ${plan.member.id}`, async () => {
+      this.#planText = planText;
+      this.#dueAtMs = 0;
+      this.#isBusy = true;
+      try {
+        await this.#advance(plan, recorded);
+      } finally {
+        this.#isBusy = false;
+        this.#isHung = false;
+      }
+    });
   }
 
   /** A command that waits for a dead device cannot be killed. No other is started beside it. */
@@ -92,15 +106,15 @@ export class PoolKeeper {
   }
 
   #beginCommand(isStart: boolean): void {
-    this.#command = { beganAtMs: monotonicMs(), limitMs: isStart ? START_HUNG_MS : HUNG_MS };
+    this.#command = { beganAtMs: this.#options.nowMs(), limitMs: isStart ? START_HUNG_MS : HUNG_MS };
   }
 
   /** Surveys the member, and takes one step or else reports. */
-  async #pass(plan: MemberPlan, recorded: MemberState | undefined): Promise<void> {
+  async #advance(plan: MemberPlan, recorded: MemberState | undefined): Promise<void> {
     this.#beginCommand(this.#survey === null);
-    const survey = await surveyMember(plan.member, this.#survey === null ? [] : pathsOf(this.#survey)).catch(
-      (error: Error) => error,
-    );
+    const survey = await this.#options.tools
+      .surveyMember(plan.member, this.#survey === null ? [] : pathsOf(this.#survey))
+      .catch((error: Error) => error);
     if (survey instanceof Error)
       return this.#settle(plan, { ...(recorded ?? NOTHING), fault: "failed", problem: survey.message }, recorded, []);
     this.#survey = survey;
@@ -108,14 +122,18 @@ export class PoolKeeper {
     const keys = steps.map((step) => JSON.stringify(step));
     for (const key of this.#failures.keys()) if (!keys.includes(key)) this.#failures.delete(key);
     const isDue = (step: MemberStep, at: number): boolean =>
-      monotonicMs() >= (this.#failures.get(keys[at]!)?.retryAtMs ?? 0) && (step.kind !== "move" || this.#move === null);
+      this.#options.nowMs() >= (this.#failures.get(keys[at]!)?.retryAtMs ?? 0) &&
+      (step.kind !== "move" || !this.#isMoving);
     const step = steps.find(isDue);
     if (step !== undefined) {
-      this.#dueAtMs = 0;
       this.#beginCommand(step.kind === "activateThinPool");
-      const done = this.#carryOut(plan, survey, step);
-      if (step.kind !== "move") return done;
-      this.#move = done.finally(() => ([this.#move, this.#dueAtMs] = [null, 0]));
+      if (step.kind !== "move") return this.#carryOut(plan, survey, step);
+      this.#isMoving = this.#options.start(`move ${plan.member.id}`, () =>
+        this.#carryOut(plan, survey, step).finally(() => {
+          this.#isMoving = false;
+          this.#dueAtMs = 0;
+        }),
+      );
       return;
     }
     // An existing volume group that cannot be seen may still have the thin pool.
@@ -131,12 +149,14 @@ export class PoolKeeper {
   async #carryOut({ member }: MemberPlan, survey: MemberSurvey, step: MemberStep): Promise<void> {
     const { poolName, log } = this.#options;
     const key = JSON.stringify(step);
-    const error = await changeMember(poolName, member.id, survey, step).catch((thrown: Error) => thrown);
+    const error = await this.#options.tools
+      .changeMember(poolName, member.id, survey, step)
+      .catch((thrown: Error) => thrown);
     const before = this.#failures.get(key);
     if (error === undefined && before === undefined) this.#steps++;
     // A step that succeeds without any effect must not be repeated at once either.
     const text = error?.message ?? `the step ${step.kind} has had no effect`;
-    this.#failures.set(key, { text, count: (before?.count ?? 0) + 1, retryAtMs: monotonicMs() + RETRY_MS });
+    this.#failures.set(key, { text, count: (before?.count ?? 0) + 1, retryAtMs: this.#options.nowMs() + RETRY_MS });
     if (before?.text !== text) log(error?.message ?? Object.values(step).join(" "));
   }
 
@@ -149,9 +169,9 @@ export class PoolKeeper {
     this.#isWorking = false;
     this.#prepared = new Set(plan.volumes.map(({ name, sizeBytes }) => `${name} ${sizeBytes}`));
     const report = seen && { ...seen, problem: seen.problem?.slice(0, FINDING_TEXT_MAX) ?? null };
-    const isChanging =
-      this.#move !== null || report?.volumes.some(({ name }) => snapshotOfVolume(name) !== null) === true;
-    this.#dueAtMs = monotonicMs() + (isChanging ? CLOSE_SURVEY_MS : this.#failures.size > 0 ? RETRY_MS : SURVEY_MS);
+    const isChanging = this.#isMoving || report?.volumes.some(({ name }) => snapshotOfVolume(name) !== null) === true;
+    this.#dueAtMs =
+      this.#options.nowMs() + (isChanging ? CLOSE_SURVEY_MS : this.#failures.size > 0 ? RETRY_MS : SURVEY_MS);
     const isNews = report === undefined || recorded === undefined || this.#isHung || keyOf(report) !== keyOf(recorded);
     // A report that is refused or lost is repeated, because the record still differs.
     if (isNews || erased.length > 0) void this.#options.send(report, erased);

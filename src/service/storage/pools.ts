@@ -12,7 +12,6 @@ import type { ClusterState, PooledDisk } from "../../core/index.ts";
 import type { FileSystem } from "../../model/disks.ts";
 import { mountPointOf } from "../../model/disks.ts";
 import type { NodeFinding } from "../../model/findings.ts";
-import type { Command } from "../../model/inputs.ts";
 import { copyOn } from "../../model/ledger.ts";
 import type { MemberActivity } from "../../model/pool-orders.ts";
 import type { MemberSurvey } from "../../model/pool-survey.ts";
@@ -20,58 +19,75 @@ import type { PoolMember, PoolRecord } from "../../model/pools.ts";
 import { propertyOf } from "../../model/properties.ts";
 import { physicalDiskProperties } from "../../model/properties/physical-disk.ts";
 import { quoteWord } from "../../model/quote.ts";
-import type { ClusterNode } from "../../node/node.ts";
 import { growFileSystem } from "../../storage/grow.ts";
-import { Lane } from "./lane.ts";
+import { changeMember, surveyMember } from "../../storage/pool/member.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import { PoolKeeper } from "./pool-keeper.ts";
+
+/** What pools need of this machine. */
+export const POOL_TOOLS = { surveyMember, changeMember, growFileSystem };
 
 export interface PoolsOptions {
   readonly nodeName: string;
   readonly incarnation: number;
-  readonly node: ClusterNode;
+  readonly tools: typeof POOL_TOOLS;
+  /** Monotonic. */
+  readonly nowMs: () => number;
   readonly log: (line: string) => void;
 }
 
-const POLL_MS = 200;
-const DUTIES_MS = 1_000;
+const GROW_AGAIN_MS = 5_000;
 /** A move that fails stops the role for nothing, so it is not repeated soon. */
 const MOVE_AGAIN_MS = 600_000;
 const REFUSED_AGAIN_MS = 30_000;
 
-/** This node's part of all pools. The orderer also sends what the pools do by themselves. */
-export class Pools {
+/** Sends what pools do by themselves, such as rebuilds. @param runsSinceWallMs the start of this incarnation */
+export function poolRepairs(runsSinceWallMs: number): Controller {
+  return {
+    name: "repair of pools",
+    runsOn: "orderer",
+    everyMs: 1_000,
+    reconcile({ state, wallMs, send }) {
+      for (const duty of poolDuties(state, wallMs, runsSinceWallMs))
+        void send(
+          duty,
+          duty.verb === "group.move" ? { onceInMs: MOVE_AGAIN_MS } : { afterRefusalMs: REFUSED_AGAIN_MS },
+        );
+    },
+  };
+}
+
+/** This node's part of all pools. */
+export class Pools implements Controller {
+  readonly name = "members of pools";
+  readonly runsOn = "member";
+  readonly everyMs = 200;
   readonly #options: PoolsOptions;
   readonly #keepers = new Map<string, PoolKeeper>();
   /** By the id of the disk. */
-  readonly #growths = new Map<string, { readonly name: string; readonly lane: Lane }>();
-  /** Duties that wait for their answer, or are not to be repeated yet. */
-  readonly #notBeforeMs = new Map<string, number>();
-  readonly #runsSinceWallMs = Date.now();
-  #checkAtMs = 0;
-  #dutiesAtMs = 0;
+  readonly #failedGrowths = new Map<string, { readonly finding: NodeFinding; readonly retryAtMs: number }>();
 
   constructor(options: PoolsOptions) {
     this.#options = options;
   }
 
-  tick(nowMs: number): void {
-    const { node, nodeName } = this.#options;
-    // Outside a view the state may be out of date, and nothing can be committed.
-    if (nowMs < this.#checkAtMs || node.replica.status.phase !== "active") return;
-    this.#checkAtMs = nowMs + POLL_MS;
-    const { state } = node.stateMachine;
+  reconcile(pass: Pass): PassResult {
+    const { nodeName } = this.#options;
+    const { state, nowMs } = pass;
     const own = allPools(state).flatMap((pool) =>
       pool.members.filter((one) => one.node === nodeName).map((member) => ({ pool, member })),
     );
     for (const id of this.#keepers.keys()) if (!own.some(({ member }) => member.id === id)) this.#keepers.delete(id);
     const growing = own.flatMap(({ pool, member }) => {
       const contents = contentsOf(state, pool);
-      this.#keeperOf(pool, member).tick(planOfMember(contents, member), currentReport(state, member), nowMs);
+      this.#keeperOf(pass, pool, member).follow(planOfMember(contents, member), currentReport(state, member), nowMs);
       return contents.disks.filter((disk) => isReadyToGrow(state, disk, nodeName));
     });
-    for (const id of this.#growths.keys()) if (!growing.some(({ disk }) => disk.id === id)) this.#growths.delete(id);
-    for (const disk of growing) this.#grow(disk, nowMs);
-    if (node.replica.isOrderer && nowMs >= this.#dutiesAtMs) this.#sendDuties(state, nowMs);
+    const failed = this.#failedGrowths;
+    for (const id of failed.keys()) if (!growing.some(({ disk }) => disk.id === id)) failed.delete(id);
+    for (const one of growing.filter(({ disk }) => nowMs >= (failed.get(disk.id)?.retryAtMs ?? nowMs)))
+      pass.start(`grow ${one.disk.id}`, () => this.#grow(pass, one));
+    return { findings: [...failed.values()].slice(0, 1).map(({ finding }) => finding) };
   }
 
   /** Whether DRBD may be attached to this node's copy of the disk. */
@@ -94,68 +110,34 @@ export class Pools {
     await change(keeper?.survey ?? null).finally(() => keeper?.refresh());
   }
 
-  findings(): NodeFinding[] {
-    const failed = [...this.#growths.values()].find(({ lane }) => lane.problem !== null);
-    if (failed === undefined) return [];
-    const text = `Disk '${failed.name}' cannot grow on ${this.#options.nodeName}: ${failed.lane.problem}.`;
-    return [{ code: "growth", text, command: `muster disk show ${quoteWord(failed.name)}` }];
-  }
-
-  #keeperOf({ name: pool }: PoolRecord, { id: member }: PoolMember): PoolKeeper {
+  #keeperOf({ send, start }: Pass, { name: pool }: PoolRecord, { id: member }: PoolMember): PoolKeeper {
     const known = this.#keepers.get(member);
     if (known !== undefined) return known;
-    const { incarnation } = this.#options;
+    const { incarnation, tools, nowMs } = this.#options;
     const keeper = new PoolKeeper({
       poolName: pool,
+      tools,
+      nowMs,
+      start,
       send: (seen, erased) =>
-        this.#send({ verb: "pool.report", pool, member, report: seen && { ...seen, incarnation }, erased }),
+        send({ verb: "pool.report", pool, member, report: seen && { ...seen, incarnation }, erased }),
       log: (line) => this.#options.log(`pool ${pool}: ${line}`),
     });
     this.#keepers.set(member, keeper);
     return keeper;
   }
 
-  #grow({ resource, disk, entry: { sizeBytes } }: PooledDisk, nowMs: number): void {
-    const { name } = resource;
-    const lane =
-      this.#growths.get(disk.id)?.lane ??
-      new Lane(
-        (line) => this.#options.log(`disk ${name}: ${line}`),
-        () => undefined,
-      );
-    this.#growths.set(disk.id, { name, lane });
-    lane.run(nowMs, async () => {
-      const fileSystem = propertyOf(physicalDiskProperties, resource.privateProperties, "FileSystem") as FileSystem;
-      const { problem } = await growFileSystem({
-        disk,
-        fileSystem,
-        mountPoint: mountPointOf(resource),
-        zeroedUpToBytes: sizeBytes,
-      });
-      if (problem !== null) throw new Error(problem);
-      await this.#send({ verb: "pool.note", disk: disk.id, grownBytes: sizeBytes });
-    });
-  }
-
-  #sendDuties(state: ClusterState, nowMs: number): void {
-    this.#dutiesAtMs = nowMs + DUTIES_MS;
-    for (const [key, atMs] of this.#notBeforeMs) if (nowMs >= atMs) this.#notBeforeMs.delete(key);
-    for (const duty of poolDuties(state, Date.now(), this.#runsSinceWallMs)) {
-      const key = JSON.stringify(duty);
-      if (this.#notBeforeMs.has(key)) continue;
-      this.#notBeforeMs.set(key, nowMs + (duty.verb === "group.move" ? MOVE_AGAIN_MS : REFUSED_AGAIN_MS));
-      void this.#send(duty).then((refusal) => {
-        if (refusal !== null) this.#options.log(`pools: ${duty.verb} was refused: ${refusal}`);
-        else if (duty.verb !== "group.move") this.#notBeforeMs.delete(key);
-      });
-    }
-  }
-
-  /** @returns why it was refused or not sent; null = it is committed */
-  #send(command: Command): Promise<string | null> {
-    return new Promise<string | null>((resolve) =>
-      this.#options.node.command(command, ({ error }) => resolve(error?.message ?? null)),
-    ).catch((error: Error) => error.message);
+  async #grow({ send }: Pass, { resource, disk, entry: { sizeBytes } }: PooledDisk): Promise<void> {
+    const { nodeName, tools, nowMs } = this.#options;
+    const fileSystem = propertyOf(physicalDiskProperties, resource.privateProperties, "FileSystem") as FileSystem;
+    const { problem } = await tools
+      .growFileSystem({ disk, fileSystem, mountPoint: mountPointOf(resource), zeroedUpToBytes: sizeBytes })
+      .catch(({ message }: Error) => ({ problem: message }));
+    this.#failedGrowths.delete(disk.id);
+    if (problem === null) return void (await send({ verb: "pool.note", disk: disk.id, grownBytes: sizeBytes }));
+    const text = `Disk '${resource.name}' cannot grow on ${nodeName}: ${problem}.`;
+    const finding = { code: "growth", text, command: `muster disk show ${quoteWord(resource.name)}` } as const;
+    this.#failedGrowths.set(disk.id, { finding, retryAtMs: nowMs() + GROW_AGAIN_MS });
   }
 }
 

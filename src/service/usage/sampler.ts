@@ -5,6 +5,7 @@ import { mountPointOf } from "../../model/disks.ts";
 import type { InventoryItem } from "../../model/inputs.ts";
 import { runInSlices } from "../../platform/slices.ts";
 import { hostProcessors } from "../../platform/usage.ts";
+import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
 import type { UsageRequest, UsageAnswer } from "../peers/payloads.ts";
 import { Meter } from "./meter.ts";
 import type { MeteredResource } from "./meter.ts";
@@ -18,7 +19,6 @@ export interface SamplerOptions {
   readonly directory: string;
   /** null = between two incarnations. */
   readonly running: () => { readonly state: ClusterState; readonly inventory: readonly InventoryItem[] } | null;
-  readonly log: (line: string) => void;
 }
 
 /** Tests shorten the step, and with it the history. */
@@ -33,34 +33,29 @@ const ROLES_MAX = 2_000;
 const stepNow = (): number => Math.floor(Date.now() / STEP_MS);
 
 /** Samples this node and its roles, and keeps the last hour. It outlasts incarnations, but not the process. */
-export class Sampler {
+export class Sampler implements Controller {
+  readonly name = "usage";
+  readonly runsOn = "node";
+  readonly everyMs = STEP_MS;
   readonly #options: SamplerOptions;
   readonly #meter: Meter;
   readonly #spaces = new Spaces();
   readonly #node = new Ring();
   readonly #roles = new Rings(ROLES_MAX);
-  /** The last look; a step of null = it only read the counters. */
-  #last: { readonly atMs: number; readonly step: number | null } | null = null;
-  #isBusy = false;
-  #problem = "";
+  /** The first pass only reads the counters. */
+  #lastMs: number | null = null;
 
   constructor(options: SamplerOptions) {
     this.#options = options;
     this.#meter = new Meter(options.clusterId);
   }
 
-  /** @param nowMs monotonic */
-  tick(nowMs: number): void {
-    const [step, last] = [stepNow(), this.#last];
-    if (this.#isBusy || (last !== null && (last.step === step || nowMs - last.atMs < APART_MS))) return;
-    this.#last = { atMs: nowMs, step: last === null ? null : step };
-    this.#isBusy = true;
-    void this.#sample(this.#last.step)
-      .catch((error: unknown) => {
-        if (String(error) !== this.#problem) this.#options.log(`usage is not measured: ${String(error)}`);
-        this.#problem = String(error);
-      })
-      .finally(() => (this.#isBusy = false));
+  async reconcile({ nowMs, wallMs }: Pass): Promise<PassResult> {
+    const lastMs = this.#lastMs;
+    if (lastMs !== null && nowMs - lastMs < APART_MS) return { againInMs: lastMs + APART_MS - nowMs };
+    await this.#sample(lastMs === null ? null : stepNow());
+    this.#lastMs = nowMs;
+    return { againInMs: lastMs === null ? APART_MS : STEP_MS - (wallMs % STEP_MS) };
   }
 
   answer(request: UsageRequest): UsageAnswer {

@@ -9,6 +9,7 @@ import { volumeDeviceId } from "../../../src/model/pools.ts";
 import type { MemberState } from "../../../src/model/pools.ts";
 import { monotonicMs } from "../../../src/platform/clock.ts";
 import { PoolKeeper } from "../../../src/service/storage/pool-keeper.ts";
+import { POOL_TOOLS } from "../../../src/service/storage/pools.ts";
 import { findDevice } from "../../../src/storage/devices.ts";
 import { discoverDisks } from "../../../src/storage/discovery.ts";
 import { attach, findBacking, initialize, takeDown } from "../../../src/storage/drivers/drbd/device.ts";
@@ -52,7 +53,14 @@ class Member {
 
   restartService(): void {
     const send = async (report: MemberState | undefined): Promise<void> => void (this.report = report ?? null);
-    this.#keeper = new PoolKeeper({ poolName: "main", send, log: console.log });
+    this.#keeper = new PoolKeeper({
+      poolName: "main",
+      tools: POOL_TOOLS,
+      nowMs: monotonicMs,
+      start: (_key, work) => Boolean(work(new AbortController().signal)),
+      send,
+      log: console.log,
+    });
   }
 
   /** Runs the keeper until a new report is as wanted. */
@@ -62,7 +70,7 @@ class Member {
     this.#keeper.refresh();
     await until(what, () => {
       if (this.report === null || (this.report !== undefined && isTrue(this.report))) return true;
-      this.#keeper.tick(this.plan, undefined, monotonicMs());
+      this.#keeper.follow(this.plan, undefined, monotonicMs());
       return false;
     }).catch(() => assert.fail(`not true: ${what}: ${JSON.stringify(this.report)}`));
     const { isNew: _, ...member } = this.plan.member;

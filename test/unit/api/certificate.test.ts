@@ -110,9 +110,8 @@ describe("the certificate that browsers and tools see", () => {
   test("causes a warning from two weeks before it expires, and after that", () => {
     const secrets = new Secrets(Buffer.alloc(32, 1), "a-cluster");
     const driver = Driver.started(3);
-    const watch = new CertificateWatch();
-    const problemIn = (days: number): string | null =>
-      watch.problem(driver.state, secrets, Date.now() + days * DAY_S * 1_000);
+    const watch = new CertificateWatch(secrets);
+    const problemIn = (days: number): string | null => watch.problem(driver.state, Date.now() + days * DAY_S * 1_000);
     assert.equal(problemIn(0), null, "the cluster's own is for nodes");
     const ApiCertificate = publicCertificate(directory, 90);
     driver.do(sealCommand(driver.state, secrets, { verb: "cluster.set", properties: { ApiCertificate } }));

@@ -146,10 +146,17 @@ for (const [why, command] of [
     const verifications = new Verifications({
       nodeName: "node1",
       verify: (_names, _signal, given) => new Promise(() => (pace = given)),
-      finish: () => true,
     });
     const waitsAt = (seconds: number): boolean => {
-      verifications.tick(driver.state, core.runningDiskOperations(driver.state), 1_000 * seconds);
+      verifications.follow(
+        {
+          state: driver.state,
+          nowMs: 1_000 * seconds,
+          send: async () => true,
+          start: (_key, work) => Boolean(work(new AbortController().signal)),
+        },
+        core.runningDiskOperations(driver.state),
+      );
       return pace!.mustWait();
     };
     assert.deepEqual([waitsAt(1), waitsAt(100)], [true, false]);

@@ -43,17 +43,16 @@ test("traffic leaves a network that loses packets, unless it is the last one, an
 
 test("a link is lossy from its fourth lost probe until twenty are answered, but not while its peer stalls", () => {
   const { state } = addCopies(threeNetworks(2));
-  let [nowMs, isAnswered] = [0, (_address: string, _bytes: number): boolean => true];
+  let isAnswered = (_address: string, _bytes: number): boolean => true;
   const watch = new LinkWatch({
     self: 1,
-    state: () => state,
     paths: () => flowsOf(state, 1).map(({ path }) => path),
     mtuOf: () => 9_000,
     probe: (address, bytes, onAnswer) => isAnswered(address, bytes) && onAnswer(),
   });
   const after = (rounds: number, answers: typeof isAnswered): number[][] => {
     isAnswered = answers;
-    for (let round = 0; round < rounds; round++) watch.tick((nowMs += LINK_PROBE.roundMs));
+    for (let round = 0; round < rounds; round++) watch.reconcile({ state });
     return ["1/eth0", "1/eth1"].map((id) => watch.lossyTo(id));
   };
   const hasSmallMtu = (address: string, bytes: number): boolean => address !== "10.77.0.2" || bytes <= 1_500;

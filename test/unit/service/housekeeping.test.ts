@@ -59,9 +59,9 @@ test("large logs rotate, and old files of deleted resources are removed unless t
   const files = (): string[] => globSync("**/*.{log,lock,1}", { cwd: directory }).sort();
   const named = (paths: readonly string[]): string[] => paths.map((path) => relative(directory, path)).sort();
 
-  await new Housekeeping(directory, "n1", () => null).run();
+  await new Housekeeping(directory, "n1", () => null).reconcile({ progress: () => undefined });
   assert.deepEqual(files(), named([...kept, ...gone]), "without a view, no resource is known to be deleted");
-  await new Housekeeping(directory, "n1", () => facade.state()).run();
+  await new Housekeeping(directory, "n1", () => facade.state()).reconcile({ progress: () => undefined });
   assert.deepEqual(files(), named(kept));
   assert.deepEqual([statSync(log).size, statSync(`${log}.1`).size], [0, 9 * 1024 * 1024]);
 });

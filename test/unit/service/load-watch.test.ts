@@ -12,7 +12,6 @@ test("a node reports its load only with machines, apart for guests, and again on
   let [nowMs, resource] = [0, ""];
   const watch = new LoadWatch({
     self: 1,
-    state: () => driver.state,
     inventory: () => [{ resource, generation: 1, state: "online", effect: null, processId: 7 }],
     report: (report) => {
       reports.push(report);
@@ -25,7 +24,7 @@ test("a node reports its load only with machines, apart for guests, and again on
     },
   });
   const pass = (seconds: number): void => {
-    for (let second = 0; second < seconds; second++) watch.tick((nowMs += 1_000));
+    for (let second = 0; second < seconds; second++) watch.reconcile({ state: driver.state, nowMs: (nowMs += 1_000) });
   };
   pass(60);
   assert.equal(reports.length, 0);

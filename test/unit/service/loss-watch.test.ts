@@ -2,17 +2,19 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LossWatch } from "../../../src/service/checks/loss-watch.ts";
 import { Driver } from "../core/driver.ts";
+import { ControllerBench } from "./controller-bench.ts";
 
 /** What the next loss would do is known a moment after a change, and is never taken from before it. */
 
 class Watching {
   readonly driver = Driver.started(3);
   isActive = true;
-  #nowMs = 0;
-  readonly #watch = new LossWatch(
+  #pollMs = 0;
+  readonly #watch: LossWatch = new LossWatch(
     () => (this.isActive ? this.driver.state : null),
-    (line) => assert.fail(line),
+    () => (this.#bench.nowMs += this.#pollMs),
   );
+  readonly #bench = new ControllerBench([this.#watch], this.driver);
 
   constructor() {
     this.driver.followVotes();
@@ -20,8 +22,11 @@ class Watching {
 
   /** @param pollMs how long each clock read takes */
   pass(ms: number, pollMs = 0): void {
-    for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs; this.#nowMs += 50)
-      this.#watch.tick(() => (this.#nowMs += pollMs));
+    const bench = this.#bench;
+    this.#pollMs = pollMs;
+    for (const untilMs = bench.nowMs + ms; bench.nowMs < untilMs; bench.nowMs += 50)
+      bench.controllers.tick(bench.nowMs);
+    assert.deepEqual(bench.logged, []);
   }
 
   get risks(): number | null {

@@ -47,7 +47,8 @@ class Peers {
 
   pass(ms: number, without: readonly number[] = []): void {
     for (const untilMs = this.nowMs + ms; this.nowMs < untilMs; this.nowMs += TICK_MS)
-      for (const [id, { watch, wallMs }] of this.#nodes) if (!without.includes(id)) watch.tick(this.nowMs, wallMs());
+      for (const [id, { watch, wallMs }] of this.#nodes)
+        if (!without.includes(id)) watch.reconcile({ nowMs: this.nowMs, wallMs: wallMs() });
   }
 
   found(): readonly (readonly FindingCode[])[] {

@@ -3,11 +3,12 @@ import { test } from "node:test";
 import { MusterError } from "../../../src/model/errors.ts";
 import { CatchUpFailures } from "../../../src/service/catch-up-failures.ts";
 import { TransferWatch } from "../../../src/service/checks/transfer-watch.ts";
+import { Driver } from "../core/driver.ts";
+import { ControllerBench } from "./controller-bench.ts";
 
-function watchOf(self: number, nodes: number, closed: ReadonlySet<number>, tried: number[] = []): TransferWatch {
-  return new TransferWatch({
+async function watchOf(self: number, nodes: number, closed: ReadonlySet<number>, tried: number[] = []) {
+  const watch = new TransferWatch({
     self,
-    members: () => Array.from({ length: nodes }, (_, at) => ({ node: at + 1, incarnation: 1 })),
     nameOf: (node) => `n${node}`,
     ping: async ({ node }) => {
       tried.push(node);
@@ -15,23 +16,26 @@ function watchOf(self: number, nodes: number, closed: ReadonlySet<number>, tried
     },
     port: 3344,
   });
+  const bench = new ControllerBench([watch], Driver.started(nodes));
+  await bench.after(0);
+  return bench;
 }
 
 test("a peer that refuses connections twice is reported with the TCP port, until it accepts one", async () => {
   const closed = new Set([3]);
-  const watch = watchOf(1, 3, closed);
-  await watch.check();
+  const watch = await watchOf(1, 3, closed);
+  await watch.after(4_000);
   assert.deepEqual(watch.findings(), []);
-  await watch.check();
+  await watch.after(4_000);
   assert.match(watch.findings()[0]!.text, /^n1 cannot connect to n3 \(no answer\)\. Open TCP port 3344/);
   closed.clear();
-  await watch.check();
+  await watch.after(4_000);
   assert.deepEqual(watch.findings(), []);
 });
 
 test("in a large cluster a node tries the four that follow it", async () => {
   const tried: number[] = [];
-  await watchOf(62, 64, new Set(), tried).check();
+  await (await watchOf(62, 64, new Set(), tried)).after(4_000);
   assert.deepEqual(tried, [63, 64, 1, 2]);
 });
 

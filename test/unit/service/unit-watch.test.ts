@@ -5,8 +5,9 @@ import { test } from "node:test";
 import { copiesOnNode, describeGroup } from "../../../src/core/index.ts";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
 import { readProcess } from "../../../src/platform/process-table.ts";
-import { UnitWatch } from "../../../src/service/checks/unit-watch.ts";
+import { overdueCopyChecks, UnitWatch } from "../../../src/service/checks/unit-watch.ts";
 import { Driver } from "../core/driver.ts";
+import { ControllerBench } from "./controller-bench.ts";
 
 /** A cluster of two nodes, with the watch of node2 on a systemd that the test simulates. */
 class Bench {
@@ -16,6 +17,7 @@ class Bench {
   isLosingReports = false;
   isSystemdSilent = false;
   watch = this.newWatch();
+  readonly runner = new ControllerBench([this.watch], this.driver);
 
   newWatch(): UnitWatch {
     const { driver, running } = this;
@@ -43,8 +45,8 @@ class Bench {
   }
 
   async tick(nowMs: number): Promise<void> {
-    this.watch.tick(nowMs);
-    await new Promise((resolve) => setImmediate(resolve));
+    this.runner.controllers.onEntry();
+    await this.runner.after(nowMs - this.runner.nowMs);
     this.driver.settle();
   }
 
@@ -94,6 +96,7 @@ test("a start on another node waits for a new look, and a lost answer is repeate
   assert.match(describeGroup(bench.driver.state, "web").reason.text, /\(web\.service\) runs on node2/);
 
   bench.watch = bench.newWatch();
+  bench.runner.restart([bench.watch]);
   bench.isSystemdSilent = true;
   await bench.tick(3_000);
   assert.equal(copiesOnNode(bench.driver.state, 2).length, 1, "a restarted service that cannot look keeps the copy");
@@ -103,6 +106,26 @@ test("a start on another node waits for a new look, and a lost answer is repeate
   await bench.tick(5_001);
   assert.equal(bench.stateOf("web"), "Online");
 });
+
+for (const hasCopy of [false, true])
+  test(`a start goes by the last report of a node whose check is broken (a copy was known: ${hasCopy})`, async () => {
+    const bench = new Bench();
+    const { driver } = bench;
+    bench.service("web");
+    if (hasCopy) bench.running.add("web.service");
+    await bench.tick(0);
+    bench.runner.restart([
+      overdueCopyChecks({
+        self: { id: 2, name: "node2" },
+        report: (copies) => driver.step({ kind: "copies", from: driver.member(2), ...copies }),
+      }),
+    ]);
+    driver.do({ verb: "group.online", group: "web" });
+    for (const nowMs of [1, 20_000]) await bench.tick(nowMs);
+    assert.equal(bench.stateOf("web"), "Pending");
+    await bench.tick(30_000);
+    assert.equal(bench.stateOf("web"), hasCopy ? "Pending" : "Online");
+  });
 
 test("a process that was reported as a copy is stopped by a fix, and the role starts", async (t) => {
   const bench = new Bench();

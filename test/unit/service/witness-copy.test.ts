@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { configuredWitness, ONLY } from "../../../src/core/index.ts";
 import type { ClusterBackup } from "../../../src/model/backup.ts";
-import { WitnessCopy } from "../../../src/service/witness-copy.ts";
+import { witnessCopy } from "../../../src/service/witness-copy.ts";
 import { Driver } from "../core/driver.ts";
+import { ControllerBench } from "./controller-bench.ts";
 
 const witness = { kind: "disk", properties: { Device: "lun" } } as const;
 
 test("the copy on the witness follows changes, is not written without one, and a failure is reported", async () => {
   const driver = Driver.started(2);
   const copies: ClusterBackup[] = [];
-  let [nowMs, fails] = [0, false];
-  const copy = new WitnessCopy({
-    source: () => ({ state: driver.state, lineage: 0 }),
+  let fails = false;
+  const controller = witnessCopy({
+    lineage: () => 0,
     write: async (_disk, backup) => (fails ? Promise.reject(new Error("no path")) : void copies.push(backup)),
   });
+  const copy = new ControllerBench([controller], driver);
   const later = async (): Promise<number> => {
-    copy.tick((nowMs += 3_600_000));
-    await nextTurn();
+    await copy.after(10_000);
     return copies.length;
   };
   driver.do({ verb: "quorum.set", witness });
@@ -33,4 +33,8 @@ test("the copy on the witness follows changes, is not written without one, and a
   fails = false;
   assert.deepEqual([await later(), copy.findings()], [2, []]);
   assert.deepEqual(Object.keys(copies[1]!.document.roles!), ["web"]);
+  driver.do({ verb: "update.set", properties: { Schedule: "0 3 * * *" } });
+  assert.equal(await later(), 3, "every table that a backup reads counts");
+  for (const name of ["shop", "web"]) driver.do({ verb: "group.set", group: name === "web" ? "shop" : "web", name });
+  assert.equal(await later(), 3, "the same backup is not written again");
 });

@@ -46,12 +46,12 @@ function watching(): Watching {
 
 test("a share that is not mounted here is reported with advice, until it is mounted", () => {
   const { sight, checks, notices } = watching();
-  sight.tick(0);
+  sight.reconcile({ nowMs: 0 });
   checks[0]!({ kind: "missing" });
   assert.match(sight.problem!, /\/srv\/witness/);
-  sight.tick(MINUTE_MS - 1);
+  sight.reconcile({ nowMs: MINUTE_MS - 1 });
   assert.equal(checks.length, 1);
-  sight.tick(MINUTE_MS);
+  sight.reconcile({ nowMs: MINUTE_MS });
   checks[1]!(SEEN);
   assert.equal(sight.problem, null);
   assert.equal(notices.length, 2);
@@ -59,7 +59,7 @@ test("a share that is not mounted here is reported with advice, until it is moun
 
 test("one that this node cannot reach is reported with the reason", () => {
   const { sight, checks } = watching();
-  sight.tick(0);
+  sight.reconcile({ nowMs: 0 });
   checks[0]!({ kind: "unreachable", reason: "no route to host" });
   assert.match(sight.problem!, /no route to host/);
 });
@@ -70,11 +70,11 @@ test(
   () => {
     const made = watching();
     const { sight, checks } = made;
-    sight.tick(0);
-    sight.tick(10 * MINUTE_MS);
+    sight.reconcile({ nowMs: 0 });
+    sight.reconcile({ nowMs: 10 * MINUTE_MS });
     assert.equal(checks.length, 1);
     made.watched = share("2.2");
-    sight.tick(10 * MINUTE_MS + 1);
+    sight.reconcile({ nowMs: 10 * MINUTE_MS + 1 });
     assert.equal(checks.length, 2);
     checks[0]!({ kind: "missing" });
     assert.equal(sight.problem, null);
@@ -83,17 +83,17 @@ test(
 
 test("without a witness to check, or when this node monitors it itself, there is no finding", () => {
   const made = watching();
-  made.sight.tick(0);
+  made.sight.reconcile({ nowMs: 0 });
   made.checks[0]!({ kind: "missing" });
   made.watched = null;
-  made.sight.tick(1);
+  made.sight.reconcile({ nowMs: 1 });
   assert.equal(made.sight.problem, null);
 });
 
 test("a witness that is repeatedly too slow for a claim is reported, with a detection time that is long enough", () => {
   const made = watching();
   const read = (minute: number, tookMs: number): void => {
-    made.sight.tick((made.nowMs = minute * MINUTE_MS));
+    made.sight.reconcile({ nowMs: (made.nowMs = minute * MINUTE_MS) });
     made.nowMs += tookMs;
     made.checks.at(-1)!(SEEN);
   };

@@ -1,0 +1,152 @@
+import { originalId } from "../core/index.ts";
+import type { ClusterState, DataPath } from "../core/index.ts";
+import { finding } from "../model/findings.ts";
+import type { NodeFinding } from "../model/findings.ts";
+import { clusterAddressesPath } from "../model/vms.ts";
+import { askNeighbours, hostNeighbours } from "../network/neighbour-table.ts";
+import { bridgeCarriers, mtuOf } from "../network/outward-adapters.ts";
+import { monotonicMs } from "../platform/clock.ts";
+import { writeDatabaseCopy } from "../witness/disk/database.ts";
+import { openResource } from "./admission/secret-values.ts";
+import { formerDataKeeper } from "./backups/former-data-keeper.ts";
+import { BackupKeeper, backupTools } from "./backups/keeper.ts";
+import { backupSchedule, formerDataExpiry } from "./backups/schedule.ts";
+import { cephHealth } from "./checks/ceph-health.ts";
+import { CertificateWatch } from "./checks/certificate-watch.ts";
+import { LoadWatch } from "./checks/load-watch.ts";
+import { LossWatch } from "./checks/loss-watch.ts";
+import { watchPeers } from "./checks/peer-watch.ts";
+import { ReadinessWatch } from "./checks/readiness-watch.ts";
+import { RouteWatch } from "./checks/route-watch.ts";
+import { engineFindings, typeFindings } from "./checks/self-check.ts";
+import { TransferWatch } from "./checks/transfer-watch.ts";
+import { overdueCopyChecks, UnitWatch } from "./checks/unit-watch.ts";
+import type { UnitWatchOptions } from "./checks/unit-watch.ts";
+import { watchWitness } from "./checks/witness-watch.ts";
+import { clusterAddresses } from "./cluster-addresses.ts";
+import type { Controller } from "./controllers/contract.ts";
+import { Housekeeping } from "./housekeeping.ts";
+import { OPERATION_TOOLS, operationRecords, OperationRunner } from "./operations/runner.ts";
+import { callNode } from "./peers/rpc.ts";
+import { SeparateMonitors } from "./separate-monitors.ts";
+import { LinkWatch } from "./storage/link-watch.ts";
+import { POOL_TOOLS, poolRepairs, Pools } from "./storage/pools.ts";
+import { activeStateOf } from "./subsystem-options.ts";
+import type { Parts, SubsystemOptions } from "./subsystem-options.ts";
+import { witnessCopy } from "./witness-copy.ts";
+
+/**
+ * The controllers of one incarnation: a new background task is one more entry of `all`. An entry is null where it does
+ * not apply, as pools on a single machine. The result also has those that other modules call.
+ *
+ * @param paths those of this node's storage traffic that have a fallback network
+ */
+export function createControllers(options: SubsystemOptions, incarnation: Parts, paths: () => readonly DataPath[]) {
+  const { node: self, directory, configuration, engines, secrets, alerts, log } = options;
+  const { node, lease, monitor } = incarnation;
+  const state = (): ClusterState | null => activeStateOf(incarnation);
+  const own = { nodeName: self.name, incarnation: incarnation.member.incarnation, log };
+  const peers = engines.ports === undefined ? null : watchPeers(options, incarnation, engines.ports);
+  const losses = new LossWatch(state, monotonicMs);
+  const units = new UnitWatch(unitOptions(options, incarnation));
+  const readiness = watchReadiness(options, incarnation);
+  const separate = new SeparateMonitors(incarnation, self.name, options.report);
+  const operations = runOperations(options, incarnation);
+  const links = lease && new LinkWatch({ self: self.id, paths, mtuOf, probe: (...args) => engines.probe?.(...args) });
+  const pools = lease && new Pools({ ...own, tools: POOL_TOOLS, nowMs: monotonicMs });
+  const access = { nodeName: self.name, clusterId: configuration.clusterId, directory, secrets, pools };
+  const backups = new BackupKeeper({ ...own, tools: backupTools({ ...access, state: () => node.stateMachine.state }) });
+  const all: readonly (Controller | null)[] = [
+    watchWitness(options, incarnation),
+    lease && witnessCopy({ lineage: () => node.replica.lineage, write: writeDatabaseCopy }),
+    units,
+    overdueCopyChecks(unitOptions(options, incarnation)),
+    {
+      name: "readiness",
+      runsOn: "node",
+      everyMs: 0,
+      reconcile: ({ nowMs }) => readiness.tick(nowMs),
+      close: () => readiness.close(),
+    },
+    lease && cephHealth,
+    new LoadWatch({ self: self.id, inventory: () => monitor.inventory(), report: (report) => node.reportLoad(report) }),
+    lease && new RouteWatch({ self: self.id, state, report: (report) => node.reportRoutes(report) }),
+    // Only a service that runs as root can run virtual machines.
+    process.getuid!() === 0 ? clusterAddresses(clusterAddressesPath(configuration.clusterId, self.name)) : null,
+    links,
+    pools,
+    lease && poolRepairs(Date.now()),
+    operations,
+    operationRecords,
+    backups,
+    backupSchedule(),
+    formerDataKeeper(self.name),
+    formerDataExpiry,
+    engines.ports === undefined ? null : watchTransfers(options, incarnation, engines.ports.datagrams),
+    new CertificateWatch(secrets),
+    reporting("check of corosync", (known) => engineFindings(self.name, known, engines)),
+    reporting("check of resource types", (known) => typeFindings(self, known, options.types())),
+    reporting("alerts", () => finding("alerts", alerts.problem, alerts.next)),
+    reporting("history", () => options.history.findings()),
+    peers,
+    separate,
+    new Housekeeping(directory, self.name, state),
+    losses,
+    ...options.lasting,
+  ];
+  const called = { peers, losses, units, readiness, separate, operations, links, pools, backups };
+  return { all: all.filter((one) => one !== null), ...called };
+}
+
+/** A controller that only reports problems. */
+function reporting(name: string, find: (state: ClusterState) => readonly NodeFinding[]): Controller {
+  return { name, runsOn: "node", everyMs: 1_000, reconcile: ({ state }) => ({ findings: find(state) }) };
+}
+
+function watchReadiness({ secrets, tasks }: SubsystemOptions, incarnation: Parts): ReadinessWatch {
+  const { member, node, monitor, lease } = incarnation;
+  const state = (): ClusterState => node.stateMachine.state;
+  return new ReadinessWatch({
+    self: member,
+    guard: tasks.guardOf("readiness"),
+    state,
+    bridges: { read: bridgeCarriers, gatewaysOf: (bridge) => hostNeighbours(bridge, "gateway"), ask: askNeighbours },
+    examine: (proposal) => monitor.examine(proposal),
+    // Without a lease all nodes share one machine. Another instance of the resource counts as well.
+    mayRunHere: (id) =>
+      lease === null ||
+      monitor.inventory().some((one) => originalId(one.resource) === originalId(id) && one.state !== "failed"),
+    valuesOf: (resource) => openResource(state(), secrets, resource).privateProperties,
+    report: (report) => incarnation.over || node.reportReadiness(report),
+  });
+}
+
+function unitOptions({ node: self }: SubsystemOptions, incarnation: Parts): UnitWatchOptions {
+  const { node, lease } = incarnation;
+  return {
+    self,
+    state: () => node.stateMachine.state,
+    sharesHost: lease === null,
+    report: (copies) => incarnation.over || node.reportCopies(copies),
+  };
+}
+
+function runOperations({ node: self }: SubsystemOptions, { node, monitor }: Parts): OperationRunner {
+  const starting = (): string[] =>
+    monitor.inventory().flatMap(({ resource, state }) => (state === "onlinePending" ? [resource] : []));
+  return new OperationRunner({
+    nodeName: self.name,
+    tools: OPERATION_TOOLS,
+    starting,
+    copiedOf: (role) => node.replicas.figures()[role]?.fraction,
+  });
+}
+
+function watchTransfers({ node: self }: SubsystemOptions, { node, engine }: Parts, port: number): TransferWatch {
+  return new TransferWatch({
+    self: self.id,
+    nameOf: (id) => node.stateMachine.state.tables.nodes.get(String(id))?.name ?? `node ${id}`,
+    ping: (member) => callNode(engine, member, "ping"),
+    port,
+  });
+}
