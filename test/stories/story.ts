@@ -20,6 +20,7 @@ import type { PropertyValue } from "../../src/model/property-definition.ts";
 import type { ReadinessProblem } from "../../src/model/readiness.ts";
 import { ordersRole } from "../unit/core/replicated.ts";
 import { ledgerRequest, parseCommand, parseHypotheses, replicaReport } from "./commands.ts";
+import { StorageHosts } from "./storage-hosts.ts";
 import { UpdateHosts } from "./update-hosts.ts";
 import type { UpdateKind } from "./update-hosts.ts";
 
@@ -144,6 +145,12 @@ class Story {
 
   /** What a story does that is no command of an administrator. */
   readonly #verbs: Readonly<Record<string, (first: string, rest: readonly string[]) => void>> = {
+    ...new StorageHosts({
+      state: () => this.#cluster,
+      nowWallMs: () => FIRST_WALL_MS + this.#now,
+      send: (command) => (this.#command(command, false), this.#settle()),
+      print: (kind, text) => this.#print(kind, text),
+    }).verbs,
     cluster: (first, rest) => this.#begin([first, ...rest], false),
     hosts: (first, rest) => this.#begin([first, ...rest], true),
     answers: (first) => {

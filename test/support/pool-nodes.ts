@@ -3,6 +3,7 @@ import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import type { Command } from "../../src/model/inputs.ts";
 import { copyOn, nodeOfCopy } from "../../src/model/ledger.ts";
+import { labelOf } from "../../src/model/pool-orders.ts";
 import type { MemberStep, MemberSurvey } from "../../src/model/pool-survey.ts";
 import type { PoolMember } from "../../src/model/pools.ts";
 
@@ -11,6 +12,12 @@ import type { PoolMember } from "../../src/model/pools.ts";
 export const MIB = 1024 ** 2;
 export const DEVICE_BYTES = 4_096 * MIB;
 const STEPS_MAX = 200;
+
+/** A member with one device, for `pool.create`. */
+export function newMember(node: string, index: number) {
+  const number = String(index + 1);
+  return { id: number.padStart(8, "0"), node, devices: [labelOf(number.padStart(26, "0"))], isNew: true } as const;
+}
 
 /** The LVM objects of one member. */
 export class ModelLvm {
