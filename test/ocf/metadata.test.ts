@@ -61,6 +61,15 @@ describe("the metadata of an agent", () => {
     );
   });
 
+  test("text that an agent has not escaped hides no parameter", () => {
+    const { privateProperties } = described(
+      `<parameter name="first"><longdesc>a && b &lt; <![CDATA[c & d]]> <file></longdesc></parameter>
+       <parameter name="second"><content default="run 2>&1"/></parameter>`,
+    );
+    assert.equal(privateProperties[0]!.description, "a && b < c & d");
+    assert.equal(privateProperties[1]!.default, "run 2>&1");
+  });
+
   test("something else than an agent is refused", () => {
     assert.throws(() => typeOfAgent(NGINX, "usage: nginx"), /does not describe itself/);
   });

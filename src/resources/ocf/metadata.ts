@@ -1,4 +1,4 @@
-import { XMLParser } from "fast-xml-parser";
+import { SaxesParser } from "saxes";
 import type { AgentName } from "../../model/agents.ts";
 import { AgentProperty, agentTypeName } from "../../model/agents.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
@@ -22,14 +22,12 @@ const OBEYED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   mpathpersist: { binary: "mpathpersist_binary" },
 };
 
-const parser = new XMLParser({
-  ignoreAttributes: false,
-  attributeNamePrefix: "",
-  textNodeName: "text",
-  parseTagValue: false,
-  parseAttributeValue: false,
-  isArray: (name) => name === "parameter" || name === "action",
-});
+interface Element {
+  readonly name: string;
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly children: Element[];
+  text: string;
+}
 
 /**
  * The resource type of an agent.
@@ -37,9 +35,9 @@ const parser = new XMLParser({
  * @throws Error with what is wrong with the text
  */
 export function typeOfAgent(name: AgentName, xml: string): ResourceTypeRecord {
-  const agent = nodeOf(nodeOf(parser.parse(xml))["resource-agent"]);
-  if (Object.keys(agent).length === 0) throw new Error("it does not describe itself as an OCF agent does");
-  const actions = listOf(nodeOf(agent["actions"])["action"]);
+  const [agent] = below(parse(xml), "resource-agent");
+  if (agent === undefined) throw new Error("it does not describe itself as an OCF agent does");
+  const actions = below(agent, "actions", "action").map(({ attributes }) => attributes);
   const checks = actions.filter(
     (action) =>
       action["name"] === "monitor" &&
@@ -48,13 +46,13 @@ export function typeOfAgent(name: AgentName, xml: string): ResourceTypeRecord {
   );
   const intervalMs = Math.max(0, ...checks.map((check) => lengthMs(check["interval"], 0)));
   const stop = actions.find((action) => action["name"] === "stop");
-  const parameters = listOf(nodeOf(agent["parameters"])["parameter"]).map((parameter) =>
+  const parameters = below(agent, "parameters", "parameter").map((parameter) =>
     propertyOf(parameter, OBEYED[name.agent] ?? {}),
   );
   const names = parameters.map((parameter) => parameter.name);
   return {
     name: agentTypeName(name),
-    description: sentenceOf(agent["shortdesc"]) || `The OCF agent ${name.agent}`,
+    description: sentenceOf(below(agent, "shortdesc")) || `The OCF agent ${name.agent}`,
     properties: intervalMs > IS_ALIVE_MS ? { IsAlivePollInterval: intervalMs } : {},
     privateProperties: [
       ...parameters.filter((parameter, position) => names.indexOf(parameter.name) === position),
@@ -66,17 +64,18 @@ export function typeOfAgent(name: AgentName, xml: string): ResourceTypeRecord {
   };
 }
 
-function propertyOf(parameter: Record<string, unknown>, obeyed: Readonly<Record<string, string>>): PropertyDefinition {
-  const described = text(parameter["name"]);
-  const content = nodeOf(parameter["content"]);
+function propertyOf(parameter: Element, obeyed: Readonly<Record<string, string>>): PropertyDefinition {
+  const described = text(parameter.attributes["name"]);
+  const content = below(parameter, "content")[0]?.attributes ?? {};
   // Defaults with the name of a resource are another one for each.
   const value = text(content["default"]).includes(QUERY_INSTANCE) ? "" : text(content["default"]);
   const common = {
     name: obeyed[described] ?? described,
-    description: sentenceOf(parameter["longdesc"]) || sentenceOf(parameter["shortdesc"]) || "Not described.",
+    description:
+      sentenceOf(below(parameter, "longdesc")) || sentenceOf(below(parameter, "shortdesc")) || "Not described.",
     // An agent may do something else without a value than with the one that it calls its default.
     keepDefault: true,
-    ...(isTrue(text(parameter["required"])) ? { required: true } : {}),
+    ...(isTrue(text(parameter.attributes["required"])) ? { required: true } : {}),
   };
   const texts = content["type"] === "boolean" ? spellingsLike(value) : null;
   if (texts !== null) return { ...common, type: "string", default: value, oneOf: texts };
@@ -128,7 +127,7 @@ function ownProperties(checkMs: number, stopMs: number): readonly PropertyDefini
 
 /** 20s, 2min, 500ms; a number alone is seconds. */
 export function lengthMs(value: unknown, seconds: number): number {
-  const [, number, unit = "s"] = /^(\d{1,6})\s*(ms|s|sec|m|min|h)?$/.exec(text(value).trim()) ?? [];
+  const [, number, unit = "s"] = /^(\d{1,6})\s*(ms|s|sec|m|min|h)?$/.exec(text(value)) ?? [];
   if (number === undefined) return seconds * 1000;
   return Number(number) * ({ ms: 1, s: 1000, sec: 1000, m: 60_000, min: 60_000, h: 3_600_000 }[unit] ?? 1000);
 }
@@ -138,20 +137,38 @@ function isTrue(word: string): boolean {
 }
 
 /** Descriptions are written in lines, some in several languages. */
-function sentenceOf(value: unknown): string {
-  const first: unknown = Array.isArray(value) ? value[0] : value;
-  const phrase = (typeof first === "object" ? text(nodeOf(first)["text"]) : text(first)).replaceAll(/\s+/g, " ").trim();
+function sentenceOf([first]: readonly Element[]): string {
+  const phrase = text(first?.text).replaceAll(/\s+/g, " ");
   return phrase.length <= DESCRIPTION_MAX ? phrase : `${phrase.slice(0, DESCRIPTION_MAX - 1).replace(/\s\S*$/, "")} …`;
 }
 
-function nodeOf(value: unknown): Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : {};
+/** The elements at the end of a path of names. */
+function below(parent: Element, ...[name, ...rest]: readonly string[]): Element[] {
+  return name === undefined
+    ? [parent]
+    : parent.children.flatMap((one) => (one.name === name ? below(one, ...rest) : []));
 }
 
-function listOf(value: unknown): readonly Record<string, unknown>[] {
-  return Array.isArray(value) ? value.map(nodeOf) : [];
+/** Shell scripts print this XML without escaping, so errors are tolerated. No entity of a DOCTYPE is resolved. */
+function parse(xml: string): Element {
+  const open: Element[] = [{ name: "", attributes: {}, children: [], text: "" }];
+  const parser = new SaxesParser();
+  const addText = (more: string): void => void (open.at(-1)!.text += more);
+  parser.on("error", () => undefined);
+  parser.on("text", addText);
+  parser.on("cdata", addText);
+  parser.on("opentag", ({ name, attributes }) => {
+    const element = { name, attributes, children: [], text: "" };
+    open.at(-1)!.children.push(element);
+    open.push(element);
+  });
+  parser.on("closetag", () => void open.pop());
+  parser
+    .write(xml.replaceAll(/(<!\[CDATA\[.*?(?:\]\]>|$))|&(?!#?\w+;)/gs, (_, data?: string) => data ?? "&amp;"))
+    .close();
+  return open[0]!;
 }
 
 function text(value: unknown): string {
-  return typeof value === "string" ? value : "";
+  return typeof value === "string" ? value.trim() : "";
 }
