@@ -24,20 +24,22 @@ interface DriverTraits {
   readonly isReplicated: boolean;
   /** Whether its id names a device that nodes can lose their paths to. */
   readonly isSharedDevice: boolean;
+  /** Whether it is an image in Ceph, with a client, a timeout and snapshots of its own. */
+  readonly isCephImage: boolean;
 }
 
 /** The engines that a disk can be on. The code for each is in `src/storage/drivers/`. */
 export const diskDrivers = {
   /** SCSI-3 persistent reservations: iSCSI, Fibre Channel, SAS. */
-  scsi: { fences: true, isReplicated: false, isSharedDevice: true },
+  scsi: { fences: true, isReplicated: false, isSharedDevice: true, isCephImage: false },
   /** Two copies on disks of two nodes, with the log as the arbiter. */
-  drbd: { fences: true, isReplicated: true, isSharedDevice: false },
+  drbd: { fences: true, isReplicated: true, isSharedDevice: false, isCephImage: false },
   /** A Ceph RBD image: former owners are put on Ceph's blocklist. */
-  rbd: { fences: true, isReplicated: false, isSharedDevice: false },
+  rbd: { fences: true, isReplicated: false, isSharedDevice: false, isCephImage: true },
   /** NVMe reservations. */
-  nvme: { fences: true, isReplicated: false, isSharedDevice: true },
+  nvme: { fences: true, isReplicated: false, isSharedDevice: true, isCephImage: false },
   /** A device that all nodes see and that nothing protects. */
-  plain: { fences: false, isReplicated: false, isSharedDevice: true },
+  plain: { fences: false, isReplicated: false, isSharedDevice: true, isCephImage: false },
 } as const satisfies Record<string, DriverTraits>;
 
 export type DiskDriverName = keyof typeof diskDrivers;
@@ -57,6 +59,11 @@ export interface DiskSpec {
 /** Whether it is a disk that consists of copies. Its driver need not have been validated yet. */
 export function isReplicated(disk: Pick<DiskSpec, "driver"> | null): boolean {
   return disk !== null && diskDrivers[disk.driver]?.isReplicated === true;
+}
+
+/** Whether the disk is an image in Ceph. Its driver need not have been validated yet. */
+export function isCephImage(disk: Pick<DiskSpec, "driver">): boolean {
+  return diskDrivers[disk.driver]?.isCephImage === true;
 }
 
 /** @param values private properties of a Physical Disk */

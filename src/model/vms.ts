@@ -247,6 +247,11 @@ export function diskMoveLines({ id, to, isCancelled }: DiskMove): string[] {
   return [`${diskLine(to)} id=${id}${isCancelled ? " cancel=true" : ""}`];
 }
 
+/** Whether a guest's disk is an image in Ceph. */
+export function isInCeph({ kind }: VmDisk): boolean {
+  return kind === "rbd";
+}
+
 /** The image of a disk of the kind "rbd". @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function rbdDiskOf({ source, settings }: VmDisk): RbdImage {
   try {

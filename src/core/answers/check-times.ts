@@ -1,5 +1,5 @@
 import { BRIDGE_FAILOVER_MS } from "../../model/bridges.ts";
-import { diskOf } from "../../model/disks.ts";
+import { diskOf, isCephImage } from "../../model/disks.ts";
 import {
   CTDB_LIMIT_MS,
   DEVICE_HUNG_MS,
@@ -48,7 +48,7 @@ export function lossNoticedMs({ resource, lacks }: Unusable): number {
   if (resource.type === VOLUME_ACCESS) return UNREACHABLE_MS;
   const disk = diskOf(resource);
   // The kernel does not give up a mapped image before its requests have timed out.
-  return Math.max(STORAGE_FAILOVER_MS, disk?.driver === "rbd" ? 1_000 * rbdImageOf(disk).timeoutSeconds : 0);
+  return Math.max(STORAGE_FAILOVER_MS, disk && isCephImage(disk) ? 1_000 * rbdImageOf(disk).timeoutSeconds : 0);
 }
 
 /** From the moment the owner's device below a replicated disk hangs, until it is detached. */

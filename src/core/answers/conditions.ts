@@ -5,6 +5,7 @@ import type { ResourceId } from "../../model/identifiers.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
 import { ResourceStatus } from "../../model/states.ts";
 import type { ReasonView } from "../../model/views.ts";
+import { isInCeph } from "../../model/vms.ts";
 import { damageOf } from "../state/disks.ts";
 import { isStalled, lacksStorage } from "../state/stalled-storage.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -45,7 +46,7 @@ function whileRunning(state: ClusterState, id: ResourceId): ConditionView[] {
 
 function stallOf(state: ClusterState, resource: ResourceRecord, sinceMs: number): ConditionView {
   const { nodes, groupRuntime } = state.tables;
-  const images = runningSpecOf(state, resource)?.disks.flatMap(({ kind, source }) => (kind === "rbd" ? [source] : []));
+  const images = runningSpecOf(state, resource)?.disks.flatMap((disk) => (isInCeph(disk) ? [disk.source] : []));
   const storage = diskOf(resource)?.id ?? images?.join(", ") ?? resource.type;
   const names = state
     .nodeIds()

@@ -5,7 +5,7 @@ import { virtualMachineProperties } from "../../model/properties/virtual-machine
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { RBD_PREFIX } from "../../model/rbd.ts";
 import { hardwareValues } from "../../model/vm-plans.ts";
-import { rbdDiskOf, vmSpecOf, vmValue } from "../../model/vms.ts";
+import { isInCeph, rbdDiskOf, vmSpecOf, vmValue } from "../../model/vms.ts";
 import type { VmDisk, VmSpec } from "../../model/vms.ts";
 
 /** The settings of a restored guest. The paths in a backup show where its disks were, and not what it owns now. */
@@ -89,7 +89,7 @@ export function guestInPlace(present: PropertyBag, saved: PropertyBag, { prefix,
 }
 
 function diskBeside(neighbour: VmDisk, disk: VmDisk, name: string): VmDisk {
-  if (neighbour.kind === "rbd") return asImage(disk, rbdDiskOf(neighbour).pool, name, neighbour.settings);
+  if (isInCeph(neighbour)) return asImage(disk, rbdDiskOf(neighbour).pool, name, neighbour.settings);
   return asFile(disk, neighbour.source.replace(/[^/]*$/, name));
 }
 

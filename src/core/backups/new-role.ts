@@ -7,7 +7,7 @@ import { POSTGRESQL_PORT, POSTGRESQL_SERVER } from "../../model/postgresql.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { replicationPartOf } from "../../model/resource-types.ts";
 import { hardwareValues } from "../../model/vm-plans.ts";
-import { isVm, rbdDiskOf, vmSpecOf } from "../../model/vms.ts";
+import { isInCeph, isVm, rbdDiskOf, vmSpecOf } from "../../model/vms.ts";
 import type { VmDisk } from "../../model/vms.ts";
 import { isOnVolume, VOLUME_ACCESS, VOLUME_SERVER, volumeNameOf, volumesNamedIn } from "../../model/volumes.ts";
 import { parseDependency } from "../state/dependency.ts";
@@ -148,7 +148,7 @@ function copyOfGuest(values: PropertyBag, word: string, { uuid }: FreshIdentity,
   const stateDirectory = spec.stateDirectory && beside(spec.stateDirectory, word);
   const sourceOf = (disk: VmDisk): string => {
     const file = disk.source.replace(/^.*\//, "");
-    if (disk.kind === "rbd") return `rbd:${rbdDiskOf(disk).pool}/${word}-${disk.name}`;
+    if (isInCeph(disk)) return `rbd:${rbdDiskOf(disk).pool}/${word}-${disk.name}`;
     return stateDirectory === null
       ? beside(disk.source, `${word}-${file}`)
       : `${stateDirectory}/${disk.name}.${disk.format}`;
@@ -210,8 +210,10 @@ export function withGuestAt(
   { role, place }: { readonly role: string; readonly place: GuestPlace },
 ): Destination {
   const [guest, { properties: before }] = Object.entries(document.resources!).find(([, one]) => isVm(one))!;
-  const isGone = ({ kind, source }: VmDisk): boolean =>
-    kind === "rbd" ? !place.ceph : volumesNamedIn({ source }).some((volume) => !volumeNamed(state, volume));
+  const isGone = (disk: VmDisk): boolean =>
+    isInCeph(disk)
+      ? !place.ceph
+      : volumesNamedIn({ source: disk.source }).some((volume) => !volumeNamed(state, volume));
   const properties = guestAt(before!, role, place, isGone);
   const all = { ...document.resources, [guest]: { ...document.resources![guest]!, properties } };
   const settings = Object.values(all).flatMap((one) => (isStorage(one) ? [] : Object.values(one.properties ?? {})));

@@ -4,7 +4,7 @@ import { RESTORE_MARK } from "../../model/backups/replacements.ts";
 import { DATABASE_SERVERS } from "../../model/database-templates.ts";
 import type { DatabaseServer } from "../../model/database-templates.ts";
 import { deviceOfCopy } from "../../model/disk-ledger.ts";
-import { AVAILABLE_STORAGE, diskOf, mountPointOf } from "../../model/disks.ts";
+import { AVAILABLE_STORAGE, diskOf, isCephImage, mountPointOf } from "../../model/disks.ts";
 import type { FileSystem } from "../../model/disks.ts";
 import type { GroupId } from "../../model/identifiers.ts";
 import { copyOn } from "../../model/ledger.ts";
@@ -168,7 +168,7 @@ export function snapshotMethodOf(state: ClusterState, resource: ResourceRecord, 
   const disk = diskOf(resource);
   if (disk === null) return { kind: "cephfs" };
   const fileSystem = (resource.privateProperties["FileSystem"] ?? "ext4") as FileSystem;
-  if (disk.driver === "rbd") return { kind: "disk", disk, copy: null, fileSystem };
+  if (isCephImage(disk)) return { kind: "disk", disk, copy: null, fileSystem };
   const pooled = pooledDisk(state, replicatedDisk(state, resource));
   if (pooled === null) return { kind: "none", why: "it is not in a pool" };
   const copy = copyOn(pooled.ledger.complete, node);

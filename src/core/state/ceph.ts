@@ -1,8 +1,8 @@
 import { CEPH_USER } from "../../model/cephfs.ts";
 import type { CephClient } from "../../model/cephfs.ts";
-import { diskOf } from "../../model/disks.ts";
+import { diskOf, isCephImage } from "../../model/disks.ts";
 import type { ResourceRecord } from "../../model/objects.ts";
-import { isVm } from "../../model/vms.ts";
+import { isInCeph, isVm } from "../../model/vms.ts";
 import { VOLUME_SERVER, volumeSpecOf } from "../../model/volumes.ts";
 import type { ClusterState } from "./state.ts";
 import { runningSpecOf } from "./vms.ts";
@@ -15,11 +15,11 @@ export const CEPH_CONFIGURATION = "/etc/ceph/ceph.conf";
 /** The clients with which a resource opens its images or its file system. */
 export function cephOf(state: ClusterState, resource: ResourceRecord): CephClient[] {
   const disk = diskOf(resource);
-  if (disk !== null) return disk.driver === "rbd" ? [clientOf(disk)] : [];
+  if (disk !== null) return isCephImage(disk) ? [clientOf(disk)] : [];
   const volume = resource.type === VOLUME_SERVER ? volumeSpecOf(resource.privateProperties).ceph : undefined;
   if (volume !== undefined) return [volume];
   const disks = isVm(resource) ? (runningSpecOf(state, resource)?.disks ?? []) : [];
-  return disks.filter(({ kind }) => kind === "rbd").map(clientOf);
+  return disks.filter(isInCeph).map(clientOf);
 }
 
 /** Unlike `rbdImageOf`, it does not throw: the core also holds disks that no node has accepted. */
