@@ -1,6 +1,7 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { applyRestore } from "../client/restore.ts";
 import { stateWord, whereIs } from "../client/where.ts";
+import { isNotRestored } from "../model/backup.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/backup.ts";
 import type { GroupView } from "../model/views.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
@@ -44,7 +45,7 @@ export async function runRestore(client: ClusterClient, plan: RestorePlan, run: 
     );
   if (isWhole)
     return printNote(plan.commands.length === 0 ? matchText(plan) : `Everything is restored${exceptionOf(plan)}.`);
-  const missing = obstacles.filter(({ outcome }) => outcome.startsWith("not restored")).map(({ what }) => what);
+  const missing = obstacles.filter(isNotRestored).map(({ what }) => what);
   if (missing.length > 0) printNote(`Not restored: ${list(missing)}.`);
   printNote("The restore is incomplete. Fix what is listed, then repeat the command: it does only what is left.");
   process.exitCode = INCOMPLETE_EXIT_CODE;

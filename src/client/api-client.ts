@@ -233,6 +233,7 @@ export class ApiClient {
           problem:
             "its certificate is signed by an authority that this machine does not know; MUSTER_AUTHORITY names the " +
             "file of the cluster's",
+          kind: "unknownAuthority",
         },
         { cause: error },
       );

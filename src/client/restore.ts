@@ -1,3 +1,4 @@
+import { NOT_RESTORED } from "../model/backup.ts";
 import type { RestoreObstacle, RestorePlan } from "../model/backup.ts";
 import type { Command } from "../model/commands/index.ts";
 import { MusterError } from "../model/errors.ts";
@@ -29,7 +30,7 @@ export async function applyRestore(
       const { code, message } = MusterError.from(error);
       if (FATAL.has(code)) throw error;
       report(`  failed: ${message}`);
-      obstacles.push({ what: text, problem: message, outcome: "not restored" });
+      obstacles.push({ what: text, problem: message, outcome: NOT_RESTORED });
       if (role !== undefined) incomplete.add(role);
     });
   }

@@ -16,6 +16,8 @@ export type Program = keyof typeof PACKAGES;
 
 export interface ProgramResult {
   readonly isOk: boolean;
+  /** Whether it was killed at its time limit. */
+  readonly isLate?: boolean;
   readonly output: string;
   /** Its last words, in one line. */
   readonly problem: string;
@@ -45,5 +47,5 @@ export async function runDomainProgram(
   const { code, killedFor, output, errors } = result;
   const message = (errors.trim() || output.trim()).replaceAll(/\s+/g, " ").slice(-PROBLEM_MAX);
   const problem = killedFor === "timeout" ? `${program} did not exit within ${LIMIT_MS / 1_000} s` : message;
-  return { isOk: code === 0, output, problem };
+  return { isOk: code === 0, isLate: killedFor === "timeout", output, problem };
 }

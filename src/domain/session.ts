@@ -54,11 +54,11 @@ export class Session {
   async logOn(user: string, password: string): Promise<void> {
     const { domain } = this;
     const principal = `${user}@${domain.toUpperCase()}`;
-    const { isOk, problem: output } = await this.run("kinit", ["-l", "15m", "--", principal], `${password}\n`);
-    const problem = output.replace(/^kinit: | while getting initial credentials.*$/g, "");
-    if (/Cannot contact any KDC|did not exit/.test(problem))
+    const result = await this.run("kinit", ["-l", "15m", "--", principal], `${password}\n`);
+    const problem = result.problem.replace(/^kinit: | while getting initial credentials.*$/g, "");
+    if (result.isLate || problem.includes("Cannot contact any KDC"))
       throw new MusterError("MUSTER_DOMAIN_UNREACHABLE", { domain, problem });
-    if (!isOk) throw new MusterError("MUSTER_DOMAIN_LOGON", { domain, user, principal, problem });
+    if (!result.isOk) throw new MusterError("MUSTER_DOMAIN_LOGON", { domain, user, principal, problem });
     this.#user = user;
   }
 

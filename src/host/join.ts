@@ -145,7 +145,7 @@ async function diagnose(address: string, error: MusterError): Promise<{ problem:
   const problem = String(error.details["problem"] ?? error.message).replace(/\.$/, "");
   // Only its time limit aborts the request.
   const isAborted = (error.cause as Error | undefined)?.name === "AbortError";
-  const isLate = isAborted || error.code === "MUSTER_TIMEOUT" || problem.includes("did not answer within");
+  const isLate = isAborted || error.code === "MUSTER_TIMEOUT";
   if (isLate && (await probeTcp({ host, port: Number(port), limitMs: PROBE_LIMIT_MS })) === null)
     return {
       problem: `${address} accepts the connection, but no answer arrives. It is busy or hangs, or an MTU is wrong`,

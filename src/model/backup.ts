@@ -37,6 +37,14 @@ export interface RestoreObstacle {
   readonly outcome: string;
 }
 
+/** The code with which the `outcome` of an omitted object begins. Every release sends it. */
+export const NOT_RESTORED = "not restored";
+
+/** Whether the object is left out of the restore. */
+export function isNotRestored({ outcome }: RestoreObstacle): boolean {
+  return outcome.startsWith(NOT_RESTORED);
+}
+
 /** The commands that restore what can be restored, and what stands in the way of the rest. */
 export interface RestorePlan extends DocumentChanges {
   readonly obstacles: readonly RestoreObstacle[];

@@ -64,6 +64,8 @@ export interface OverviewRole extends Glance, WithConditions {
   readonly movingTo: string | null;
   /** It is left as it is: neither restarted nor moved. */
   readonly isOnHold: boolean;
+  /** Whether it is online on one node with all its resources, so that its reason adds nothing. */
+  readonly isAllOnline?: boolean;
   /** Where it runs, if it runs on several nodes; empty = on one. */
   readonly instances: readonly {
     readonly node: string | null;

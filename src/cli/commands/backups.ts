@@ -79,7 +79,7 @@ async function printProgress(client: ClusterClient, job: string | undefined, ans
   const printed = new Set<string>();
   for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
     for (const one of (await client.ask("backup status").catch(() => null))?.backups ?? []) {
-      const isShown = one.state === "Running" || (one.state === "Waiting" && !one.reason.includes("its turn"));
+      const isShown = one.state === "Running" || (one.state === "Waiting" && one.isBlocked !== false);
       const line = `${one.role ?? CONFIGURATION}: ${one.state === "Running" ? stateOf(one) : one.reason}`;
       if (isShown && one.job === (job ?? one.job) && !answered.aborted && !printed.has(line)) printNote(line);
       printed.add(line);

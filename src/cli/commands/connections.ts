@@ -146,7 +146,7 @@ function withHost(url: string, address: string): string {
 }
 
 function withTrustAdvice(error: MusterError): MusterError {
-  const { code, details, message } = error;
-  if (code !== "MUSTER_OTHER_CLUSTER" && !message.includes("MUSTER_AUTHORITY")) return error;
+  const { code, details } = error;
+  if (code !== "MUSTER_OTHER_CLUSTER" && details["kind"] !== "unknownAuthority") return error;
   return new MusterError(code, { ...details, next: FINGERPRINT_ADVICE }, { cause: error });
 }

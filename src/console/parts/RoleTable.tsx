@@ -45,8 +45,8 @@ const sinceColumn: Column<OverviewRole> = {
 };
 
 /** That a role is online needs no reason. */
-function detailsOf({ reason }: OverviewRole): string {
-  return reason.startsWith("All its resources are online") ? "" : reason;
+function detailsOf({ reason, isAllOnline }: OverviewRole): string {
+  return isAllOnline ? "" : reason;
 }
 
 /** Roles, with where they are and why. */

@@ -88,13 +88,14 @@ export function describeBackupTask(
   const isDue = dueSinceWallMs !== undefined;
   const idle = isDue ? "Waiting" : succeededAtWallMs === null ? "None" : "Succeeded";
   const isLost = last !== undefined && lostIdsOf(inventoryOf(state, targetOfWork(state, task.work)!)).has(last.id);
+  const obstacle = isDue && !claim ? whyBlocked(state, task, running) : null;
   const sentences = [
     isLost && `Its last backup, ${last.id}, is missing or damaged.`,
     failure &&
       `It failed at ${utcText(failure.atWallMs)}: ${failure.isDamage ? "the target was damaged" : failure.problem}.`,
     isOverdue && (isDue ? `It has been due since ${utcText(dueSinceWallMs)}.` : "It was cancelled."),
     claim && `It has been running on ${claim.node} since ${utcText(claim.sinceWallMs)}.`,
-    isDue && !claim && whyWaiting(state, task, running),
+    isDue && !claim && (obstacle ?? "It waits for its turn."),
     !isDue && !failure && last?.note,
     task.isLastDeleted && "Its newest backup was deleted. For older ones, see: muster backup list",
   ];
@@ -102,6 +103,7 @@ export function describeBackupTask(
     state: claim ? "Running" : failure || isLost ? "Failed" : isOverdue ? "Overdue" : idle,
     hasFailed: failure !== undefined,
     isOverdue,
+    isBlocked: obstacle !== null,
     reason: sentences.filter(Boolean).join(" "),
     succeededAtWallMs,
     node: claim?.node ?? null,
@@ -114,12 +116,16 @@ export function obstacleOfWork(state: ClusterState, work: BackupWork): string | 
   return site !== null && "waitsFor" in site ? site.waitsFor : null;
 }
 
-function whyWaiting(state: ClusterState, { work, retry, failure }: BackupTask, running: readonly BackupTask[]): string {
+function whyBlocked(
+  state: ClusterState,
+  { work, retry, failure }: BackupTask,
+  running: readonly BackupTask[],
+): string | null {
   const obstacle = obstacleOfWork(state, work);
   if (obstacle !== null) return `It waits because ${obstacle}.`;
   const rival = running.find((one) => areExclusive(state, one.work, work));
   if (rival !== undefined) return `It waits for the ${titleOfWork(state, rival.work)}.`;
-  if (retry === undefined) return "It waits for its turn.";
+  if (retry === undefined) return null;
   const cause = failure?.problem.endsWith(retry.problem) === true ? "" : `, because ${retry.problem}`;
   return `It is repeated at ${utcText(retry.atWallMs)}${cause}.`;
 }

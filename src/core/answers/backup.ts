@@ -1,4 +1,4 @@
-import { OWN_KEYS } from "../../model/backup.ts";
+import { NOT_RESTORED, OWN_KEYS } from "../../model/backup.ts";
 import type { ClusterBackup, RestoreObstacle } from "../../model/backup.ts";
 import { BACKUP_RECORDS_LEVEL } from "../../model/backups/records.ts";
 import type { Command, CommandOf } from "../../model/commands/index.ts";
@@ -141,7 +141,7 @@ export function changesBackTo(
       problem:
         `Its resource '${resource}' is now in role '${takenBy}', which would stop. ` +
         "Delete that role first, or rename it if it is the same one.",
-      outcome: "not restored",
+      outcome: NOT_RESTORED,
     })),
   };
 }

@@ -192,7 +192,8 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
     instances: [],
     ...pendingOfRole(state, group),
     generation: row.generation,
-    reason: withHold(state, group, viewOfReason(state, reason)),
+    reason:
+      reason.rule === "on hold" ? viewOfReason(state, reason) : withHold(state, group, viewOfReason(state, reason)),
     failovers: { count: failoversMs.length, threshold, periodHours: hours },
     properties: {
       ...effectiveProperties(groupProperties, group.properties),
@@ -212,7 +213,7 @@ function viewOfGroup(state: ClusterState, group: GroupRecord): GroupView {
 
 /** Always show a hold: if it is forgotten, the role has no failover. */
 export function withHold(state: ClusterState, group: GroupRecord, reason: ReasonView): ReasonView {
-  if (!roleOnHold(state, group) || reason.text.includes("on hold")) return reason;
+  if (!roleOnHold(state, group)) return reason;
   const text = `${reason.text} It is on hold: it is neither restarted nor moved.`;
   return { ...reason, text, command: releaseOf(state, group) };
 }

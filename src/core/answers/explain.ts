@@ -6,7 +6,7 @@ import { areOrIs, duration, quoted, roughly } from "../context/text.ts";
 import { nodesToGoTo, rankNodes } from "../placement/placement.ts";
 import { whyOnFailedAdapter } from "../roles/failed-adapter.ts";
 import { lastOwner } from "../state/last-owner.ts";
-import { isOnHold } from "../state/on-hold.ts";
+import { isOnHold, roleOnHold } from "../state/on-hold.ts";
 import { whyNotReady } from "../state/readiness.ts";
 import { findGroup } from "../state/resolve.ts";
 import type { Sight } from "../state/sight.ts";
@@ -37,8 +37,8 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   const isAllThere = view.reason.rule === "online" && resources.every((resource) => resource.state === "Online");
   const cutOff = view.known === null ? whyOnFailedAdapter(contextOf(state), group) : null;
   const facts = isAllThere && conditions === undefined ? "" : view.reason.text;
-  const hold =
-    isOnHold(state, group) && !facts.includes("on hold") ? "It is on hold: it is neither restarted nor moved." : "";
+  const showsHold = facts !== "" && (view.reason.rule === "on hold" || roleOnHold(state, group));
+  const hold = isOnHold(state, group) && !showsHold ? "It is on hold: it is neither restarted nor moved." : "";
   const summary =
     view.state === "Online"
       ? [`'${group.name}' is online${where}.`, facts, hold, cutOff ?? "", paused?.text ?? ""]

@@ -88,8 +88,15 @@ function roleAtAGlance(state: ClusterState, view: GroupView): OverviewRole {
     node,
     movingTo,
     isOnHold: roleOnHold(state, state.tables.groups.get(id)!),
+    isAllOnline: isAllOnline(state, view),
     instances,
   };
+}
+
+function isAllOnline(state: ClusterState, { id, reason, conditions, instances }: GroupView): boolean {
+  if (reason.rule !== "online" || conditions !== undefined || instances.length > 0) return false;
+  const rows = state.resourceIdsOf(id).map((one) => state.tables.resourceRuntime.get(one));
+  return rows.every((row) => row?.state === "Online" || row?.waitsFor === "subnet");
 }
 
 function whyOf(

@@ -57,7 +57,8 @@ function withInstances(state: ClusterState, view: GroupView): GroupView {
     resources: sortedText([...view.resources, ...(primary?.resources ?? [])]),
     ownerNode: mainNode(instances, primary),
     movingTo: [...(primary === null ? [] : [primary]), ...all].find((one) => one.movingTo !== null)?.movingTo ?? null,
-    reason: withHold(state, role, ailing?.reason ?? reasonOf(instances, primary, groupState) ?? view.reason),
+    reason:
+      ailing?.reason ?? reasonOf(instances, primary, groupState, (own) => withHold(state, role, own)) ?? view.reason,
   };
 }
 
@@ -97,7 +98,12 @@ function stateOfAll(states: readonly GroupState[]): GroupState {
 }
 
 /** Where it is online, or what is missing; null = it has no instance at all. */
-function reasonOf(instances: readonly InstanceView[], primary: GroupView | null, state: GroupState): ReasonView | null {
+function reasonOf(
+  instances: readonly InstanceView[],
+  primary: GroupView | null,
+  state: GroupState,
+  addHold: (reason: ReasonView) => ReasonView,
+): ReasonView | null {
   const online = instances.filter((one) => one.state === "Online");
   const missing = instances.filter((one) => one.state !== "Online");
   const shown = missing.find(isUnknown) ?? missing.find(isSomewhere) ?? missing[0];
@@ -119,7 +125,7 @@ function reasonOf(instances: readonly InstanceView[], primary: GroupView | null,
     return { ...shown.reason, rule: rule ?? shown.reason.rule, text };
   }
   if (primary === null || primary.state === "Online")
-    return { ...online[0]!.reason, text: `It is online on ${nodes}.` };
+    return addHold({ ...online[0]!.reason, text: `It is online on ${nodes}.` });
   const text = `It is online on ${nodes}, but the primary's resources are not: ${primary.reason.text}`;
   return { ...primary.reason, rule: rule ?? primary.reason.rule, text };
 }

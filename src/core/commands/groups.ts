@@ -2,6 +2,7 @@ import { AVAILABLE_STORAGE, diskOf } from "../../model/disks.ts";
 import { MusterError, invalid } from "../../model/errors.ts";
 import type { GroupRecord, ResourceRecord } from "../../model/objects.ts";
 import { groupProperties, numberPropertyOf, resourceProperties } from "../../model/properties.ts";
+import { roleChangeText } from "../../model/role-names.ts";
 import { GroupType } from "../../model/states.ts";
 import type { StepContext } from "../context/context.ts";
 import { quote, quoted } from "../context/text.ts";
@@ -51,7 +52,7 @@ function createGroup({ state, stamp }: Configuring, command: CommandOf<"group.cr
   };
   state.tables.groups.put(group.id, group);
   return (context) => {
-    logChanged(context, group.name, `Role '${group.name}' was created.`);
+    logChanged(context, group.name, roleChangeText(group.name, "created"));
     context.setGroup(group.id, {});
     context.touched.add(group.id);
     if (mayBalance(state, group)) rebalanceRegularly(context);
@@ -85,7 +86,7 @@ function deleteGroup({ state }: Configuring, command: CommandOf<"group.delete">)
   return (context) => {
     for (const disk of ofPrimary.filter(({ name }) => disks.includes(name))) forgetResource(context, primary!, disk);
     forgetGroup(context, group, resources, set);
-    logChanged(context, group.name, `Role '${group.name}' was deleted.`);
+    logChanged(context, group.name, roleChangeText(group.name, "deleted"));
     if (replicas !== null) return whereDataStay(replicas);
     return disks.length === 0 ? null : `Now unused, with the data on it: ${quoted(disks)}.`;
   };
@@ -153,7 +154,7 @@ export function setGroup({ state }: Configuring, command: CommandOf<"group.set">
     const cause = logChanged(
       context,
       group.name,
-      `Role '${before.name}' was changed.${renamed(before.name, group.name)}`,
+      roleChangeText(before.name, "changed") + renamed(before.name, group.name),
     );
     if (groupWantedOnline(before) !== groupWantedOnline(group)) {
       const wanted = groupWantedOnline(group) ? "online" : "offline";

@@ -13,6 +13,8 @@ export interface BackupTaskView {
   readonly state: (typeof BACKUP_STATES)[number];
   readonly hasFailed: boolean;
   readonly isOverdue: boolean;
+  /** Whether it waits for something other than its turn. Release 0.5 does not send it. */
+  readonly isBlocked?: boolean;
   /** Whole sentences. */
   readonly reason: string;
   /** When the last successful attempt began; null = there was none. */

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describeNodes, describeResources, explainRole, Rehearsal } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
+import { NOT_RESTORED } from "../../model/backup.ts";
 import type { RestoreObstacle } from "../../model/backup.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Command } from "../../model/inputs.ts";
@@ -79,7 +80,7 @@ class Planner implements PlannedRestore {
       this.commands.push(forced);
       if (nowhere instanceof MusterError) this.#note(command, nowhere.message, "restored");
     } catch (error) {
-      this.#note(command, MusterError.from(error).message, "not restored");
+      this.#note(command, MusterError.from(error).message, NOT_RESTORED);
     }
   }
 

@@ -1,4 +1,5 @@
 import { changesBackTo, describeDocument, fork } from "../../../core/index.ts";
+import { isNotRestored } from "../../../model/backup.ts";
 import type { RestoreObstacle } from "../../../model/backup.ts";
 import type { RoleDocument } from "../../../model/cluster-document.ts";
 import type { Work } from "../work.ts";
@@ -18,7 +19,7 @@ export async function applyRole(work: Work, role: string, wanted: RoleDocument):
   const backup = { document: { name: "", roles: { [role]: wanted } }, database: {} };
   const changes = changesBackTo(state, backup, { deletes: false, role });
   const { commands, obstacles } = await work.facade.planRestore(state, changes.commands);
-  const refused = [...changes.obstacles, ...obstacles].find(({ outcome }) => outcome.startsWith("not restored"));
+  const refused = [...changes.obstacles, ...obstacles].find(isNotRestored);
   if (refused !== undefined) throw failed(`The ${refused.what} cannot be restored. ${refused.problem}`);
   for (const command of commands) await work.command(command);
   await work.refresh();

@@ -2,6 +2,7 @@ import { isCoreRole } from "../../../model/core-roles.ts";
 import { EventCatalogue } from "../../../model/events.ts";
 import type { ClusterEvent, EventName } from "../../../model/events.ts";
 import type { PastView } from "../../../model/history.ts";
+import { roleChangeOf } from "../../../model/role-names.ts";
 
 /** Reconstructs the states of each node and role over time from events. */
 
@@ -62,10 +63,6 @@ function byCode(states: Partial<Record<EventName, string>>): ReadonlyMap<number,
 const nodeCodes = byCode(nodeStates);
 const roleCodes = byCode(roleStates);
 
-/** All changes of the configuration are one kind of event, so only their text shows what became of a role. */
-const CHANGED = EventCatalogue.ConfigurationChanged.code;
-const ROLE_CHANGE = /^Role '(.+?)' was (created|changed|deleted)\./;
-
 /**
  * @param events of this time, oldest first
  * @param start as it was at its beginning; null = not known
@@ -86,7 +83,7 @@ export function lanesOf(
   for (const { name, state, ownerNode } of start?.groups ?? []) laneOf("role", name, { state, node: ownerNode });
   for (const event of events) {
     const { code, node, group } = event;
-    const [, former = "", change] = (code === CHANGED && ROLE_CHANGE.exec(event.text)) || [];
+    const { name: former = "", change } = roleChangeOf(event) ?? {};
     if (change === "changed" && group !== null && former !== group) {
       // A renamed role continues in the lane of its new name.
       const before = laneOf("role", former, { state: "", node: null });
