@@ -38,6 +38,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "simulation of the log": { seeds: 200 },
   "simulation of disks": { seeds: 150 },
   "simulation of volumes": { seeds: 100 },
+  "simulation of pools": { seeds: 40 },
   "simulation of updates": { seeds: 30 },
   "simulation of machines": { seeds: 60 },
   "simulation of load balancing": { seeds: 1_000 },

@@ -309,6 +309,13 @@ export const SUITES: readonly Suite[] = [
     isComputing: true,
   },
   {
+    name: "simulation of pools",
+    covers: "2000 seeds of whole clusters with the controllers of pools, backups and operations",
+    command: ["node", `${SIMULATION}/main.ts`, "--kind", "pools", "--seeds", "2000", "--from", "1"],
+    processorSecondsMax: 3_000,
+    isComputing: true,
+  },
+  {
     name: "simulation of updates",
     covers: "2000 seeds of whole clusters with update runs",
     command: ["node", `${SIMULATION}/main.ts`, "--kind", "updates", "--seeds", "2000", "--from", "1"],

@@ -38,6 +38,12 @@ const SHADOW_FOR = 20;
 const READINESS_EVERY_MS = 700;
 const COPY_CHECK_EVERY_MS = 150;
 
+/** The controllers that each incarnation runs, and what they keep on their hosts. */
+export interface Background {
+  start(member: Member, node: ClusterNode): { tick(): void; onEntry(): void; close(): void };
+  powerOff(node: number): void;
+}
+
 /** What belongs to a whole simulated cluster beside its nodes. */
 export class SimulatedCluster {
   readonly host: SimulatedHost;
@@ -49,6 +55,7 @@ export class SimulatedCluster {
   readonly kept = new Map<number, { readonly monitor: SimulatedMonitor; readonly untilMs: number }>();
   /** Monitors without a service, which keep machines running for their resiliency periods. */
   readonly orphans = new Map<number, SimulatedMonitor>();
+  background: Background | null = null;
   readonly checks = new CoreChecks();
   readonly #coverage: CoreCoverage;
   readonly #world: World;
@@ -183,6 +190,7 @@ export class SimulatedCluster {
     const side = disks.replicated?.sideOf(node);
     if (side !== undefined) disks.replicated!.drbd.powerOff(side);
     disks.unmountAll(node);
+    this.background?.powerOff(node);
     this.host.volumes?.clear(node);
   }
 
@@ -209,6 +217,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
   readonly #world: World;
   readonly #slot: Slot;
   readonly #self: Member;
+  readonly #controllers: ReturnType<Background["start"]> | undefined;
   readonly #heldUntilMs: number | null;
 
   constructor(
@@ -238,6 +247,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
     (kept?.monitor ?? orphan)?.continueFor(self, onReport);
     this.#heldUntilMs = kept?.untilMs ?? null;
     this.node = new ClusterNode(options, durable, weights, this.#surroundings(environment));
+    this.#controllers = cluster.background?.start(self, this.node);
     this.#checkReadiness();
     this.#answerCopyCheck();
     cluster.host.disks.replicated?.keep(slot.node, this.node, (action) => world.run(slot, self, action));
@@ -302,6 +312,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
         const { stateMachine } = this.node;
         this.#cluster.onEntry(entry, stateMachine.state, handled, replayed);
         environment.onStepped(entry, stateMachine.hash(), replayed);
+        this.#controllers?.onEntry();
         shadow.onEntry(stateMachine.state, entry, replayed);
       },
     };
@@ -333,6 +344,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
 
   tick(): void {
     this.node.tick();
+    this.#controllers?.tick();
   }
 
   flush(): void {
@@ -342,6 +354,7 @@ class ClusterProcess extends ReplicaProcess implements SimulatedProcess {
   end(what: "process" | "life"): void {
     const untilMs = what === "life" ? this.node.heldUntilMs : null;
     this.node.end();
+    this.#controllers?.close();
     // On hold its roles keep running, and the next incarnation takes them over.
     if (untilMs !== null) this.#cluster.kept.set(this.#slot.node, { monitor: this.monitor, untilMs });
     else if (!this.#cluster.keepMachines(this.monitor, this.#self))

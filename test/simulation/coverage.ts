@@ -129,6 +129,29 @@ const EXPECTED_OF_VMS: readonly string[] = [
   ...ISOLATION_EVENTS.map((name) => `event ${name}`),
 ];
 
+const POOL_EVENTS = [
+  "BackupFailed",
+  "BackupOverdue",
+  "BackupSucceeded",
+  "BackupTargetDamaged",
+  "BackupTargetSound",
+  "BackupUnrecorded",
+  "PoolMemberFailed",
+  "PoolMemberWorks",
+  "PoolRebuildStarted",
+  "PoolSnapshotLost",
+];
+
+const EXPECTED_OF_POOLS: readonly string[] = [
+  ...["LVM", "restic"].flatMap((tool) => ["is slow", "fails", "hangs"].map((trouble) => `${tool} ${trouble}`)),
+  ...["activateThinPool", "dropSnapshot", "erase", "extend", "removeThinPool"].map((step) => `LVM: ${step}`),
+  "backup: is reported in the end",
+  "backup: runs in the end",
+  "pool: copies compared",
+  "pool: the source of a rebuild is destroyed",
+  ...POOL_EVENTS.map((name) => `event ${name}`),
+];
+
 const EXPECTED_FROM_SEEDS = 300;
 
 /**
@@ -159,7 +182,7 @@ const RAREST: readonly string[] = [
 
 /**
  * Events that need what the simulator has not: a service that writes them down for itself, machines that are added and
- * evicted, an engine with a token, real health checks and stops, pools, and a stop of the whole cluster.
+ * evicted, an engine with a token, real health checks and stops, and a stop of the whole cluster.
  */
 const EVENTS_ELSEWHERE: readonly string[] = [
   ...OWN_EVENTS,
@@ -167,16 +190,11 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   ...VOLUME_EVENTS,
   ...UPDATE_EVENTS,
   ...ISOLATION_EVENTS,
+  ...POOL_EVENTS,
   "MigrationNotLive",
   "UpdateMissed",
   "FormerDataSpaceFreed",
   "FormerDataSpaceShort",
-  "BackupFailed",
-  "BackupOverdue",
-  "BackupSucceeded",
-  "BackupTargetDamaged",
-  "BackupTargetSound",
-  "BackupUnrecorded",
   "ClusterStarting",
   "ClusterStopping",
   "ConditionBegan",
@@ -195,10 +213,6 @@ const EVENTS_ELSEWHERE: readonly string[] = [
   "NodeAdded",
   "NodeEvicted",
   "NoCompleteCopy",
-  "PoolMemberFailed",
-  "PoolMemberWorks",
-  "PoolRebuildStarted",
-  "PoolSnapshotLost",
   "ReplicaComplete",
   "ReplicaDropped",
   "ResourceWarning",
@@ -249,6 +263,7 @@ const EXPECTED_OF_CLUSTERS: readonly string[] = [
 
 export function expectedOf(kind: Kind): readonly string[] {
   if (kind === "disks") return EXPECTED_OF_DISKS;
+  if (kind === "pools") return EXPECTED_OF_POOLS;
   if (kind === "updates") return EXPECTED_OF_UPDATES;
   if (kind === "machines") return EXPECTED_OF_VMS;
   if (kind === "volumes") return EXPECTED_OF_VOLUMES;

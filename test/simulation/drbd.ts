@@ -25,6 +25,8 @@ export class DrbdSide {
   /** Of a Primary without a disk: the data that it last used. DRBD connects it to no others. */
   exposed: number | null = null;
   isBroken = false;
+  /** Whether its device is new, and has no metadata yet. */
+  isBlank = false;
   /** Its driver has not handed the device to a file system yet. Only tracked for the start of a chosen copy. */
   isWithheld = false;
 
@@ -39,7 +41,7 @@ export class DrbdSide {
 
 export class Drbd {
   readonly #world: World;
-  readonly sides: readonly [DrbdSide, DrbdSide];
+  readonly sides: [DrbdSide, DrbdSide];
   isCut = false;
   /** The last write that was acknowledged to a program. */
   #acknowledged = 0;
@@ -62,12 +64,29 @@ export class Drbd {
 
   initialize(side: DrbdSide): void {
     this.detach(side);
+    side.isBlank = false;
     Object.assign(side, { data: GARBAGE, isOutdated: false, isPeerOutdated: false, hasMovedOn: false });
+  }
+
+  /** Gives a side a new device, on the same node or on another. */
+  replace(index: number, node: number): void {
+    const old = this.sides[index]!;
+    if (old.node === node) this.initialize(old);
+    else {
+      this.powerOff(old);
+      this.sides[index] = new DrbdSide(node);
+    }
+    this.sides[index]!.isBlank = true;
+  }
+
+  /** Whether these data have every acknowledged write, and there is one. */
+  hasAllWrites(data: number): boolean {
+    return data > 0 && data === this.#acknowledged;
   }
 
   /** @returns whether the device works */
   attach(side: DrbdSide): boolean {
-    if (side.isBroken) return false;
+    if (side.isBroken || side.isBlank) return false;
     const known = side.isOutdated ? "Outdated" : side.isPeerOutdated ? "UpToDate" : "Consistent";
     const alone = { role: "Secondary", peerRole: "Unknown", connection: "StandAlone", isSuspended: false };
     side.status ??= { ...alone, disk: "Diskless", peerDisk: side.isPeerOutdated ? "Outdated" : "DUnknown" };

@@ -4,7 +4,11 @@ import type { Slot, World } from "./world.ts";
 
 /** The faults of docs/safety.md, "What the simulator does", drawn from the seed. */
 
-const FAULTS: readonly { readonly weight: number; readonly inflict: (world: World, slot: Slot) => void }[] = [
+const FAULTS: readonly {
+  readonly weight: number;
+  readonly risksLog?: true;
+  readonly inflict: (world: World, slot: Slot) => void;
+}[] = [
   { weight: 6, inflict: (world, slot) => crashAndRestart(world, slot) },
   { weight: 2, inflict: (world) => crashAll(world) },
   { weight: 1, inflict: (world) => powerCut(world) },
@@ -14,9 +18,9 @@ const FAULTS: readonly { readonly weight: number; readonly inflict: (world: Worl
   { weight: 2, inflict: (world, slot) => loseMessages(world, slot) },
   { weight: 3, inflict: (world, slot) => world.network.reconnect(slot.node) },
   { weight: 5, inflict: (world) => heal(world) },
-  { weight: 1, inflict: (world, slot) => loseCopy(world, slot) },
-  { weight: 1, inflict: (world, slot) => restoreOld(world, slot) },
-  { weight: 2, inflict: (world, slot) => exchangeDisk(world, slot) },
+  { weight: 1, risksLog: true, inflict: (world, slot) => loseCopy(world, slot) },
+  { weight: 1, risksLog: true, inflict: (world, slot) => restoreOld(world, slot) },
+  { weight: 2, risksLog: true, inflict: (world, slot) => exchangeDisk(world, slot) },
   { weight: 4, inflict: (world, slot) => interrupt(world, slot) },
   { weight: 1, inflict: (world) => stall(world) },
   { weight: 1, inflict: (world) => partitionForLong(world) },
@@ -27,7 +31,7 @@ const FAULTS: readonly { readonly weight: number; readonly inflict: (world: Worl
   { weight: 1, inflict: (world, slot) => breakDisk(world, slot) },
   { weight: 2, inflict: (world, slot) => jumpClock(world, slot) },
   { weight: 3, inflict: (world) => troubleWitness(world) },
-  { weight: 1, inflict: (world) => forceStart(world) },
+  { weight: 1, risksLog: true, inflict: (world) => forceStart(world) },
   { weight: 1, inflict: (world) => halve(world) },
   { weight: 1, inflict: (world) => oneByOne(world) },
   { weight: 1, inflict: (world) => void (world.network.delayMaxMs = world.random.pick([1, 3, 30, 120])) },
@@ -35,8 +39,8 @@ const FAULTS: readonly { readonly weight: number; readonly inflict: (world: Worl
 ];
 
 /** Each seed has faults of its own: some never happen in it and others often, so that few get in each other's way. */
-export function createFaults(random: Random): (world: World) => void {
-  const weights = FAULTS.map((fault) => fault.weight * random.pick([0, 1, 1, 5]));
+export function createFaults(random: Random, keepsLog = false): (world: World) => void {
+  const weights = FAULTS.map((fault) => (keepsLog && fault.risksLog ? 0 : fault.weight * random.pick([0, 1, 1, 5])));
   const total = weights.reduce((sum, weight) => sum + weight, 0);
   return (world) => {
     let draw = world.random.next() * total;

@@ -74,7 +74,7 @@ export async function hunt(options: HuntOptions): Promise<{ tallies: readonly Ta
 
 if (!isMainThread) {
   const { SIMULATORS } = (await import(workerData as string)) as { SIMULATORS: Record<string, Simulator> };
-  parentPort!.on("message", ({ simulator, seed }: Omit<Failure, "error">) =>
-    parentPort!.postMessage(SIMULATORS[simulator]!.run(seed)),
+  parentPort!.on("message", async ({ simulator, seed }: Omit<Failure, "error">) =>
+    parentPort!.postMessage(await SIMULATORS[simulator]!.run(seed)),
   );
 }

@@ -7,7 +7,7 @@ import type { Kind } from "./kind.ts";
 import { logProcessFactory } from "./log-process.ts";
 import { quorumModeOf } from "./quorum-mode.ts";
 import type { QuorumMode } from "./quorum-mode.ts";
-import { runSeed } from "./run.ts";
+import { runSeed, runSeedWithPromises } from "./run.ts";
 import type { RunResult } from "./run.ts";
 import { updateHooks } from "./update-hooks.ts";
 import { vmHooks } from "./vm-hooks.ts";
@@ -15,6 +15,7 @@ import { volumeHooks } from "./volume-hooks.ts";
 import type { World } from "./world.ts";
 
 const CLUSTER_FAULTS_MS = 12_000;
+const POOL_FAULTS_MS = 16_000;
 const LOG_FAULTS_MS = 15_000;
 const HOOKS: Partial<Record<Kind, typeof diskHooks>> = {
   disks: diskHooks,
@@ -25,13 +26,20 @@ const HOOKS: Partial<Record<Kind, typeof diskHooks>> = {
 const SIZES: Partial<Record<Kind, readonly number[]>> = {
   disks: [3, 2, 3, 4],
   volumes: [3, 2, 3, 4],
+  pools: [3, 2, 3, 4],
   updates: [3, 2, 3, 4, 5],
   machines: [3, 2, 3, 4, 3],
 };
 
 /** Runs one seed: two to nine nodes, faults, recovery, checks after every step. */
-export function simulate(kind: Kind, seed: number, trace: boolean): RunResult {
+export async function simulate(kind: Kind, seed: number, trace: boolean): Promise<RunResult> {
   const mode = quorumModeOf(seed, SIZES[kind]);
+  if (kind === "pools") {
+    // Only this kind loads the service's code.
+    const { poolHooks } = await import("./pools/hooks.ts");
+    const { options, clusterOf } = wholeCluster(kind, seed, mode);
+    return runSeedWithPromises(options, trace, POOL_FAULTS_MS, poolHooks(clusterOf));
+  }
   return run(kind, seed, kind === "machines" ? withIsolation(mode, seed) : mode, trace);
 }
 
@@ -54,6 +62,15 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
   const { nodes } = mode;
   if (kind === "log")
     return runSeed({ seed, nodes, mode, rows: [], factory: logProcessFactory }, trace, LOG_FAULTS_MS, { script });
+  const { options, clusterOf } = wholeCluster(kind, seed, mode);
+  const hooks = HOOKS[kind]?.(clusterOf) ?? clusterHooks(clusterOf, scenario?.commands);
+  return runSeed(options, trace, CLUSTER_FAULTS_MS, {
+    ...hooks,
+    script: script && ((world) => script(world, clusterOf(world))),
+  });
+}
+
+function wholeCluster(kind: Kind, seed: number, mode: QuorumMode) {
   const clusters = new WeakMap<World, SimulatedCluster>();
   const clusterOf = (world: World): SimulatedCluster => {
     if (!clusters.has(world)) clusters.set(world, new SimulatedCluster(world));
@@ -61,14 +78,10 @@ function run(kind: Kind, seed: number, mode: QuorumMode, trace: boolean, scenari
   };
   const options = {
     seed,
-    nodes,
+    nodes: mode.nodes,
     mode,
     rows: genesisRows(mode, kind === "machines"),
     factory: (world: World) => clusterOf(world).factory(),
   };
-  const hooks = HOOKS[kind]?.(clusterOf) ?? clusterHooks(clusterOf, scenario?.commands);
-  return runSeed(options, trace, CLUSTER_FAULTS_MS, {
-    ...hooks,
-    script: script && ((world) => script(world, clusterOf(world))),
-  });
+  return { options, clusterOf };
 }

@@ -14,7 +14,7 @@ const USAGE = `Simulates whole clusters under seeded faults and checks the invar
 
   --kind KIND   cluster: whole clusters (default); log: the replicated log alone; disks: clusters with disks;
                 volumes: clusters with shared volumes; updates: clusters with update runs;
-                machines: clusters with virtual machines that migrate
+                machines: clusters with virtual machines that migrate; pools: clusters with a pool and backups
   --jobs N      threads (default 2)
 `;
 
@@ -32,11 +32,11 @@ type Message = {
 };
 
 if (isMainThread) await main();
-else runShare(workerData as Share);
+else await runShare(workerData as Share);
 
-function runShare(share: Share): void {
+async function runShare(share: Share): Promise<void> {
   for (const seed of share.seeds) {
-    const { error, acknowledged, virtualMs, coverage } = simulate(share.kind, seed, false);
+    const { error, acknowledged, virtualMs, coverage } = await simulate(share.kind, seed, false);
     parentPort!.postMessage({
       seed,
       error: error === null ? null : error.message,
@@ -69,7 +69,7 @@ async function main(): Promise<void> {
     process.exitCode = values.help ? 0 : 2;
     return;
   }
-  if (one !== undefined) runOne(kind, one, values.trace ?? false);
+  if (one !== undefined) await runOne(kind, one, values.trace ?? false);
   else await runMany(kind, from, count, Math.max(1, Math.min(jobs, 16)));
 }
 
@@ -78,8 +78,8 @@ function wholeNumber(text: string | undefined): number | undefined {
   return /^\d+$/.test(text) ? Number(text) : Number.NaN;
 }
 
-function runOne(kind: Kind, seed: number, trace: boolean): void {
-  const result = simulate(kind, seed, trace);
+async function runOne(kind: Kind, seed: number, trace: boolean): Promise<void> {
+  const result = await simulate(kind, seed, trace);
   if (trace) process.stdout.write(`      time who what         detail\n${result.trace}\n`);
   if (result.error !== null) reportFailure(kind, seed, result.error.message);
   report(kind, [{ ...result, error: result.error === null ? null : result.error.message }], 0);

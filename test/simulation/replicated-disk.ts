@@ -1,9 +1,9 @@
 import { incarnationOf, nextCopyStep, operationDuties, replicatedDisks } from "../../src/core/index.ts";
-import type { CopyStep } from "../../src/core/index.ts";
+import type { ClusterState, CopyStep } from "../../src/core/index.ts";
 import { recordOfCopy } from "../../src/model/disk-ledger.ts";
 import type { CopyChange, CopyReport, DiskLedger } from "../../src/model/disk-ledger.ts";
 import { awaitedBy, hasData, isDisconnected } from "../../src/model/drbd.ts";
-import { copyOn } from "../../src/model/ledger.ts";
+import { copyOn, nodeOfCopy } from "../../src/model/ledger.ts";
 import type { ClusterNode } from "../../src/node/node.ts";
 import type { DriverOptions, Started } from "./disk-start.ts";
 import { Drbd, GARBAGE } from "./drbd.ts";
@@ -23,9 +23,21 @@ function reportOf({ status }: DrbdSide, hasFailed: boolean, incarnation: number)
   return { content: null, percent: null, fault, start: { incarnation, awaits: awaitedBy(status) } };
 }
 
+/** The volumes below the copies of a disk in a pool. */
+interface PoolVolumes {
+  isUsable(copy: string): boolean;
+  isPrepared(node: number, state: ClusterState): boolean;
+}
+
 export class ReplicatedDisk {
   readonly #world: World;
   readonly drbd: Drbd;
+  pool: PoolVolumes | null = null;
+  /** In the order of DRBD's sides, as of this version of the ledger. */
+  #copies: readonly string[] = COPIES;
+  #version = -1;
+  /** The data of the copies that a pool has replaced. */
+  readonly #former = new Map<string, number>();
   /** The start that has the disk on each node. */
   readonly #starts = new Map<number, object>();
 
@@ -33,6 +45,7 @@ export class ReplicatedDisk {
     this.#world = world;
     this.drbd = new Drbd(world, [1, 2]);
     const run = (): void => {
+      this.#followVolumes();
       this.drbd.write();
       if (world.random.chance(0.5)) this.drbd.tryToConnect();
       world.scheduler.after(world.random.integer(1, 2 * POLL_MS), run);
@@ -44,27 +57,63 @@ export class ReplicatedDisk {
     return this.drbd.sides.find((side) => side.node === node);
   }
 
+  get attachedCopies(): string[] {
+    return this.#copies.filter((_, index) => this.drbd.sides[index]!.hasDisk);
+  }
+
+  /** Present and former copies, whether or not their volumes still exist. */
+  get copiesWithAllWrites(): string[] {
+    const present = this.#copies.map((copy, index) => [copy, this.drbd.sides[index]!.data] as const);
+    return [...present, ...this.#former].flatMap(([copy, data]) => (this.drbd.hasAllWrites(data) ? copy : []));
+  }
+
+  #followVolumes(): void {
+    if (this.pool === null || this.#version < 0) return;
+    for (const [index, side] of this.drbd.sides.entries()) {
+      side.isBroken = !this.pool.isUsable(this.#copies[index]!);
+      if (side.isBroken) this.drbd.detach(side);
+    }
+  }
+
+  /** Replaces a side as soon as one node knows of it. @returns whether these are the present copies */
+  #followCopies(copies: readonly string[], version: number): boolean {
+    if (this.pool === null) return true;
+    if (version > this.#version) {
+      for (const [index, old] of this.#copies.entries()) {
+        if (old === copies[index]) continue;
+        this.#former.set(old, this.drbd.sides[index]!.data);
+        this.drbd.replace(index, Number(nodeOfCopy(copies[index]!).slice(1)));
+      }
+      this.#copies = copies;
+      this.#version = version;
+    }
+    this.#followVolumes();
+    return copies.every((copy) => this.#copies.includes(copy));
+  }
+
   /** One incarnation's part. @param inside runs an action in that incarnation, or never */
   keep(self: number, node: ClusterNode, inside: (action: () => void) => void): void {
-    const side = this.sideOf(self);
-    const keeper = { isBusy: false, hasFailed: false, attachAtMs: 0, hadDisk: false, wasDisconnected: false };
+    const keeper = { own: "", isBusy: false, hasFailed: false, attachAtMs: 0, hadDisk: false, wasDisconnected: false };
     // After a boot, the device can be late.
-    if (side?.status === null)
+    if (this.pool === null && this.sideOf(self)?.status === null)
       keeper.attachAtMs = this.#world.scheduler.nowMs + this.#world.random.pick([0, 0, LATE_MS]);
     let isReporting = false;
     const check = (): void => {
       this.#world.scheduler.after(POLL_MS, () => inside(check));
       if (node.replica.status.phase !== "active" || keeper.isBusy) return;
-      if (node.replica.isOrderer && node.commandsWaiting === 0)
+      if (this.pool === null && node.replica.isOrderer && node.commandsWaiting === 0)
         for (const command of operationDuties(node.stateMachine.state)) node.command(command, () => undefined);
       const [disk] = replicatedDisks(node.stateMachine.state);
-      if (side === undefined || disk === undefined) return;
+      if (disk === undefined || !this.#followCopies(disk.copies, disk.ledger.version)) return;
+      const side = this.sideOf(self);
+      if (side === undefined) return;
+      const own = copyOn(this.#copies, `n${self}`)!;
+      if (own !== keeper.own) Object.assign(keeper, { own, hasFailed: false, hadDisk: false });
       const { nowMs } = this.#world.scheduler;
       if (keeper.hadDisk && !side.hasDisk) Object.assign(keeper, { hasFailed: true, attachAtMs: nowMs + RETRY_MS });
       keeper.hadDisk = side.hasDisk;
       const wasDisconnected = (keeper.wasDisconnected ||= isDisconnected(side.status));
-      const own = copyOn(COPIES, `n${self}`)!;
-      const [peer, { lineage }] = [COPIES.find((copy) => copy !== own)!, node.replica];
+      const [peer, { lineage }] = [this.#copies.find((copy) => copy !== own)!, node.replica];
       const seen = { status: side.status, isAsked: side.request !== null, hasFailed: keeper.hasFailed };
       const holdsCopy = side.data !== GARBAGE;
       const step = nextCopyStep({ ledger: disk.ledger, lineage, own, peer, holdsCopy, wasDisconnected, ...seen });
@@ -86,6 +135,8 @@ export class ReplicatedDisk {
         const change = { kind: "report", version: disk.ledger.version, ...report } as const;
         node.changeDiskLedger(disk.disk.id, change, () => (isReporting = false));
       }
+      const needsVolume = step?.kind === "attach" || step?.kind === "initialize";
+      if (needsVolume && this.pool?.isPrepared(self, node.stateMachine.state) === false) return;
       if (step?.kind !== "attach") this.#carryOut(side, step, commit);
       else if (nowMs >= keeper.attachAtMs) keeper.hasFailed = !this.drbd.attach(side);
     };
@@ -127,8 +178,9 @@ export class ReplicatedDisk {
   /** The driver's part, after the log has accepted the start. @param done gets why it has failed */
   acquire(start: Started, { copies }: DiskLedger, options: DriverOptions, done: (why: string | null) => void): void {
     const { node } = start.owner;
-    const side = this.sideOf(node)!;
-    const isForced = options.consent.takeOver === true && copies!.chosen === copyOn(COPIES, `n${node}`);
+    const side = this.sideOf(node);
+    if (side === undefined) return done("its copy was replaced");
+    const isForced = options.consent.takeOver === true && copies!.chosen === copyOn(this.#copies, `n${node}`);
     this.#starts.set(node, start);
     side.isWithheld = isForced;
     const handOver = (): void => {

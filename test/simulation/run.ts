@@ -26,9 +26,18 @@ const REQUESTS_WAITING_MAX = 60;
 const BURST_MAX = 50;
 const DISTURB_EVERY_MAX_MS = 120;
 
+/** A part of a run. It yields each time until which the world is to run. */
+export type Steps<Result = void> = Generator<number, Result>;
+
 export interface RunHooks {
   /** Called before anything has been started. */
   readonly begin?: (world: World) => void;
+  /** Runs before the first fault. */
+  readonly prepare?: (world: World) => Steps;
+  /** Runs when the cluster answers again. */
+  readonly finish?: (world: World) => Steps;
+  /** Leaves out the faults that can lead to a forced start. */
+  readonly keepsLog?: boolean;
   /** More load or faults of the kind of cluster that is run. */
   readonly disturb?: (world: World) => void;
   /** Schedules the faults of a fixed scenario. Then there are no random faults and no `disturb`, only load. */
@@ -55,21 +64,47 @@ export function runSeed(
   hooks: RunHooks = {},
 ): RunResult {
   const world = new World({ ...options, trace });
-  let error: Error | null = null;
   try {
-    for (const slot of world.slots) world.scheduler.after(world.random.next() * 300, () => world.start(slot));
-    hooks.begin?.(world);
-    disturb(world, faultsMs, hooks);
-    world.runUntil(faultsMs);
-    endFaults(world);
-    hooks.calm?.(world);
-    recover(world, faultsMs, hooks);
-  } catch (caught) {
-    error = caught instanceof Error ? caught : new Error(String(caught));
+    for (const untilMs of stepsOf(world, faultsMs, hooks)) world.runUntil(untilMs);
+    return resultOf(options.seed, world, null);
+  } catch (error) {
+    return resultOf(options.seed, world, error);
   }
+}
+
+/** As {@link runSeed}, for code with promises. All their reactions run between two steps, so a seed stays one run. */
+export async function runSeedWithPromises(
+  ...[options, trace, faultsMs, hooks = {}]: Parameters<typeof runSeed>
+): Promise<RunResult> {
+  const world = new World({ ...options, trace });
+  try {
+    // From within a microtask, the next tick comes only when no microtask is left.
+    await Promise.resolve();
+    for (const untilMs of stepsOf(world, faultsMs, hooks))
+      while (world.scheduler.nowMs < untilMs && world.scheduler.runNext())
+        await new Promise((resolve) => process.nextTick(resolve));
+    return resultOf(options.seed, world, null);
+  } catch (error) {
+    return resultOf(options.seed, world, error);
+  }
+}
+
+function* stepsOf(world: World, faultsMs: number, hooks: RunHooks): Steps {
+  for (const slot of world.slots) world.scheduler.after(world.random.next() * 300, () => world.start(slot));
+  hooks.begin?.(world);
+  yield* hooks.prepare?.(world) ?? [];
+  const calmAtMs = world.scheduler.nowMs + faultsMs;
+  disturb(world, calmAtMs, hooks);
+  yield calmAtMs;
+  endFaults(world);
+  hooks.calm?.(world);
+  yield* recover(world, calmAtMs, hooks);
+}
+
+function resultOf(seed: number, world: World, error: unknown): RunResult {
   return {
-    seed: options.seed,
-    error,
+    seed,
+    error: error === null || error instanceof Error ? error : new Error(String(error)),
     trace: world.trace.toString(),
     acknowledged: world.checker.acknowledgedCount,
     virtualMs: world.scheduler.nowMs,
@@ -96,7 +131,7 @@ function disturb(world: World, faultsMs: number, hooks: RunHooks): void {
   load(40, () => deliverLate(world));
   if (hooks.script !== undefined) return hooks.script(world);
   const pace = world.random.pick(hooks.faultPacesMs ?? [100, 400, 1_500]);
-  const inflictFault = createFaults(world.random);
+  const inflictFault = createFaults(world.random, hooks.keepsLog);
   again(
     () => world.random.integer(1, 2 * pace),
     () => inflictFault(world),
@@ -152,18 +187,19 @@ function deliverLate(world: World): void {
   });
 }
 
-function recover(world: World, faultsMs: number, hooks: RunHooks): void {
+function* recover(world: World, faultsMs: number, hooks: RunHooks): Steps {
   // Who was not heard just before may still be taken for silent.
-  world.runUntil(faultsMs + SILENCE_MS);
+  yield faultsMs + SILENCE_MS;
   const stranded = world.waiterForLostMajority();
   if (stranded !== undefined) forceQuorum(world, stranded);
-  const answeredMs = mustAnswer(world, faultsMs);
+  const answeredMs = yield* mustAnswer(world, faultsMs);
   if (hooks.settled !== undefined) {
-    world.runUntil(answeredMs + (hooks.settleMs ?? 27_000));
+    yield answeredMs + (hooks.settleMs ?? 27_000);
     hooks.settled(world);
-    untilWhole(world, world.scheduler.nowMs);
+    yield* untilWhole(world, world.scheduler.nowMs);
   }
-  mustBeEqual(world);
+  yield* hooks.finish?.(world) ?? [];
+  yield* mustBeEqual(world);
 }
 
 /**
@@ -175,25 +211,25 @@ function recover(world: World, faultsMs: number, hooks: RunHooks): void {
  *
  * @returns when the answers were due
  */
-function mustAnswer(world: World, sinceMs: number, isRepeated = false): number {
-  const untilMs = untilWholeForAWhile(world, sinceMs);
+function* mustAnswer(world: World, sinceMs: number, isRepeated = false): Steps<number> {
+  const untilMs = yield* untilWholeForAWhile(world, sinceMs);
   const hasFailedWrite = world.slots.some(({ disk }) => disk.hasFailed);
   if (hasFailedWrite) world.coverage.count("failed lazy write outlasts the faults");
   const acknowledged = new Set<number>();
   for (const slot of world.slots) slot.process!.update(() => acknowledged.add(slot.node));
   // A change of the view that was on its way may cost a round of fetches.
   const answeredMs = untilMs + 3_000 + 3 * world.network.fetchDelayMaxMs;
-  world.runUntil(answeredMs);
+  yield answeredMs;
   const unanswered = world.slots.find(({ node }) => !acknowledged.has(node));
   if (unanswered === undefined) return answeredMs;
-  if (hasFailedWrite && !isRepeated) return mustAnswer(world, untilMs, true);
+  if (hasFailedWrite && !isRepeated) return yield* mustAnswer(world, untilMs, true);
   throw new BrokenInvariant(`node ${unanswered.node} got no answer in a healthy cluster`);
 }
 
 /** A recent update may still be in flight, so several moments are checked. */
-function mustBeEqual(world: World): void {
+function* mustBeEqual(world: World): Steps {
   for (let attempt = 1; ; attempt++) {
-    world.runUntil(world.scheduler.nowMs + 500);
+    yield world.scheduler.nowMs + 500;
     const texts = new Set(world.slots.map((slot) => slot.process!.stateText()));
     const disks = new Set(world.slots.map((slot) => slot.disk.rowsText()));
     if (texts.size === 1 && disks.size === 1) return;
@@ -205,11 +241,11 @@ function mustBeEqual(world: World): void {
 }
 
 /** Steps of a membership that were on their way when all nodes were back may close the view once more. */
-function untilWholeForAWhile(world: World, sinceMs: number): number {
+function* untilWholeForAWhile(world: World, sinceMs: number): Steps<number> {
   for (;;) {
-    untilWhole(world, sinceMs);
+    yield* untilWhole(world, sinceMs);
     const { status } = world.slots[0]!.process!;
-    world.runUntil(world.scheduler.nowMs + QUIET_MS);
+    yield world.scheduler.nowMs + QUIET_MS;
     if (isWhole(world) && world.slots[0]!.process!.status === status) return world.scheduler.nowMs;
     if (world.scheduler.nowMs > sinceMs + RECOVERY_MS)
       throw new BrokenInvariant(`views end ${RECOVERY_MS} ms after the faults ended: ${describe(world)}`);
@@ -217,14 +253,14 @@ function untilWholeForAWhile(world: World, sinceMs: number): number {
 }
 
 /** @returns when all nodes were back */
-function untilWhole(world: World, sinceMs: number): number {
+function* untilWhole(world: World, sinceMs: number): Steps<number> {
   let untilMs = world.scheduler.nowMs;
   while (!isWhole(world)) {
     untilMs += 500;
     if (untilMs > sinceMs + RECOVERY_MS)
       throw new BrokenInvariant(`not whole ${RECOVERY_MS} ms after the faults ended: ${describe(world)}`);
     for (const slot of world.slots) if (slot.process === null && slot.restartAtMs === null) world.start(slot);
-    world.runUntil(untilMs);
+    yield untilMs;
   }
   return untilMs;
 }

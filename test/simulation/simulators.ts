@@ -1,3 +1,5 @@
+import type { Kind } from "./kind.ts";
+import { KINDS } from "./kind.ts";
 import { simulate } from "./kinds.ts";
 import { runLeaseSeed } from "./lease/run.ts";
 import { runNlbSeed } from "./nlb/run.ts";
@@ -7,36 +9,20 @@ import { runReplicaSeed } from "./replicas/run.ts";
 
 export interface Simulator {
   /** @returns what was violated, or null */
-  run(seed: number): string | null;
+  run(seed: number): string | null | Promise<string | null>;
   /** The command that runs the seed again and prints its trace. */
   replay(seed: number): string;
 }
 
+function simulatorOf(kind: Kind): Simulator {
+  return {
+    run: async (seed) => (await simulate(kind, seed, false)).error?.message ?? null,
+    replay: (seed) => `npm run simulate -- --kind ${kind} --seed ${seed} --trace`,
+  };
+}
+
 export const SIMULATORS: Readonly<Record<string, Simulator>> = {
-  cluster: {
-    run: (seed) => simulate("cluster", seed, false).error?.message ?? null,
-    replay: (seed) => `npm run simulate -- --kind cluster --seed ${seed} --trace`,
-  },
-  log: {
-    run: (seed) => simulate("log", seed, false).error?.message ?? null,
-    replay: (seed) => `npm run simulate -- --kind log --seed ${seed} --trace`,
-  },
-  disks: {
-    run: (seed) => simulate("disks", seed, false).error?.message ?? null,
-    replay: (seed) => `npm run simulate -- --kind disks --seed ${seed} --trace`,
-  },
-  volumes: {
-    run: (seed) => simulate("volumes", seed, false).error?.message ?? null,
-    replay: (seed) => `npm run simulate -- --kind volumes --seed ${seed} --trace`,
-  },
-  machines: {
-    run: (seed) => simulate("machines", seed, false).error?.message ?? null,
-    replay: (seed) => `npm run simulate -- --kind machines --seed ${seed} --trace`,
-  },
-  updates: {
-    run: (seed) => simulate("updates", seed, false).error?.message ?? null,
-    replay: (seed) => `npm run simulate -- --kind updates --seed ${seed} --trace`,
-  },
+  ...Object.fromEntries(KINDS.map((kind) => [kind, simulatorOf(kind)])),
   lease: {
     run: (seed) => runLeaseSeed(seed).error,
     replay: (seed) => `node test/simulation/lease/main.ts --seed ${seed} --trace`,

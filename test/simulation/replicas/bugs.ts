@@ -1,4 +1,6 @@
 import { registerHooks } from "node:module";
+import type { Patch } from "../patches.ts";
+import { patched } from "../patches.ts";
 import { REAL_RULES } from "./rules.ts";
 import type { Rules } from "./rules.ts";
 
@@ -15,7 +17,6 @@ const SOURCES = {
 } as const;
 type Source = keyof typeof SOURCES;
 
-type Patch = readonly [before: string, after: string];
 type Weakening = Partial<Record<Source, readonly Patch[]>> & Pick<Rules, "keepsId" | "followsOldest">;
 
 const WEAKENINGS = {
@@ -97,13 +98,6 @@ const WEAKENINGS = {
 
 export type Bug = keyof typeof WEAKENINGS;
 export const BUGS = Object.keys(WEAKENINGS) as Bug[];
-
-function patched(text: string, patches: readonly Patch[]): string {
-  return patches.reduce((source, [before, after]) => {
-    if (source.split(before).length !== 2) throw new Error(`the source must have this exactly once: ${before}`);
-    return source.replace(before, () => after);
-  }, text);
-}
 
 export async function weakenedRules(bug: Bug): Promise<Rules> {
   const weakening: Weakening = WEAKENINGS[bug];
