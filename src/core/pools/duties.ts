@@ -98,8 +98,7 @@ export function nextRebuildStep(
     };
   // After a boot of both nodes, DRBD needs the lost copy to prove that the other one is the newest.
   const { start } = recordOfCopy(disk.ledger, copyOn(disk.copies, kept.node)!);
-  if (start?.awaits != null && disk.ledger.complete.includes(lost))
-    return { kind: "wait", why: `DRBD cannot use the other copy, on ${kept.node}, alone yet` };
+  if (start?.awaits != null) return { kind: "wait", why: `DRBD cannot use the other copy, on ${kept.node}, alone yet` };
   const held = whyHeld(state, disk);
   if (held !== null) return { kind: "wait", why: held };
   if (synchronizingNodes(state, contents).some((node) => node === to || node === kept.node))

@@ -603,3 +603,16 @@ test("under random commands and faults, each disk keeps a complete copy, and eve
       assert.ok(promisedBytes <= 0.9 * sizeBytes, `seed ${seed}`);
   }
 });
+
+test("an incomplete copy is not given up while DRBD needs it to prove that the other is the newest", () => {
+  const rig = new Rig();
+  rig.add("db", 100);
+  rig.driver.up.delete(2);
+  rig.driver.view();
+  rig.pass(MINUTE_MS);
+  const duties = () => core.poolDuties(rig.driver.state, rig.driver.now + DAY_MS, 0).map(({ verb }) => verb);
+  rig.report(1, "peer");
+  assert.deepEqual(duties(), []);
+  rig.report(1, null);
+  assert.deepEqual(duties(), ["disk.relocate"]);
+});
