@@ -15,7 +15,7 @@ import { volumeHooks } from "./volume-hooks.ts";
 import type { World } from "./world.ts";
 
 const CLUSTER_FAULTS_MS = 12_000;
-const POOL_FAULTS_MS = 16_000;
+const POOL_FAULTS_MS = 12_000;
 const LOG_FAULTS_MS = 15_000;
 const HOOKS: Partial<Record<Kind, typeof diskHooks>> = {
   disks: diskHooks,

@@ -17,6 +17,7 @@ export interface RunResult {
 const RECOVERY_MS = 20_000;
 /** Longer than any step of a membership is on its way. */
 const QUIET_MS = 400;
+const START_MS = 300;
 const FINAL_CHECKS = 6;
 
 /** Longest silence that is noticed only after the faults have stopped. */
@@ -32,7 +33,7 @@ export type Steps<Result = void> = Generator<number, Result>;
 export interface RunHooks {
   /** Called before anything has been started. */
   readonly begin?: (world: World) => void;
-  /** Runs before the first fault. */
+  /** Runs when all nodes have joined, before the first fault. */
   readonly prepare?: (world: World) => Steps;
   /** Runs when the cluster answers again. */
   readonly finish?: (world: World) => Steps;
@@ -90,9 +91,13 @@ export async function runSeedWithPromises(
 }
 
 function* stepsOf(world: World, faultsMs: number, hooks: RunHooks): Steps {
-  for (const slot of world.slots) world.scheduler.after(world.random.next() * 300, () => world.start(slot));
+  for (const slot of world.slots) world.scheduler.after(world.random.next() * START_MS, () => world.start(slot));
   hooks.begin?.(world);
-  yield* hooks.prepare?.(world) ?? [];
+  if (hooks.prepare !== undefined) {
+    yield START_MS;
+    yield* untilWholeForAWhile(world, 0);
+    yield* hooks.prepare(world);
+  }
   const calmAtMs = world.scheduler.nowMs + faultsMs;
   disturb(world, calmAtMs, hooks);
   yield calmAtMs;

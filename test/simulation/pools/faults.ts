@@ -46,7 +46,7 @@ export function disturbPool(world: World, cluster: SimulatedCluster, hosts: Pool
 function destroySourceOfRebuild(world: World, hosts: PoolHosts, { ledger, pool }: PooledDisk): void {
   const [source] = ledger.complete;
   if (source === undefined || ledger.fresh.length !== 1 || !pool.members.some(({ erasures }) => erasures)) return;
-  if (hosts.lvms.values().some(({ isDestroyed }) => isDestroyed)) return;
+  if ([...hosts.lvms.values()].some(({ isDestroyed }) => isDestroyed)) return;
   world.trace.add(world.scheduler.nowMs, null, "devices", `of ${source} destroyed`);
   world.coverage.count("pool: the source of a rebuild is destroyed");
   hosts.lvmOf(source).isDestroyed = true;

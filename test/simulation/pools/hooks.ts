@@ -7,7 +7,9 @@ import {
 } from "../../../src/core/index.ts";
 import type { ClusterState } from "../../../src/core/index.ts";
 import { snapshotNameOf } from "../../../src/model/backups/records.ts";
+import { recordOfCopy } from "../../../src/model/disk-ledger.ts";
 import type { Command } from "../../../src/model/inputs.ts";
+import { nodeOfCopy } from "../../../src/model/ledger.ts";
 import { snapshotOfVolume } from "../../../src/model/pools.ts";
 import { MIB, newMember } from "../../support/pool-nodes.ts";
 import { BrokenInvariant } from "../checker.ts";
@@ -54,10 +56,9 @@ function stateOf(cluster: SimulatedCluster): ClusterState {
 
 function* prepare(world: World, cluster: SimulatedCluster, hosts: PoolHosts): Steps {
   const { random } = world;
-  const send = (...commands: Command[]): Steps =>
-    until(world, () => (askAnyNode(world, cluster, commands) ? null : "no node is active"));
+  const send = (...commands: Command[]): boolean => askAnyNode(world, cluster, commands);
   const members = [...hosts.lvms.keys()].map(newMember);
-  yield* send(
+  send(
     { verb: "cluster.set", properties: { QuarantineThreshold: 0 } },
     { verb: "pool.create", name: "main", members, rebuildAfterMs: random.pick([1_000, 1_800_000]) },
   );
@@ -66,7 +67,7 @@ function* prepare(world: World, cluster: SimulatedCluster, hosts: PoolHosts): St
       .tables.pools.get("main")
       ?.members.every(({ isNew }) => !isNew);
   yield* until(world, () => (isReady() ? null : "the pool is not created"));
-  yield* send(
+  send(
     { verb: "disk.allocate", name: "data", pool: "main", sizeBytes: 100 * MIB, nodes: ["n1", "n2"] },
     { verb: "group.create", name: "db", properties: { FailoverThreshold: 100 } },
     { verb: "resource.move", resource: "data", group: "db" },
@@ -83,10 +84,11 @@ function* prepare(world: World, cluster: SimulatedCluster, hosts: PoolHosts): St
 function* finish(world: World, cluster: SimulatedCluster, hosts: PoolHosts): Steps {
   const { restic, lvms } = hosts;
   for (const lvm of lvms.values()) lvm.isCrowded = false;
-  const hasAllDevices = !lvms.values().some(({ isDestroyed }) => isDestroyed);
+  const hasAllDevices = ![...lvms.values()].some(({ isDestroyed }) => isDestroyed);
   if (hasAllDevices)
     yield* until(world, () => {
       const { state, reason } = describeGroup(stateOf(cluster), "db");
+      confirmKeptCopy(world, cluster);
       if (state === "Failed") askAnyNode(world, cluster, [{ verb: "group.online", group: "db" }]);
       return state === "Online" ? poolProblem(stateOf(cluster), hosts) : `the role is ${state}: ${reason.text}`;
     });
@@ -108,13 +110,22 @@ function* finish(world: World, cluster: SimulatedCluster, hosts: PoolHosts): Ste
   yield* until(world, () => leftSnapshot(stateOf(cluster), hosts));
 }
 
+/** If a copy is replaced before DRBD has proven the other one, only an administrator can (docs/safety.md). */
+function confirmKeptCopy(world: World, cluster: SimulatedCluster): void {
+  const { ledger } = diskIn(stateOf(cluster))!;
+  const kept = ledger.complete[0]!;
+  const isUnproven = ledger.fresh.some(({ isUnconfirmed }) => isUnconfirmed) && ledger.chosen === null;
+  if (isUnproven && recordOfCopy(ledger, kept).start?.awaits === "peer")
+    askAnyNode(world, cluster, [{ verb: "disk.choose", resource: "data", node: nodeOfCopy(kept) }]);
+}
+
 function poolProblem(state: ClusterState, { lvms }: PoolHosts): string | null {
   const { pool, copies, ledger, entry } = diskIn(state)!;
   if (ledger.complete.length < 2) return `a copy stays incomplete: ${JSON.stringify(ledger)}`;
   if (entry.isGrowing) return "the disk does not grow";
   const failed = pool.members.find(({ report }) => report?.problem !== null);
   if (failed !== undefined) return `${failed.node} still reports: ${failed.report?.problem}`;
-  const volumes = lvms.values().flatMap(({ objects }) => objects.volumes.keys());
+  const volumes = [...lvms.values()].flatMap(({ objects }) => [...objects.volumes.keys()]);
   const former = volumes.find(
     (name) => snapshotOfVolume(name) === null && !copies.some((copy) => name.startsWith(volumeOfCopy(copy))),
   );
@@ -127,7 +138,7 @@ function poolProblem(state: ClusterState, { lvms }: PoolHosts): string | null {
 function leftSnapshot(state: ClusterState, { lvms, restic }: PoolHosts): string | null {
   const hung =
     restic.outage === "hangs" ? backupTasks(state).map(({ claim }) => claim && snapshotNameOf(claim.id)) : [];
-  const snapshots = lvms.values().flatMap((lvm) => (lvm.isDestroyed ? [] : lvm.snapshots));
+  const snapshots = [...lvms.values()].flatMap((lvm) => (lvm.isDestroyed ? [] : lvm.snapshots));
   const left = snapshots.find((name) => !hung.includes(snapshotOfVolume(name)!));
   return left === undefined ? null : `a snapshot is left: ${left}`;
 }

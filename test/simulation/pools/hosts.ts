@@ -68,11 +68,14 @@ export class PoolHosts implements Background {
       this.#world.scheduler.after(0, () => {
         throw new BrokenInvariant(`on ${nodeName}, ${line}`);
       });
-    const command: ClusterNode["command"] = (...args) =>
+    const command: ClusterNode["command"] = (...args) => {
       service.after(0, () => {
         node.command(...args);
         node.flush();
       });
+      // The number of the request, which no controller uses.
+      return 0;
+    };
     const controllers = new Controllers(this.#controllersOf(service), {
       node: { replica: node.replica, stateMachine: node.stateMachine, command },
       tasks: new TaskHealth({ nodeName, nowMs, log: fail }),

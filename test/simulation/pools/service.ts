@@ -3,7 +3,7 @@ import type { Member } from "../../../src/model/identifiers.ts";
 import type { ClusterNode } from "../../../src/node/node.ts";
 import type { Slot, World } from "../world.ts";
 
-/** The monotonic clock of controllers runs this much faster than the log's, so that a short run reaches their limits. */
+/** The clock of controllers runs this much faster than the log's, so that a short run reaches their limits. */
 const SPEED = 5;
 
 /** One incarnation of a service, as its controllers and the models of their tools see it. */
