@@ -9,7 +9,7 @@ export interface Accounts {
 interface Names {
   /** The name, or the number where there is no name. */
   nameOf(id: number): string;
-  /** null = this machine has no such name. */
+  /** The id of the account; null = this machine has no such name. */
   idOf(name: string): number | null;
 }
 

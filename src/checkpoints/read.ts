@@ -89,7 +89,7 @@ async function readWhole(path: string, bytesMax: number): Promise<Buffer | null>
   }
 }
 
-/** null = there is nothing. */
+/** The status of the file; null = there is nothing. */
 export async function statOf(path: string): Promise<Stats | null> {
   return lstat(path).catch(ifGone);
 }

@@ -33,7 +33,7 @@ export interface Claim extends Pick<AccountRequest, "name" | "mark"> {
   readonly dn: string;
   /** Its userAccountControl when it was checked; null = it does not exist. */
   readonly flags: number | null;
-  /** It has the mark from an earlier claim. */
+  /** Whether it has the mark from an earlier claim. */
   readonly isOurs: boolean;
 }
 

@@ -20,7 +20,7 @@ export function writePlan(plan: ScaleOutPlan): void {
   writeWhole(PLAN, JSON.stringify(plan));
 }
 
-/** null = the service has written none. */
+/** The plan for CTDB; null = the service has written none. */
 export function readPlan(): ScaleOutPlan | null {
   try {
     return JSON.parse(readFileSync(PLAN, "utf8")) as ScaleOutPlan;

@@ -18,7 +18,7 @@ const RELOAD_POLL_MS = 200;
 const RELOAD_LIMIT_MS = 5_000;
 const STOP_LIMIT_MS = 10_000;
 
-/** null = this node can serve NFS shares. */
+/** Why Ganesha cannot run; null = this node can serve NFS shares. */
 export async function whyNoGanesha(): Promise<ShareProblem | null> {
   // Without its module for local file systems, the server runs and exports nothing.
   if (!isInstalled(PROGRAM) || !hasLibrary("ganesha/libfsalvfs.so")) return "package";
@@ -48,7 +48,10 @@ export class Ganesha {
     if (!closing.aborted) await this.#export(numbered);
   }
 
-  /** It starts with all its exports, because a client that finds one missing gets "Stale file handle". */
+  /**
+   * Exports the shares. Ganesha starts with all its exports, because a client that finds one missing gets "Stale file
+   * handle".
+   */
   async #export(shares: readonly Share[]): Promise<void> {
     const text = ganeshaConf(this.#site, shares);
     if (text === this.#written || (this.#daemon === null && shares.length === 0)) return;

@@ -68,7 +68,7 @@ export class Membership {
   #checkAtMs = 0;
   #hasFirstPassword: boolean;
 
-  /** null = the server is in no domain. */
+  /** The membership of a file server; null = the server is in no domain. */
   static of(context: ResourceContext, site: SambaSite): Membership | null {
     return context.values["Domain"] ? new Membership(context, site) : null;
   }

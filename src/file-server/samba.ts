@@ -57,7 +57,7 @@ function keepsPermissions(mounts: readonly Mount[], { path }: Share): boolean {
 
 /** The smbd of one start of a file server. */
 export class Samba {
-  /** null = it is in no domain. */
+  /** The server's membership in a domain; null = it is in no domain. */
   readonly membership: Membership | null;
   readonly administrators: Administrators;
   readonly #context: ResourceContext;

@@ -83,7 +83,7 @@ function spanOf(events: EventFile, decision: ClusterEvent): Span {
 interface ViewOfDecision {
   /** The entries are still there. */
   readonly isKept: boolean;
-  /** null = not known. */
+  /** Whether the engine has takeover waits; null = not known. */
   readonly hasTakeoverWaits: boolean | null;
 }
 

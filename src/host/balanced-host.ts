@@ -37,7 +37,7 @@ export interface NewHost {
   readonly directory: string;
   readonly adapter: string;
   readonly name: string;
-  /** null = the first that is free; of a new cluster 1. */
+  /** The id of the host; null = the first that is free; of a new cluster 1. */
   readonly id: HostId | null;
   readonly dedicatedAddresses: readonly string[];
 }

@@ -34,7 +34,7 @@ export function tokenOf(profile: string): number {
   return PROFILES[profile as Profile];
 }
 
-/** It is a file name and a name in certificates. @throws MusterError */
+/** Checks a node's name, which is a file name and a name in certificates. @throws MusterError */
 export function checkNodeName(name: string): void {
   if (!/^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/.test(name))
     throw invalid("node", "it must have 1 to 63 letters, digits and hyphens, with no hyphen at the beginning or end");

@@ -80,11 +80,13 @@ declare module "fastify" {
     readonly isForAll?: true;
   }
   interface FastifyRequest {
-    /** null = who asks may do everything: root on this machine, or who has the cluster's own token. */
+    /**
+     * The user who asks; null = who asks may do everything: root on this machine, or who has the cluster's own token.
+     */
     caller: Caller | null;
     /** By what the caller is known; null = by the listener. */
     shown: Shown | null;
-    /** null = it came from outside. */
+    /** The origin of an internal request; null = it came from outside. */
     behind: Behind | null;
   }
 }
@@ -184,7 +186,7 @@ export function createHttpServer(options: HttpServerOptions): ApiServer {
   return server;
 }
 
-/** It is made when it is first asked for, which on most nodes is never. */
+/** Offers the description of the API. It is made when it is first asked for, which on most nodes is never. */
 function offerDescription(server: ApiServer, { title, description, ...options }: HttpServerOptions): void {
   const components = [ErrorSchema, ...options.components];
   for (const schema of components) server.addSchema(schema);

@@ -94,7 +94,7 @@ export class LabHost {
     return hasOwnRoot(this.record, this.name);
   }
 
-  /** It boots a complete Debian. Its files are on its own disk, so `stateDirectory` shows none of them. */
+  /** Whether it boots a complete Debian. Its files are on its own disk, so `stateDirectory` shows none of them. */
   get isWhole(): boolean {
     return isWholeHost(this.record, this.name);
   }

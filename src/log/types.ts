@@ -66,7 +66,7 @@ export interface MemberState {
   readonly lineage: number;
   /** Where the forced start found the log: what a log of another lineage holds beyond it is lost. */
   readonly forcedFrom: ForcedFrom | null;
-  /** It was started to join only, and has not joined yet. */
+  /** Whether it was started to join only, and has not joined yet. */
   readonly prevented: boolean;
 }
 

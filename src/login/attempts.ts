@@ -17,7 +17,7 @@ export interface Attempt {
   /** If it fails, the next one is refused. */
   readonly isLast: boolean;
   succeed(): void;
-  /** It could not be checked, and does not count. */
+  /** Withdraws an attempt that could not be checked, and does not count. */
   withdraw(): void;
 }
 

@@ -46,7 +46,7 @@ export interface AlertView {
   /** Without what may be secret in it. */
   readonly to: string;
   readonly level: EventLevel;
-  /** null = an ordinary alert, not the subscription of a management tool. */
+  /** The subscription; null = an ordinary alert, not the subscription of a management tool. */
   readonly subscription: Subscription | null;
 }
 
@@ -59,7 +59,7 @@ export function sourceOf(event: EventId): string {
 /** The result of testing an alert on one node. */
 export interface AlertTrial {
   readonly node: string;
-  /** null = it was sent. */
+  /** Why the delivery failed; null = it was sent. */
   readonly problem: string | null;
 }
 

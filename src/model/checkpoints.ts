@@ -23,7 +23,7 @@ export interface CheckpointRecord {
   readonly generation: Generation;
   /** The node on which the files are as the resource left them; null = none has had them yet. */
   readonly holder: NodeId | null;
-  /** null = nothing was saved yet. */
+  /** The saved files; null = nothing was saved yet. */
   readonly saved: SavedFiles | null;
   /** Why the newest files are not saved: a sentence; null = they are. */
   readonly problem: string | null;
@@ -60,7 +60,7 @@ export interface VersionView {
 /** The files of one resource, as people see them. */
 export interface CheckpointsView {
   readonly paths: readonly string[];
-  /** null = not yet. */
+  /** The saved version; null = not yet. */
   readonly saved: VersionView | null;
   /** The versions that `muster resource rollback` can go back to, newest first. */
   readonly earlier: readonly VersionView[];

@@ -62,7 +62,7 @@ export interface ResourceDocument {
   readonly online?: boolean;
   /** For a role on several nodes: only its primary has it. */
   readonly primary?: true;
-  /** It may lack required properties, and then stays offline. */
+  /** Whether it may lack required properties, and then stays offline. */
   readonly incomplete?: true;
   /** "[address] and ([disk] or [share])" */
   readonly needs?: string;
@@ -105,7 +105,7 @@ export interface AlertDocument {
   readonly to: string;
   /** Absent = warning. */
   readonly level?: EventLevel;
-  /** It is the tool's, and stays as it is. */
+  /** The subscription of a management tool. It is the tool's, and stays as it is. */
   readonly subscription?: Subscription;
 }
 

@@ -52,7 +52,7 @@ export function isInRegistry(pinned: string): boolean {
   return pinned.includes("@");
 }
 
-/** It becomes an argument of Podman. @throws MusterError MUSTER_INVALID_ARGUMENT */
+/** Checks the name of an image, which becomes an argument of Podman. @throws MusterError MUSTER_INVALID_ARGUMENT */
 export function checkImageName(image: string): void {
   if (!NAME.test(image)) throw invalid("image", "write it as docker.io/library/nginx:1.27 or localhost/app:2");
 }

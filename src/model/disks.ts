@@ -194,7 +194,7 @@ export type CopyState = (typeof COPY_STATES)[number];
 export interface CopyView {
   readonly node: string;
   readonly device: string;
-  /** It has every acknowledged write, whatever its state is. */
+  /** Whether it has every acknowledged write, whatever its state is. */
   readonly isComplete: boolean;
   readonly state: CopyState;
   /** What it holds, and what is wrong with it, as the end of a sentence "The copy …". */

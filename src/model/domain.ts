@@ -30,7 +30,7 @@ export function versionOf(record: DomainRecord | null | undefined): string {
 export interface DomainName {
   /** With the domain. */
   readonly name: string;
-  /** null = it is the name of the cluster. */
+  /** The role that has the name; null = it is the name of the cluster. */
   readonly role: string | null;
   /** The online addresses; none = the records stay as they are. */
   readonly addresses: readonly string[];
@@ -44,7 +44,7 @@ export const SCALE_OUT_TTL_S = 60;
 
 export interface DomainView {
   readonly accessPoint: keyof typeof AccessPoint;
-  /** null = the cluster is in no domain. */
+  /** The membership of the cluster; null = the cluster is in no domain. */
   readonly joined: Omit<DomainRecord, "password" | "nextPassword"> | null;
   readonly names: readonly DomainName[];
 }
@@ -117,7 +117,10 @@ export function checkDomainName(field: string, name: string): string {
   return name.toLowerCase();
 }
 
-/** It is written into Samba's configuration. @throws MusterError MUSTER_INVALID_ARGUMENT */
+/**
+ * Checks the name of a workgroup, which is written into Samba's configuration. @throws MusterError
+ * MUSTER_INVALID_ARGUMENT
+ */
 export function checkWorkgroup(field: string, name: string): string {
   if (!/^\w[\w.-]{0,14}$/.test(name)) throw invalid(field, `'${name}' is not the short name of a domain, such as AD`);
   return name.toUpperCase();

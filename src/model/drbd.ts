@@ -33,7 +33,10 @@ export function hasData(status: DrbdStatus): boolean {
   return status.disk === "UpToDate" || (status.peerDisk === "UpToDate" && (isInStep(status) || isResyncing(status)));
 }
 
-/** It has just attached a stale copy. Its I/O waits for the moment until the resynchronization from its peer begins. */
+/**
+ * Whether it has just attached a stale copy. Its I/O waits for the moment until the resynchronization from its peer
+ * begins.
+ */
 export function awaitsResync({ connection, peerDisk }: DrbdStatus): boolean {
   return peerDisk === "UpToDate" && /^(StartingSyncT|WFBitMapT|WFSyncUUID)$/.test(connection);
 }

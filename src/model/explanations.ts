@@ -122,7 +122,7 @@ export interface PlannedState {
   readonly before: GroupState | null;
   readonly after: GroupState | null;
   readonly ownerNode: string | null;
-  /** It would happen just so without what was asked: a restart or a failback that is due, for example. */
+  /** Whether it would happen just so without what was asked: a restart or a failback that is due, for example. */
   readonly isAnyway?: boolean;
 }
 
@@ -178,7 +178,10 @@ export interface Done {
 export interface Effect {
   /** "web is online on n2"; it may be empty. */
   readonly text: string;
-  /** null = it is as requested. MUSTER_GROUP_PENDING = the time is over, and the work continues. */
+  /**
+   * Why the outcome differs; null = it is as requested. MUSTER_GROUP_PENDING = the time is over, and the work
+   * continues.
+   */
   readonly error: ErrorBody | null;
 }
 

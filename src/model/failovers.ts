@@ -21,9 +21,9 @@ export interface FailoverStep {
   readonly what: FailoverStepKind;
   /** Which resource; null = the whole role. */
   readonly resource: string | null;
-  /** null = not known: no reachable node recorded it. */
+  /** The start of the step; null = not known: no reachable node recorded it. */
   readonly fromMs: number | null;
-  /** null = not known, or it has not finished. */
+  /** The end of the step; null = not known, or it has not finished. */
   readonly untilMs: number | null;
 }
 
@@ -35,7 +35,7 @@ export interface Failover {
   readonly kind: "failover" | "move";
   /** A whole sentence. */
   readonly text: string;
-  /** null = not known. */
+  /** The former owner; null = not known. */
   readonly from: string | null;
   readonly to: string | null;
   readonly decidedMs: number;
@@ -54,7 +54,7 @@ export function stepText({ what, resource }: FailoverStep): string {
   return resource === null ? failoverStepLabels[what] : `${resource}: ${failoverStepLabels[what]}`;
 }
 
-/** null = not known, or it has not finished. */
+/** The duration of a step; null = not known, or it has not finished. */
 export function stepLengthMs({ fromMs, untilMs }: FailoverStep): number | null {
   return fromMs === null || untilMs === null ? null : untilMs - fromMs;
 }

@@ -124,7 +124,7 @@ export interface ConnectivityInput {
   readonly interfaces: readonly {
     readonly interface: string;
     readonly linkUp: boolean;
-    /** It has had no carrier for longer than a cut that roles continue through. */
+    /** Whether it has had no carrier for longer than a cut that roles continue through. */
     readonly isUnplugged?: true;
     readonly hears: readonly NodeId[];
     /** Many full-size packets to these nodes have lately been lost. Since functional level 6. */
@@ -219,13 +219,15 @@ export interface ReportInput {
   readonly permitEnded?: true;
   /** While it is being brought online: why it is not yet, as a clause. Only reported for a slow start. */
   readonly waits?: string;
-  /** It was killed because it took longer than this property of it allows; the reason names the step. */
+  /**
+   * Set if the resource was killed because it took longer than this property of it allows; the reason names the step.
+   */
   readonly exceeded?: ExceededLimit;
   /** Why its orderly stop failed, other than by a limit. Its processes were then stopped by signals. */
   readonly stopProblem?: string;
-  /** It is offline, and has saved its state for the next start. */
+  /** Whether it is offline, and has saved its state for the next start. */
   readonly isSaved?: true;
-  /** It failed because this copy of its program runs on the node. */
+  /** Set if the resource failed because this copy of its program runs on the node. */
   readonly copy?: ProcessCopy;
 }
 
@@ -236,7 +238,7 @@ export type ExceededLimit = "PendingTimeout" | "StopTimeout" | ProgramLimit;
 export type ProgramLimit = "MemoryMax" | "TasksMax" | "LimitNOFILE";
 
 export interface ReportedStatus {
-  /** It must not be moved or taken offline now (a backup runs, for example). */
+  /** Whether it must not be moved or taken offline now (a backup runs, for example). */
   readonly locked?: boolean;
   /** The application inside failed although the resource itself runs. */
   readonly embeddedFailure?: boolean;
@@ -245,9 +247,9 @@ export interface ReportedStatus {
   readonly applicationReady?: boolean;
   /** Work is in progress that will finish by itself. An interruption is reported. */
   readonly busy?: boolean;
-  /** It still runs, and its last health check failed. */
+  /** Whether it still runs, and its last health check failed. */
   readonly checkFailed?: boolean;
-  /** It still runs, and its storage does not answer. Cores below level 6 ignore it. */
+  /** Whether it still runs, and its storage does not answer. Cores below level 6 ignore it. */
   readonly storageStalled?: boolean;
   /** All its lasting conditions. Cores below level 6 ignore them. */
   readonly conditions?: readonly Condition[];
@@ -259,7 +261,7 @@ export interface ReportedStatus {
   readonly score?: Score;
   /** From a member of a replicated role. */
   readonly replica?: ReplicaReport;
-  /** It has finished by its own decision, and its role is to be set to offline. */
+  /** Whether it has finished by its own decision, and its role is to be set to offline. */
   readonly wantsOffline?: true;
   /** With `wantsOffline`: why, as a clause. */
   readonly offlineReason?: string;
@@ -268,7 +270,7 @@ export interface ReportedStatus {
   /** The IP addresses that the agent of a virtual machine reports. */
   readonly guestAddresses?: readonly string[];
   readonly diskMove?: DiskMoveStatus;
-  /** It keeps running, because this order allowed its stop only if its state was saved. */
+  /** Set if the resource keeps running, because this order allowed its stop only if its state was saved. */
   readonly refusedStop?: { readonly effect: EffectId; readonly reason: string };
   /** "" = its node promises to freeze it when the lease stays away. Otherwise why that is not enough, as a clause. */
   readonly freezeProblem?: string;
@@ -375,7 +377,7 @@ export interface Effect {
    * deleted.
    */
   readonly resource: ResourceRecord;
-  /** It was online a moment ago, here or elsewhere: its type may take shortcuts. */
+  /** Whether it was online a moment ago, here or elsewhere: its type may take shortcuts. */
   readonly handover?: true;
   /** With an online order: what the resource depends on; absent = nothing. */
   readonly providers?: readonly ProviderRecord[];

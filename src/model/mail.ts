@@ -48,7 +48,7 @@ export interface MailServer {
   readonly encryption: "starttls" | "tls" | "none";
 }
 
-/** It cannot begin with a slash or a quote, as the command line of a program does. */
+/** A mail address. It cannot begin with a slash or a quote, as the command line of a program does. */
 const ADDRESS = /^[\w+=%-][\w.+=%'-]{0,63}@[a-z0-9][a-z0-9.-]{0,252}$/i;
 const SERVER = /^(?:(smtps?|plain):\/\/)?(?:([a-z0-9][\w.-]*)|\[([\da-f:]+)\])(?::(\d{1,5}))?\/?$/i;
 const TLS_PORT = 465;

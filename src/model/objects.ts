@@ -52,7 +52,9 @@ export interface ClusterHold {
   readonly overEverywhereMs: number | null;
   /** The reason that the administrator gave; empty = none. */
   readonly why: string;
-  /** null = it lasts. After its end: nodes that may not have heard of that. */
+  /**
+   * The nodes that may still follow the hold; null = it lasts. After its end: nodes that may not have heard of that.
+   */
   readonly unheard: readonly NodeId[] | null;
 }
 
@@ -78,7 +80,7 @@ export interface NodeRecord {
   readonly links?: readonly number[];
   /** Fingerprint of the machine's key, because numbers are used again; absent = not recorded yet. */
   readonly machine?: string;
-  /** It waits for a new machine: it has no addresses, and `machine` is the one that it has lost. */
+  /** Whether it waits for a new machine: it has no addresses, and `machine` is the one that it has lost. */
   readonly isVacant?: true;
   /**
    * It hosts nothing until then (Windows: quarantine); null = until an administrator clears it; absent = it was never
@@ -96,9 +98,11 @@ export interface GroupRecord {
   readonly startsAfter?: readonly string[];
   /** On how many nodes it runs; "all" = on every node that can run it; absent = on one. */
   readonly instances?: number | "all";
-  /** It is a further instance of a role, and is kept as that is; absent = it is the role itself. */
+  /** Set if the group is a further instance of a role, and is kept as that is; absent = it is the role itself. */
   readonly instance?: { readonly of: GroupId; readonly number: number };
-  /** It was restored: the lasting id of the role that it continues, and the backup that its data came from. */
+  /**
+   * Set if the role was restored: the lasting id of the role that it continues, and the backup that its data came from.
+   */
   readonly origin?: { readonly roleId: string; readonly backup?: string };
 }
 
@@ -119,7 +123,7 @@ export interface AffinityRuleRecord {
   readonly type: AffinityRuleType;
   readonly groups: readonly GroupId[];
   readonly enabled: boolean;
-  /** It may be violated rather than leave a group offline. */
+  /** Whether it may be violated rather than leave a group offline. */
   readonly soft: boolean;
 }
 
@@ -173,7 +177,7 @@ export interface NetworkInterfaceRecord {
   /** `address/length`. */
   readonly addresses: readonly string[];
   readonly properties: PropertyBag;
-  /** It leads to no other machine, as a bridge of containers does. */
+  /** Whether it leads to no other machine, as a bridge of containers does. */
   readonly isLocal?: true;
 }
 
@@ -184,13 +188,13 @@ export interface ResourceRecord {
   readonly type: string;
   /** AND of ORs over resource ids; empty = depends on nothing (Windows: dependencies). */
   readonly dependencies: readonly (readonly ResourceId[])[];
-  /** null = every node. */
+  /** The nodes that may run the resource; null = every node. */
   readonly possibleOwners: readonly NodeId[] | null;
   readonly properties: PropertyBag;
   readonly privateProperties: PropertyBag;
   /** Files and directories that follow it (Windows: checkpoints); absent = none. */
   readonly checkpoints?: readonly string[];
-  /** It lacks a required private property, and stays offline until it has all. */
+  /** Whether it lacks a required private property, and stays offline until it has all. */
   readonly isIncomplete?: true;
 }
 

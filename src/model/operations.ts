@@ -54,7 +54,7 @@ export interface OperationRecord {
   readonly title: string;
   readonly status: (typeof OPERATION_STATUSES)[number];
   readonly beganAtWallMs: number;
-  /** null = it is running. */
+  /** The time of its end; null = it is running. */
   readonly finishedAtWallMs: number | null;
   /** Whole sentences; empty while it is running. */
   readonly result: string;
@@ -86,9 +86,9 @@ export interface ProcedureRun extends Omit<ProcedurePlan, "title"> {
   readonly token: string;
   /** The operation is interrupted when this incarnation of its node leaves the view. */
   readonly incarnation: number;
-  /** It keeps running until its node has undone the steps so far. */
+  /** Whether it keeps running until its node has undone the steps so far. */
   readonly isCancelRequested?: true;
-  /** It failed without undoing its steps. The health of the cluster shows that until it is resolved. */
+  /** Whether it failed without undoing its steps. The health of the cluster shows that until it is resolved. */
   readonly isInterrupted?: true;
 }
 
@@ -122,7 +122,7 @@ export interface OperationView extends Omit<OperationRecord, "resource" | "attem
   readonly waitsFor: string | null;
   /** Only if it may have left its work half done: the command that finishes or removes that. */
   readonly recovery?: string;
-  /** null = not known, or it has finished. */
+  /** The progress of the operation; null = not known, or it has finished. */
   readonly progress: OperationProgress | null;
 }
 

@@ -62,7 +62,7 @@ export interface OverviewRole extends Glance, WithConditions {
   /** The owner; of several instances the main one. */
   readonly node: string | null;
   readonly movingTo: string | null;
-  /** It is left as it is: neither restarted nor moved. */
+  /** Whether it is left as it is: neither restarted nor moved. */
   readonly isOnHold: boolean;
   /** Whether it is online on one node with all its resources, so that its reason adds nothing. */
   readonly isAllOnline?: boolean;

@@ -3,7 +3,7 @@ import type { PoolDevice, PoolVolume } from "./pools.ts";
 /** What LVM shows of a pool's member, and the changes that its node can make (core/pools/member-steps.ts). */
 
 export interface MemberSurvey {
-  /** null = it is not found. */
+  /** The volume group; null = it is not found. */
   readonly group: { readonly name: string; readonly extentBytes: number } | null;
   /** Those of the volume group, and those that the log gives to the member. */
   readonly devices: readonly SurveyedDevice[];
@@ -12,7 +12,7 @@ export interface MemberSurvey {
     readonly metadataBytes: number;
     /** A part of it is on a missing device. */
     readonly isPartial: boolean;
-    /** null = it is not active. */
+    /** The use of the thin pool; null = it is not active. */
     readonly usage: ThinPoolUsage | null;
   } | null;
   /** The thin volumes, also those for DRBD's metadata. */

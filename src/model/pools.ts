@@ -235,7 +235,7 @@ export interface PoolView {
   readonly state: "Healthy" | "Degraded" | "Pending" | "Unknown";
   /** Whole sentences. */
   readonly reason: string;
-  /** null = Ceph does not answer. */
+  /** The size of the pool; null = Ceph does not answer. */
   readonly sizeBytes: number | null;
   readonly usedBytes: number | null;
   /** What its disks take when they are full. */
@@ -264,7 +264,7 @@ export interface PoolMemberView {
 
 export interface PoolDiskView {
   readonly name: string;
-  /** null = Ceph does not answer. */
+  /** The size of the disk; null = Ceph does not answer. */
   readonly sizeBytes: number | null;
   /** Empty in a pool of Ceph. */
   readonly copies: readonly CopyView[];

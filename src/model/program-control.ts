@@ -11,7 +11,7 @@ import { serviceTemplateOf } from "./service-templates.ts";
 
 export interface ConfigurationTest {
   readonly command: readonly string[];
-  /** It fails if it prints such a line, whatever its exit code is. Absent = the exit code decides. */
+  /** The test fails if it prints such a line, whatever its exit code is. Absent = the exit code decides. */
   readonly finding?: RegExp;
 }
 

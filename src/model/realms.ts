@@ -56,7 +56,9 @@ export interface RealmView extends RealmDocument {
 }
 
 export interface RealmRecord extends RealmView {
-  /** It changes with the URL or the client. Sessions from before that are no longer valid. */
+  /**
+   * The revision of the realm. It changes with the URL or the client. Sessions from before that are no longer valid.
+   */
   readonly revision: string;
 }
 

@@ -43,7 +43,7 @@ export const UNKNOWN_REPLICAS: ReplicaLedger = {
 
 /** A request of a member. */
 export type ReplicaChange =
-  /** It is about to promote its copy. @param atLeast a generation above all that its data know */
+  /** The member is about to promote its copy. @param atLeast a generation above all that its data know */
   | { readonly kind: "take"; readonly start: number; readonly copy: string; readonly atLeast: number }
   /** The primary is about to acknowledge without these copies. Without any, it only cancels its own `add`. */
   | { readonly kind: "drop"; readonly generation: number; readonly copies: readonly string[] }
@@ -51,7 +51,7 @@ export type ReplicaChange =
   | { readonly kind: "add"; readonly generation: number; readonly version: number; readonly copies: readonly string[] }
   /** Its server is stopped, and it is about to change its data to those of this generation's primary. */
   | { readonly kind: "rebuild"; readonly generation: number }
-  /** It only reports its lineage. */
+  /** The member only reports its lineage. */
   | { readonly kind: "lineage" };
 
 /** The nodes that keep a copy. Only synchronous ones become complete. */

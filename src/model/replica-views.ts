@@ -9,7 +9,7 @@ export interface MemberView {
   readonly part: "primary" | "synchronous" | "asynchronous";
   /** "stopped" = its server does not run; "unknown" = it has not reported, or the answering node has no majority. */
   readonly activity: ReplicaActivity | "stopped" | "unknown";
-  /** It has every acknowledged commit; null = not known. */
+  /** Whether it has every acknowledged commit; null = not known. */
   readonly isComplete: boolean | null;
   /** When it was last complete; null = it still is, or never was. */
   readonly completeUntilWallMs: number | null;
@@ -17,7 +17,7 @@ export interface MemberView {
   readonly problem: string | null;
   /** Settings that take effect at the next start of its server. */
   readonly restartFor: readonly string[];
-  /** null = not known. */
+  /** The figures of the member; null = not known. */
   readonly figures: ReplicaFigures | null;
 }
 
@@ -26,7 +26,7 @@ export interface ReplicaSetView {
   readonly name: string;
   /** The name of its server. */
   readonly resource: string;
-  /** null = there is none. */
+  /** The node of the primary; null = there is none. */
   readonly primary: string | null;
   /** The member that would be promoted if the primary failed now; null = none could be. */
   readonly next: string | null;

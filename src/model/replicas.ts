@@ -87,7 +87,7 @@ export interface ReplicaReport {
   readonly command?: string;
   /** The end of its log, while the role has no primary. Promoting the highest saves the others a rewind. */
   readonly position: number | null;
-  /** It answers queries, and is within MaximumLag. */
+  /** Whether it answers queries, and is within MaximumLag. */
   readonly isReadable: boolean;
   /** Settings that take effect at the next start of its server. */
   readonly restartFor: readonly string[];

@@ -7,7 +7,7 @@ export interface ServiceTemplate {
   readonly units: readonly string[];
   /** Private properties of the resource. */
   readonly settings: PropertyBag;
-  /** It has data that a role on another node needs, and Muster knows where they are. */
+  /** Whether it has data that a role on another node needs, and Muster knows where they are. */
   readonly keepsData: boolean;
   /** Fails if its configuration files have a mistake; absent = it has no such test. */
   readonly configurationTest?: readonly string[];

@@ -2,7 +2,7 @@ import type { Access } from "./states.ts";
 
 /** The user of the console, and the other addresses that serve it. */
 export interface SessionView {
-  /** null = everything is allowed: root on a node, or the cluster's own token. */
+  /** The name of the user; null = everything is allowed: root on a node, or the cluster's own token. */
   readonly user: string | null;
   /** The browser shows it with every request: there is nothing to log out of. */
   readonly isByCertificate?: boolean;
@@ -20,7 +20,7 @@ export interface SessionView {
 }
 
 export interface ConsoleAddress {
-  /** null = the cluster's own address, which follows the node that answers there. */
+  /** The node with this address; null = the cluster's own address, which follows the node that answers there. */
   readonly node: string | null;
   readonly url: string;
 }

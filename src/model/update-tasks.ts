@@ -17,7 +17,7 @@ export const UPDATE_TEXT_MAX = 500;
 
 export interface PackageUpdate {
   readonly name: string;
-  /** null = it is not installed, or the plug-in has no versions. */
+  /** The installed version; null = it is not installed, or the plug-in has no versions. */
   readonly from: string | null;
   readonly to: string;
 }

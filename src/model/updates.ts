@@ -153,7 +153,7 @@ export interface UpdateRunView extends UpdateRunSummary, Pick<UpdateRun, "option
 export interface UpdateStatus {
   /** The stored options, with their defaults. */
   readonly properties: PropertyBag;
-  /** null = there is no schedule. */
+  /** The time of the next run; null = there is no schedule. */
   readonly nextRunAtWallMs: number | null;
   /** The run or preview in progress, or else the last run; null = there was none. */
   readonly run: UpdateRunView | null;

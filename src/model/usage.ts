@@ -35,6 +35,6 @@ export interface UsageView {
 /** A node's capacity and current usage. */
 export interface NodeUsage extends Omit<UsageView, "stepMs" | "samples" | "missing"> {
   readonly node: string;
-  /** null = it does not answer, or has no sample yet. */
+  /** The newest sample of the node; null = it does not answer, or has no sample yet. */
   readonly latest: UsageSample | null;
 }

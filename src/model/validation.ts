@@ -43,14 +43,14 @@ export interface CheckResult {
 /** One line of the inventory. */
 export interface HostSummary {
   readonly name: string;
-  /** null = it did not answer. */
+  /** The description of the host; null = it did not answer. */
   readonly description: string | null;
 }
 
 export interface ValidationSummary {
   /** When it began, in UTC: `20270104-021300-123`. */
   readonly id: string;
-  /** null = machines were validated without their cluster. */
+  /** The name of the cluster; null = machines were validated without their cluster. */
   readonly cluster: string | null;
   readonly startedAtWallMs: number;
   readonly durationMs: number;

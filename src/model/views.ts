@@ -65,7 +65,7 @@ export interface ClusterView {
   readonly problems: readonly string[];
   /** The same with the commands that help, and what a single loss would do. */
   readonly health: HealthView;
-  /** null = it is not on hold, and every node has heard so. */
+  /** The hold of the cluster; null = it is not on hold, and every node has heard so. */
   readonly hold: HoldView | null;
   /** After `muster cluster stop`: the roles that have not stopped yet. null = the cluster is not stopped. */
   readonly stop: { readonly running: readonly string[] } | null;
@@ -100,7 +100,7 @@ export interface NodeView {
   readonly guid: string;
   readonly name: string;
   readonly state: NodeState;
-  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
+  /** The source of the state; null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   readonly drainStatus: NodeDrainStatus;
   readonly incarnation: number | null;
@@ -132,7 +132,7 @@ export interface InstanceView {
   /** web#2: commands accept it for this instance alone. */
   readonly name: string;
   readonly node: string | null;
-  /** It has what only one of them may have: the address, for example. */
+  /** Whether it has what only one of them may have: the address, for example. */
   readonly isPrimary: boolean;
   readonly state: GroupState;
   readonly reason: ReasonView;
@@ -144,7 +144,7 @@ export interface GroupView extends WithConditions {
   readonly guid: string;
   readonly name: string;
   readonly state: GroupState;
-  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
+  /** The source of the state; null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   readonly ownerNode: string | null;
   readonly wantedState: "Online" | "Offline";
@@ -183,7 +183,7 @@ export interface ResourceView extends WithConditions {
   readonly group: string;
   readonly type: string;
   readonly state: ResourceState;
-  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
+  /** The source of the state; null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   readonly ownerNode: string | null;
   /** All nodes that have it: several if its role has several instances. */
@@ -192,7 +192,7 @@ export interface ResourceView extends WithConditions {
   /** As people write it; empty = depends on nothing. */
   readonly dependency: string;
   readonly dependents: readonly string[];
-  /** null = every node. */
+  /** The nodes that may run the resource; null = every node. */
   readonly possibleOwners: readonly string[] | null;
   readonly processId: number | null;
   readonly reason: ReasonView;
@@ -230,7 +230,7 @@ export interface NetworkView {
   readonly guid: string;
   readonly name: string;
   readonly state: NetworkState;
-  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
+  /** The source of the state; null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   /** `address/length`. */
   readonly prefixes: readonly string[];
@@ -255,7 +255,7 @@ export interface NetworkInterfaceView {
   /** Names of the nodes that its node hears through it; null = not known. */
   readonly hears: readonly string[] | null;
   readonly state: NetworkInterfaceState;
-  /** null = this is the cluster's current state. Otherwise it is only what one node knows. */
+  /** The source of the state; null = this is the cluster's current state. Otherwise it is only what one node knows. */
   readonly known: KnownView | null;
   readonly reason: ReasonView;
   readonly properties: Readonly<Record<string, PropertyValue>>;
@@ -341,7 +341,7 @@ export interface QuorumView {
     readonly oneByOneAtLeast: number;
     readonly oneByOneAtMost: number;
   } | null;
-  /** null = the votes of the active view. */
+  /** The source of the votes; null = the votes of the active view. */
   readonly known: KnownView | null;
   /** The failures that quorum can survive; without a majority, the missing nodes and what to do. */
   readonly sentences: readonly string[];
@@ -370,7 +370,7 @@ export interface NodeInformation {
   readonly diskWaitsMs: number;
   /** Age of its oldest readiness check; null = it has no result yet. */
   readonly readinessAgeMs: number | null;
-  /** null = it has none. */
+  /** The watchdog of the node; null = it has none. */
   readonly watchdog: WatchdogView | null;
   /** The refusal of real-time priority, as a sentence; null = it was granted, or is not needed. */
   readonly realTimeProblem: string | null;
@@ -384,7 +384,7 @@ export interface NodeInformation {
 /** The device that resets a node that stalls. */
 export interface WatchdogView {
   readonly device: string;
-  /** It counts while something of a role runs on the node. */
+  /** Whether it counts while something of a role runs on the node. */
   readonly isCounting: boolean;
   /** How long after the node has stopped responding it resets it; null = not known yet. */
   readonly timeoutMs: number | null;
@@ -432,7 +432,7 @@ export interface LeaseView {
 
 /** How long a role waits after the loss of its machine, without the time that its own start takes. */
 export interface FailoverTime {
-  /** null = until the machine is known to be off. */
+  /** The wait; null = until the machine is known to be off. */
   readonly waitMs: number | null;
   /** Whole sentences: the time and its reason, and what would shorten it. */
   readonly text: string;

@@ -10,7 +10,7 @@ export interface Weights {
   readonly version: number;
   /** Every admitted copy, with 0 for those that do not vote now. */
   readonly votes: readonly Vote[];
-  /** null = no witness is configured. */
+  /** The vote of the witness; null = no witness is configured. */
   readonly witness: WitnessVote | null;
   /**
    * The engine's token, from which the lengths of the lease follow; absent = that of the profile the cluster was

@@ -12,7 +12,7 @@ export interface Choice {
 
 export interface AddressRequest {
   readonly address: string;
-  /** null = that of the adapter's own subnet. */
+  /** The prefix length; null = that of the adapter's own subnet. */
   readonly prefixLength: number | null;
   /** OverrideAddressMatch: also an adapter without an address in that subnet, the only one to other machines. */
   readonly anyNetwork: boolean;

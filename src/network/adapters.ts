@@ -12,7 +12,7 @@ export interface Adapter {
   readonly loopback: boolean;
   /** IPv4 addresses whose subnet no route leads to over this adapter; absent = none. */
   readonly unrouted?: readonly string[];
-  /** It leads to no other machine; absent = it may. */
+  /** Whether it leads to no other machine; absent = it may. */
   readonly isLocal?: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface AdapterReader {
   adapters(): readonly Adapter[];
   /** The same with the addresses of roles, and without knowing where they lead: cheap enough to ask all the time. */
   glance?(): readonly Adapter[];
-  /** It is there, but nothing is plugged in: such a one has no addresses to show. */
+  /** Whether it is there, but nothing is plugged in: such a one has no addresses to show. */
   isLinkDown(adapter: string): boolean;
   /**
    * Since when each adapter has had no carrier, by the clock of the node. Costs nothing: the kernel reports changes.

@@ -26,7 +26,7 @@ export function printMarker({ clusterId, clusterName, generation }: Marker): str
   return `muster=1 cluster=${encode(clusterId)} generation=${generation} name=${name}`;
 }
 
-/** null = it is not a marker of Muster. */
+/** The marker in a text; null = it is not a marker of Muster. */
 export function parseMarker(text: string): Marker | null {
   if (text.length > TEXT_BYTES_MAX) return null;
   const [, clusterId, generation, clusterName] =

@@ -145,7 +145,7 @@ export class DnsServer {
   }
 }
 
-/** null = the name has no such record. */
+/** The answer of a query; null = the name has no such record. */
 async function orNothing<Answer>(answer: Promise<Answer>): Promise<Answer | null> {
   try {
     return await answer;

@@ -37,7 +37,7 @@ export function encodeArp({ operation, senderHardware, sender, targetHardware, t
   return frame;
 }
 
-/** null = no ARP about IPv4 on Ethernet. */
+/** The decoded frame; null = no ARP about IPv4 on Ethernet. */
 export function decodeArp(frame: Buffer): ArpFrame | null {
   if (
     frame.length < ETHERNET_BYTES + ARP_BYTES ||

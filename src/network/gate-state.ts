@@ -3,7 +3,7 @@ import { SLOTS } from "./lease-slots.ts";
 /** The gate as the kernel shows it, for people: pure. */
 export interface GateState {
   readonly table: string;
-  /** null = closed. */
+  /** The slot that the gate points at; null = closed. */
   readonly pointed: number | null;
   /** The remaining time of each slot, ms; 0 = never armed, or run out. */
   readonly slotsMs: readonly number[];

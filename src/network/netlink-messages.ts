@@ -50,7 +50,7 @@ export interface Link {
   readonly loopback: boolean;
   /** Switched on, and something is plugged in. */
   readonly isUp: boolean;
-  /** It is switched on, and nothing is at the other end of its cable. */
+  /** Whether it is switched on, and nothing is at the other end of its cable. */
   readonly lacksCarrier?: true;
 }
 

@@ -37,7 +37,7 @@ export class OutsideWatch {
     this.#nowMs = options.nowMs ?? monotonicMs;
   }
 
-  /** null = not known yet, or there is none to ask. */
+  /** Whether the adapter gets answers from outside; null = not known yet, or there is none to ask. */
   isAnswered(adapter: string, by: Outside, hosts: KnownHosts): boolean | null {
     const key = `${by} ${adapter}`;
     const known = this.#watched.get(key);

@@ -16,7 +16,7 @@ const Scope = { universe: 0, link: 253 } as const;
 /** Where the kernel sends what is for an address. */
 export interface NextHop {
   readonly link: number;
-  /** null = the destination is on the network of the adapter itself. */
+  /** The next router; null = the destination is on the network of the adapter itself. */
   readonly gateway: Uint8Array | null;
 }
 
@@ -33,7 +33,7 @@ export function nextHopRequest(sequence: number, { address, prefix, length }: Su
   );
 }
 
-/** null = nothing is sent there, or to this machine itself. */
+/** The next hop in the kernel's answer; null = nothing is sent there, or to this machine itself. */
 export function decodeNextHop(body: Buffer): NextHop | null {
   const attributes = attributesOf(body.subarray(ROUTE_BYTES));
   const outgoing = attributes.get(RouteAttribute.outgoing);

@@ -10,7 +10,7 @@ interface Options {
   state(): ClusterState;
   /** The gate stays open until then without a lease; null = a lease opens it again. */
   openGate(untilMs: number | null): void;
-  /** It is still open without a lease. */
+  /** Whether the gate is still open without a lease. */
   isGateHeld(): boolean;
   /** Lets the monitor's resources run until then; `replaces` voids earlier permits. */
   permit(untilMs: number, freezeAtMs: number, replaces: boolean): void;

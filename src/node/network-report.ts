@@ -134,7 +134,10 @@ export class NetworkReport {
     if (discoveryChanges(state(), self.node, interfaces)) send({ verb: "network.discover", node: name, interfaces });
   }
 
-  /** null = the machine does not report them (a sandbox may forbid it): then what is known stays. */
+  /**
+   * The adapters of this host; null = the machine does not report them (a sandbox may forbid it): then what is known
+   * stays.
+   */
   #read(how: "adapters" | "glance" = "adapters"): readonly Adapter[] | null {
     const { reader } = this.#options;
     try {

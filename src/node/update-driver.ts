@@ -10,7 +10,7 @@ import type { RestartKind, UpdateSettings } from "../model/updates.ts";
 /** The driver's interface to its node. Callbacks are never called before the function has returned. */
 export interface UpdateEnvironment {
   readonly self: number;
-  /** null = the node is in no active view. */
+  /** The state of the cluster; null = the node is in no active view. */
   state(): ClusterState | null;
   isOrderer(): boolean;
   hasLease(): boolean;

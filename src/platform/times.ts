@@ -32,7 +32,9 @@ export function parseTime(text: string, field: string, nowMs: number = Date.now(
 /** From 0:00 to 23:59:59. */
 const CLOCK = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
 
-/** null = not a date. `Date.parse` alone is too lenient: it reads 30 February as 2 March. */
+/**
+ * The time that a date names; null = not a date. `Date.parse` alone is too lenient: it reads 30 February as 2 March.
+ */
 function parseDate(text: string): number | null {
   const [, day] = /^(\d{4}-\d{2}-\d{2})(?:[T ]|$)/.exec(text) ?? [];
   const ms = Date.parse(text.replace(/ UTC$/, "Z").replace(" ", "T"));

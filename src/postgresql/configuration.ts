@@ -29,7 +29,7 @@ export interface Local {
   readonly addresses: readonly string[];
   /** The names in `synchronous_standby_names`. */
   readonly standbyNames: readonly string[];
-  /** null = it follows no primary. */
+  /** The connection to the primary; null = it follows no primary. */
   readonly upstream: { readonly connection: string; readonly slot: string } | null;
   /** The values that it was started with. */
   readonly matched: Matched;

@@ -105,7 +105,7 @@ export class Member implements Parts {
     await withinMs(this.#steps, START_WAIT_MS, undefined);
   }
 
-  /** It takes no further step. */
+  /** Stops the member, which then takes no further step. */
   end(): void {
     this.#isOver = this.server.isClosed = true;
     clearInterval(this.#timer);
@@ -139,7 +139,7 @@ export class Member implements Parts {
     if (leaving === "switchover" || leaving === "stop") await primary?.demote(leaving);
   }
 
-  /** It becomes a standby again. */
+  /** Demotes the primary, which becomes a standby again. */
   async demote(promoter: Promoter, isOrderly: boolean): Promise<void> {
     if (promoter !== this.#promoter) return;
     const primary = this.#primary;

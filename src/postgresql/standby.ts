@@ -16,7 +16,7 @@ const IDLE_MS = 500;
 const HURRY_MS = 3_000;
 const STOP_LIMIT_MS = 300_000;
 const RETRY_MS = { least: 2_000, most: 60_000 };
-/** It is reported when it has not followed the primary for this long. */
+/** A standby is reported when it has not followed the primary for this long. */
 const PATIENCE_MS = 10_000;
 
 /** Carries out the steps of rules/standby.ts. */
@@ -107,7 +107,7 @@ export class Standby {
     this.#rebuilding?.abort.abort(new Error(why));
   }
 
-  /** It has been the primary, so all that it knew is out of date. */
+  /** Resets the standby. It has been the primary, so all that it knew is out of date. */
   reset(): void {
     [this.#own, this.#following, this.#memory, this.#isRequested] = [null, null, NEW_STANDBY, false];
     this.#changedAtMs = this.#streamedAtMs = monotonicMs();

@@ -18,9 +18,9 @@ export interface OwnReading {
   /** The end of what it has received or replayed. */
   readonly position: number;
   readonly replayed: number;
-  /** null = it is not streaming. */
+  /** The timeline that it receives; null = it is not streaming. */
   readonly receivedTimeline: number | null;
-  /** It has replayed all that it has. Until then, a server that has just started shows too low a position. */
+  /** Whether it has replayed all that it has. Until then, a server that has just started shows too low a position. */
   readonly isReplayDone: boolean;
   readonly isPaused: boolean;
   readonly lastCommitWallMs: number | null;
@@ -70,7 +70,7 @@ export class Upstream {
     this.#parts = parts;
   }
 
-  /** null = not known now. */
+  /** The replication slots; null = not known now. */
   get slots(): readonly Slot[] | null {
     return this.#reading?.slots ?? null;
   }
@@ -107,7 +107,7 @@ export class Upstream {
       this.#samples.push({ atMs, position: this.#reading.flushed });
   }
 
-  /** null = the server answers no query. */
+  /** The reading of the local server; null = the server answers no query. */
   readOwn(): Promise<OwnReading | null> {
     return this.#parts.server.control.row<OwnReading>(READ_OWN, QUERY_LIMIT_MS).catch(() => null);
   }

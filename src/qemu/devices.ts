@@ -11,7 +11,7 @@ import type { Pinned } from "./pins.ts";
  */
 
 export interface OpenedFile extends Pick<Pinned, "path" | "isDevice" | "isDirect" | "checksCaller"> {
-  /** It belongs to the user that QEMU becomes (disk-access.ts). Default: false. */
+  /** Whether it belongs to the user that QEMU becomes (disk-access.ts). Default: false. */
   readonly isOwned?: boolean;
 }
 

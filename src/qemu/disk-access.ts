@@ -19,7 +19,7 @@ const SEARCHABLE = 0o011;
 /** The QEMU that is about to open a disk. */
 export interface Opener {
   readonly userId: number;
-  /** It locks the file when it opens it. Otherwise another QEMU may be using the file. */
+  /** Whether it locks the file when it opens it. Otherwise another QEMU may be using the file. */
   readonly locksAtOnce: boolean;
 }
 

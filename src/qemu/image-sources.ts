@@ -11,9 +11,9 @@ import { hangSignal } from "../platform/clock.ts";
 /** Where the bytes of a new image come from. Every function throws an Error that is a clause. */
 
 interface Incoming {
-  /** It fails if it is cut off. */
+  /** The content of the image. It fails if it is cut off. */
   readonly body: Readable;
-  /** null = the server does not report it. */
+  /** The size of the image; null = the server does not report it. */
   readonly sizeBytes: number | null;
 }
 
@@ -51,7 +51,7 @@ export async function sizeOfDownload(url: string): Promise<number | null> {
 /** The uploads that this node waits for. */
 const uploads = new Map<string, { readonly body: PassThrough; missingBytes: number }>();
 
-/** It accepts parts until its body is complete or destroyed. */
+/** Opens an upload, which accepts parts until its body is complete or destroyed. */
 export function openUpload({ id, sizeBytes }: ImageUpload): Incoming {
   const body = new PassThrough().on("close", () => uploads.delete(id));
   uploads.set(id, { body, missingBytes: sizeBytes });

@@ -21,9 +21,9 @@ export interface Pinned {
   /** Leads to this very file or directory until {@link Pins.with} returns. Only root can open it. */
   readonly path: string;
   readonly isDevice: boolean;
-  /** It can be opened with O_DIRECT. */
+  /** Whether it can be opened with O_DIRECT. */
   readonly isDirect: boolean;
-  /** It is on NFS 4.2, where `fallocate` and SEEK_HOLE need the rights of the caller, even on an open file. */
+  /** Whether it is on NFS 4.2, where `fallocate` and SEEK_HOLE need the rights of the caller, even on an open file. */
   readonly checksCaller: boolean;
   /** 0 for a device. */
   readonly sizeBytes: number;

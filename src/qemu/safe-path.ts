@@ -28,7 +28,7 @@ interface Step {
   readonly descriptor: number;
   /** Without links; "" = the root. */
   readonly path: string;
-  /** It and all above it are on the root file system or /dev, and only root can change them. */
+  /** Whether it and all above it are on the root file system or /dev, and only root can change them. */
   readonly isProtected: boolean;
 }
 

@@ -23,7 +23,7 @@ export interface VotingNode {
 
 export interface VotingRules {
   readonly nodes: readonly VotingNode[];
-  /** null = none is configured. */
+  /** The witness; null = none is configured. */
   readonly witness: { readonly record: WitnessRecord; readonly online: boolean } | null;
   readonly dynamicQuorum: boolean;
   /** 0 = none. */

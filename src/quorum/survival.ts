@@ -15,7 +15,7 @@ export interface Survival {
   /** Nodes whose loss alone is survived, and those whose loss is not; sorted. */
   readonly spare: readonly NodeId[];
   readonly fatal: readonly NodeId[];
-  /** null = none has a vote or can be asked. */
+  /** Whether the cluster survives the loss of its witness; null = none has a vote or can be asked. */
   readonly survivesWitness: boolean | null;
   /** Pairs of nodes lost at once: how many there are, how many are survived, and some that are not. */
   readonly pairs: {

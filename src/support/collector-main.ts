@@ -6,7 +6,10 @@ import type { CollectorOrder } from "./sources.ts";
  * work of redacting holds up the service or the command.
  */
 
-/** It leads a process group. An ordinary exit would wait for reads that hang, and leave programs behind. */
+/**
+ * Kills this process, which leads a process group. An ordinary exit would wait for reads that hang, and leave programs
+ * behind.
+ */
 const end = (): void => void process.kill(-process.pid, "SIGKILL");
 
 process.stdout.on("error", end);

@@ -26,7 +26,7 @@ export interface Outdated {
 
 export interface Search {
   readonly clusterId: string;
-  /** null = it has exited. */
+  /** The process id of the service; null = it has exited. */
   readonly serviceProcessId: number | null;
   /** The files of packages that will be updated, or that were. */
   readonly files: readonly string[];

@@ -15,7 +15,7 @@ const DRAIN_MS = 2_000;
 const QUOTE_MAX = 240;
 
 export interface Outcome {
-  /** null = it was killed, or could not be started. */
+  /** The exit code; null = it was killed, or could not be started. */
   readonly code: number | null;
   readonly output: string;
   readonly errors: string;

@@ -35,7 +35,7 @@ export class Reports {
       }));
   }
 
-  /** null = there is none, or its file is damaged. */
+  /** The newest report; null = there is none, or its file is damaged. */
   async newest(): Promise<ValidationSummary | null> {
     const [id] = await this.#ids();
     return id === undefined ? null : this.#read(id);

@@ -11,7 +11,7 @@ export interface RecordStore {
   readonly readsAtOnce: number;
   /** Names that are there, perhaps as of a moment ago; null = the place of this witness was never made. */
   list(): Promise<readonly string[] | null>;
-  /** null = there is none. */
+  /** The stored record; null = there is none. */
   read(name: string): Promise<string | null>;
   /** @returns false when the name was created before, by any client. @throws Error when it may or may not have been */
   create(name: string, content: string): Promise<boolean>;

@@ -22,9 +22,9 @@ export interface Action {
   readonly argument?: string | undefined;
   /** An operator may do it to the roles that the user has; otherwise it needs full access. */
   readonly isOperation?: boolean;
-  /** It gets a button of its own instead of a place in the menu. */
+  /** Whether it gets a button of its own instead of a place in the menu. */
   readonly isFrequent?: boolean;
-  /** It stops or deletes something. */
+  /** Whether it stops or deletes something. */
   readonly isDestructive?: boolean;
   /** Its preview takes long or tries a password, so it is made on request instead of while the user types. */
   readonly isSlow?: boolean;
@@ -135,7 +135,7 @@ export interface Input {
   /** Its value is a path, which can be chosen among the files of this backup. */
   readonly browses?: { readonly role: string; readonly backup: string; readonly target: string } | undefined;
   readonly isRequired?: boolean;
-  /** It is folded away under this heading. */
+  /** The input is folded away under this heading. */
   readonly group?: string | undefined;
   /** The heading that it has on a page of settings. */
   readonly section?: string;

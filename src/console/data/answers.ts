@@ -7,7 +7,7 @@ import { onChanges } from "./live.ts";
 
 /** An answer that follows the cluster. */
 export interface Answered<Answer> {
-  /** null = there is none yet. */
+  /** The newest answer; null = there is none yet. */
   readonly value: Answer | null;
   /** Why there is no newer one; null = it is current. */
   readonly refusal: Refusal | null;

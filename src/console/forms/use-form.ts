@@ -19,7 +19,7 @@ import { showNotice } from "../data/notices.ts";
 /** The state of a form, from its first field to the result. Nothing is sent that has not been previewed as it is. */
 export interface Form {
   readonly action: Action;
-  /** null = they are being loaded, or could not be. */
+  /** The inputs of the form; null = they are being loaded, or could not be. */
   readonly inputs: readonly Input[] | null;
   readonly values: Values;
   /** The fields that would change something. */

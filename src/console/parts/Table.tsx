@@ -16,9 +16,9 @@ export interface Column<Row> {
   readonly cell?: (row: Row) => ComponentChildren;
   /** Phones have no space for it. */
   readonly isMinor?: boolean;
-  /** It takes the space that the others leave, and its text wraps. */
+  /** Whether it takes the space that the others leave, and its text wraps. */
   readonly isWide?: boolean;
-  /** It has buttons, and nothing to sort by. */
+  /** Whether it has buttons, and nothing to sort by. */
   readonly isAction?: boolean;
 }
 
@@ -39,7 +39,7 @@ interface Props<Row> {
   /** Instead of a table without rows. */
   readonly empty: ComponentChildren;
   readonly objects?: Objects<Row>;
-  /** It is one of several things on its page: it has no filter, and rows cannot be selected. */
+  /** Whether it is one of several things on its page: it has no filter, and rows cannot be selected. */
   readonly isPart?: boolean;
   /** Beside the filter. */
   readonly tools?: ComponentChildren;

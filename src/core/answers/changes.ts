@@ -113,7 +113,7 @@ function differs(before: object | undefined, after: object | undefined, field: s
   return left !== right && (typeof right !== "object" || JSON.stringify(left) !== JSON.stringify(right));
 }
 
-/** null = the object no longer exists. Its deletion is reported separately. */
+/** The name of the object; null = the object no longer exists. Its deletion is reported separately. */
 function nameOf(state: ClusterState, object: ChangeObject, id: string, record: object | undefined): string | null {
   const { cluster, nodes, groups, resources, networks, networkInterfaces } = state.tables;
   if (object === "quorum") return "quorum";

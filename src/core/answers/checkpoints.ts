@@ -54,7 +54,7 @@ export function checkpointFact({ paths, saved, problem }: CheckpointsView): stri
   return `${what} ${saved.node} saved them last.`;
 }
 
-/** It runs, and would be without its newest files on another node. */
+/** A resource that runs, and would be without its newest files on another node. */
 export function unsavedFiles({ tables: { checkpoints, resources } }: ClusterState): HealthLine[] {
   return checkpoints.keys().flatMap((id) => {
     const problem = checkpoints.get(id)?.problem ?? null;

@@ -20,7 +20,7 @@ export function conditionsOf(state: ClusterState, id: ResourceId): ConditionView
   return state.sight === null && state.tables.memos.has(id) ? [...running, ...damageCondition(state, id)] : running;
 }
 
-/** It lasts until the repair, whether or not the disk is online. */
+/** The condition of a damaged file system. It lasts until the repair, whether or not the disk is online. */
 function damageCondition(state: ClusterState, id: ResourceId): ConditionView[] {
   const resource = state.tables.resources.get(id)!;
   const damage = damageOf(state, resource);

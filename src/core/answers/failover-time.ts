@@ -31,7 +31,7 @@ import { claimTimeOf } from "./tie-break.ts";
 const KEEP_HEARTBEAT = "Nodes are virtual machines, so a faster failover would make shorter pauses harmful.";
 const NOTES_MAX = 20;
 
-/** null = the role would not fail over, or the engine has no takeover waits. */
+/** The predicted time of a failover; null = the role would not fail over, or the engine has no takeover waits. */
 export function failoverTimeOf(state: ClusterState, group: GroupRecord): FailoverTime | null {
   const waits = state.failoverWaits;
   const owner = state.tables.groupRuntime.get(group.id)?.owner ?? null;

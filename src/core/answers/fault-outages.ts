@@ -47,7 +47,7 @@ import { claimRank, claimTimeOf } from "./tie-break.ts";
 export interface RehearsedFault {
   readonly fault: Fault;
   readonly before: ClusterState;
-  /** null = the cluster has stopped. */
+  /** The state after the fault; null = the cluster has stopped. */
   readonly after: ClusterState | null;
   /** For each group that was started again: how long the core waited with that, after it learned of the fault. */
   readonly startedMs: ReadonlyMap<GroupId, number>;
@@ -147,7 +147,7 @@ function withPromotion(state: ClusterState, one: Interruption): Interruption {
   return isReplicated && one.waitMs !== null ? { ...one, waitMs: one.waitMs + PROMOTION_MS } : one;
 }
 
-/** null = the group keeps running. */
+/** The restart that the fault causes; null = the group keeps running. */
 function restartOf(
   { before, after, fault, startedMs }: Survived,
   { lost, viewMs }: ViewChange,

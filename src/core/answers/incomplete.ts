@@ -7,7 +7,7 @@ import { groupWantedOnline, resourceWantedOnline } from "../state/wanted.ts";
 
 /** How incomplete resources and their roles are explained. Reads only. */
 
-/** null = the resource is complete. */
+/** The reason that names what is missing; null = the resource is complete. */
 export function incompleteReason(state: ClusterState, resource: ResourceRecord, { sinceMs }: Reason): Reason | null {
   if (resource.isIncomplete !== true) return null;
   const { message, details } = incompleteError(state, resource);

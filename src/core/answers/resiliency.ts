@@ -24,7 +24,7 @@ export function waitsForIsolatedNode(state: ClusterState, group: GroupRecord, ro
   return { rule: "isolated", sinceMs, text, command: `muster node declare-off ${name}` };
 }
 
-/** null = the node is not isolated. */
+/** The reason to show for an isolated node; null = the node is not isolated. */
 export function isolationReason(state: ClusterState, { id, reason }: NodeRow): Reason | null {
   if (!isIsolated(state, id)) return null;
   const text = `${reason.text} It is isolated, and may still be running virtual machines. If it is off, declare that.`;

@@ -201,7 +201,10 @@ function withCopies(state: ClusterState, view: ResourceView): ResourceView {
   return { ...all, state: shown.state, known, ownerNode, nodes, processId, reason, failures, nextAttemptMs };
 }
 
-/** It is still online while it waits for its turn, or for a role that follows it to leave. */
+/**
+ * The view of a resource that is to be restarted. It is still online while it waits for its turn, or for a role that
+ * follows it to leave.
+ */
 function withRestart(state: ClusterState, view: ResourceView): ResourceView {
   if (view.state !== "Online" || state.tables.resourceRuntime.get(view.id)?.isRestarting !== true) return view;
   return { ...view, reason: { ...view.reason, rule: "restart", text: "It is about to be restarted." } };

@@ -21,7 +21,7 @@ import { nowOf } from "./query-context.ts";
  * only what it runs itself, and its last known state.
  */
 
-/** null = the cluster's own knowledge. */
+/** The mark of a state that only this node knows; null = the cluster's own knowledge. */
 export function knownOf(state: ClusterState, lastState: string | null = null): KnownView | null {
   const { sight } = state;
   return sight === null ? null : { by: nameOf(state, sight.self), forMs: sight.lostForMs, lastState };

@@ -26,7 +26,7 @@ export interface Compared {
   readonly entry: CatalogueEntry | undefined;
   /** All of its recorded snapshots are there. */
   readonly isPresent: boolean;
-  /** It has expired or was deleted, or it is newer than the listing. */
+  /** Whether it has expired or was deleted, or it is newer than the listing. */
   readonly mayBeAbsent: boolean;
 }
 

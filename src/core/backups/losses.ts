@@ -30,7 +30,7 @@ export function whyDamaged(inventory: TargetInventory): string {
   return clauses.filter(Boolean).join(", and ");
 }
 
-/** null = no damage is known. */
+/** The health line of a damaged target; null = no damage is known. */
 export function damageOfTarget(state: ClusterState, target: string) {
   const inventory = inventoryOf(state, target);
   if (!isDamaged(inventory)) return null;
@@ -40,7 +40,7 @@ export function damageOfTarget(state: ClusterState, target: string) {
   };
 }
 
-/** null = no such backup is known. */
+/** The health line for backups without a record; null = no such backup is known. */
 export function unrecordedInTarget(state: ClusterState, target: string) {
   const { unrecorded } = inventoryOf(state, target);
   if (unrecorded.length === 0) return null;

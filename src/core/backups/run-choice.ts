@@ -46,7 +46,7 @@ export interface RoleOfRun {
   readonly newer: ListedBackup | undefined;
   /** The role of this cluster that was restored from it, or else the one that has its name. */
   readonly present: GroupRecord | undefined;
-  /** It was restored from one of its backups, which is no later than the id or time that the user has given. */
+  /** Whether it was restored from one of its backups, which is no later than the id or time that the user has given. */
   readonly isPresentAllowed: boolean;
 }
 

@@ -31,7 +31,7 @@ import { sharedVolumes, volumeNamed, volumeStateOn } from "../state/volumes.ts";
 
 type Described = Pick<ResourceRecord, "type" | "privateProperties">;
 
-/** null = it is no database that Muster knows. */
+/** The database server that the resource runs; null = it is no database that Muster knows. */
 export function databaseServerOf({ type, privateProperties }: Described): DatabaseServer | null {
   if (type === POSTGRESQL_SERVER) return "postgresql";
   return DATABASE_SERVERS.find((server) => server === privateProperties["DatabaseServer"]) ?? null;

@@ -79,7 +79,7 @@ function runJob(configuring: Configuring, command: CommandOf<"backupjob.run">): 
   return NO_REACTION;
 }
 
-/** It may safely arrive late or twice. */
+/** The handler of a job's next time. It may safely arrive late or twice. */
 function scheduleJob(configuring: Configuring, command: CommandOf<"backupjob.schedule">): Reaction {
   const { state, stamp } = configuring;
   const job = findBackupJob(state, command.job);
@@ -197,7 +197,7 @@ function noteSuccess(
 interface Setback {
   readonly outcome: Exclude<BackupOutcome, "succeeded">;
   readonly problem: string;
-  /** It has found its target damaged, which has an event of its own. */
+  /** Whether it has found its target damaged, which has an event of its own. */
   readonly isDamage: boolean;
 }
 

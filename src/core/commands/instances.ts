@@ -248,7 +248,7 @@ function ofOne(state: ClusterState, command: Command, text: string): Command {
   );
 }
 
-/** It is named as one instance: web#2. */
+/** Whether it is named as one instance: web#2. */
 function isOne(group: GroupRecord, text: string): boolean {
   return group.instance !== undefined || text.endsWith("#1");
 }

@@ -82,7 +82,7 @@ function carriersOf(context: StepContext, resource: ResourceRecord): Carriers | 
 
 interface AddressRequest {
   readonly address: string;
-  /** null = that of the adapter. */
+  /** The prefix length; null = that of the adapter. */
   readonly length: number | null;
 }
 

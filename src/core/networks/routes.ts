@@ -54,7 +54,7 @@ export function reachableAddress(
 
 type Pair = readonly [Attachment, Attachment];
 
-/** null = one of the nodes is not in that network. */
+/** The pair of two nodes in a network; null = one of the nodes is not in that network. */
 export function pairIn(nodes: readonly Attachment[], left: NodeId, right: NodeId): Pair | null {
   const [one, other] = [left, right].map((node) => nodes.find(({ id }) => id === node));
   return one === undefined || other === undefined ? null : [one, other];

@@ -20,7 +20,7 @@ export function weightOf(group: GroupRecord | undefined): number {
   return Number(ownPropertyOf(groupProperties, group?.properties ?? {}, "GroupWeight") ?? 1);
 }
 
-/** null = it has capacity for everything. */
+/** The capacity of the node; null = it has capacity for everything. */
 function capacityOf(state: ClusterState, node: NodeId): number | null {
   const capacity = Number(
     ownPropertyOf(nodeProperties, state.tables.nodes.get(String(node))?.properties ?? {}, "NodeCapacity") ?? UNSET,

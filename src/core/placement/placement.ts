@@ -23,7 +23,7 @@ export { whyNeverOn } from "./obstacles.ts";
 
 export interface RankedNode {
   readonly node: NodeId;
-  /** null = it can host the group now. */
+  /** The obstacle on this node; null = it can host the group now. */
   readonly obstacle: Obstacle | null;
   /** Why it comes where it does among those that can. */
   readonly place: string;

@@ -52,7 +52,7 @@ export function partyOf(context: StepContext, group: GroupRecord): readonly Grou
   });
 }
 
-/** It runs on its node, or has failed there. */
+/** Whether it runs on its node, or has failed there. */
 export function isThere(context: StepContext, group: GroupRecord): boolean {
   return context.state.someResourceOf(group.id, (id) => context.resource(id).state !== "Offline");
 }

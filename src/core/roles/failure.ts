@@ -348,7 +348,10 @@ export function leaveWhenPossible(context: StepContext, group: GroupRecord): boo
   return true;
 }
 
-/** It stays failed, and the role continues where it is: an OR tolerates its failure (Windows: dependencies). */
+/**
+ * Leaves a resource out. It stays failed, and the role continues where it is: an OR tolerates its failure (Windows:
+ * dependencies).
+ */
 function leaveOut(
   context: StepContext,
   { group, resource, why }: Failure,
@@ -363,7 +366,10 @@ function leaveOut(
   });
 }
 
-/** It was added to a role that works, and has not worked yet: the role stays as and where it is. */
+/**
+ * Continues without a resource. It was added to a role that works, and has not worked yet: the role stays as and where
+ * it is.
+ */
 function continueWithout(context: StepContext, { group, resource, why }: Failure, retries: boolean): void {
   const retry = retries ? planRetry(context, resource) : "";
   const text = `It failed: ${why}. It has never been online, so role '${group.name}' continues without it.${retry}`;

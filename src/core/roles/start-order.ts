@@ -301,7 +301,7 @@ export function askForStart(context: StepContext, group: GroupRecord): void {
     });
 }
 
-/** It has gone offline for good: its next start is a new one. */
+/** Closes the start of a group that has gone offline for good: its next start is a new one. */
 export function closeWhenOffline(context: StepContext, id: GroupId): void {
   context.setGroup(id, {
     startGate: "waiting",

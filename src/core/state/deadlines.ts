@@ -45,7 +45,7 @@ export class Deadlines {
     this.#heap = heap;
   }
 
-  /** null = none. */
+  /** Sets the deadline of a key; null = none. */
   set(key: string, at: number | null): void {
     const before = this.#at.get(key) ?? null;
     if (before === at) return;

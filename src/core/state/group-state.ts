@@ -60,7 +60,7 @@ export function standInsFor(
   return standIns.length === found.length ? [...new Set(standIns)] : null;
 }
 
-/** It was added to a role that served, and has not been online itself yet. */
+/** Whether it was added to a role that served, and has not been online itself yet. */
 export function isOnTrial({ isAddition, servedUntilMs, state }: ResourceRow): boolean {
   return isAddition && servedUntilMs === null && state !== "Online";
 }

@@ -11,7 +11,7 @@ import type { ClusterState } from "./state.ts";
  * heard last may run on there without a lease, so no other node starts it until that node is accounted for.
  */
 
-/** null = the cluster acts as usual. */
+/** The hold of the cluster; null = the cluster acts as usual. */
 export function clusterHold(state: ClusterState): ClusterHold | null {
   const hold = state.tables.cluster.get(ONLY)?.hold;
   return hold === undefined || hold.unheard !== null ? null : hold;
@@ -51,7 +51,7 @@ export function holdThatIsOver(state: ClusterState): number | null {
   return hold === undefined || hold.unheard === null ? null : hold.number;
 }
 
-/** It may run on without a lease what it had, while it is away. */
+/** Whether it may run on without a lease what it had, while it is away. */
 export function mayRunOn(state: ClusterState, node: NodeId): boolean {
   return (clusterHold(state) !== null || unheardOf(state).includes(node)) && !state.tables.accounted.has(String(node));
 }

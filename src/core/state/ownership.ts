@@ -30,7 +30,7 @@ export interface OtherOwner {
   readonly what: string;
   /** The whole finding, as a clause that begins with the place. */
   readonly problem: string;
-  /** It shows the owner. */
+  /** The command that shows the owner. */
   readonly command: string;
 }
 
@@ -42,7 +42,7 @@ interface Use {
 }
 
 interface Claim extends Use {
-  /** null = a backup target. */
+  /** The owning role; null = a backup target. */
   readonly owner: GroupId | null;
   readonly name: string;
 }

@@ -29,7 +29,7 @@ export interface PlacementIndices {
 /** These are also rule names in reasons. */
 export const WAITING = "waiting";
 export const PREEMPTED = "preempted";
-/** It failed, and would go to another node if one could have it. */
+/** Marks a group that has failed, and would go to another node if one could have it. */
 export const STRANDED = "stranded";
 export const LIMITED = "limited";
 

@@ -82,7 +82,10 @@ export function instanceOn(state: ClusterState, { role, resource }: ReplicaSet, 
   return { id, server: resourceRuntime.get(number === undefined ? resource.id : idOfInstance(resource.id, number)) };
 }
 
-/** null = the member is not online, or has not reported. A rehearsal assumes starts without reports. */
+/**
+ * The report of a member; null = the member is not online, or has not reported. A rehearsal assumes starts without
+ * reports.
+ */
 export function reportOn(state: ClusterState, set: ReplicaSet, node: NodeId): ReplicaReport | null {
   const server = instanceOn(state, set, node)?.server;
   return server?.state === "Online" ? (server.replica ?? null) : null;

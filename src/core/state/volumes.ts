@@ -11,7 +11,7 @@ import { resourceWantedOnline } from "./wanted.ts";
 export interface SharedVolume extends VolumeSpec {
   readonly server: ResourceRecord;
   readonly group: GroupRecord;
-  /** It is set to online. */
+  /** Whether it is set to online. */
   readonly isWanted: boolean;
 }
 

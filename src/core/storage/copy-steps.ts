@@ -14,7 +14,7 @@ export interface CopySituation {
   readonly lineage: number;
   readonly own: string;
   readonly peer: string;
-  /** null = DRBD has no device for it. */
+  /** The status of the copy; null = DRBD has no device for it. */
   readonly status: DrbdStatus | null;
   /** DRBD has called its fence-peer handler, which waits for a verdict. */
   readonly isAsked: boolean;

@@ -8,7 +8,7 @@ export const UNREACHABLE_MS = 60_000;
 export const CLOSING_MS = 20_000;
 
 export interface MountSituation {
-  /** null = the volume no longer exists. */
+  /** The duty of this node; null = the volume no longer exists. */
   readonly duty: VolumeDuty | null;
   readonly client: string | null;
   /** Something of a client may be left in the kernel. */

@@ -55,7 +55,7 @@ export function clientAddresses(
   return found.length > 0 ? found.toSorted() : (nodes.get(String(node))?.addresses ?? []).slice(0, 1);
 }
 
-/** null = the cluster has no Scale-Out File Server. */
+/** The duty of this node; null = the cluster has no Scale-Out File Server. */
 export function scaleOutDuty(state: ClusterState, self: NodeId): ScaleOutDuty | null {
   const resources = scaleOutResources(state);
   if (resources.length === 0) return null;

@@ -24,7 +24,7 @@ export interface UnreadyCopy {
   readonly peer: string;
 }
 
-/** null = a start is to be tried. */
+/** The device or peer that the copy waits for; null = a start is to be tried. */
 function awaitedByCopy(state: ClusterState, { ledger }: ReplicatedDisk, copy: string): CopyWait | null {
   const { start, fault } = recordOfCopy(ledger, copy);
   if (start === undefined) return null;
@@ -78,7 +78,7 @@ function whyLate(state: ClusterState, { disk, resource }: ReplicatedDisk, node: 
   return pool === undefined ? `${copy} is not attached yet` : `pool '${pool.name}' has not yet provided ${copy}`;
 }
 
-/** null = the role does not wait for a copy now. */
+/** The copy that the role waits for; null = the role does not wait for a copy now. */
 export function diskWaitOf(state: ClusterState, group: GroupRecord): StartWait | null {
   const unready = unreadyCopyOf(state, group);
   const isWaiting = unready !== null && state.tables.resourceRuntime.get(unready.disk.resource.id)?.waitsFor === "copy";

@@ -28,7 +28,7 @@ export interface VolumeDuty {
   readonly reported: string | null;
   /** The volume answers on its coordinator, which is another node; with CephFS, on any other node. */
   readonly worksElsewhere: boolean;
-  /** null = this node is not the coordinator. */
+  /** The duty of the coordinator; null = this node is not the coordinator. */
   readonly serving: ServingDuty | null;
 }
 

@@ -22,7 +22,10 @@ import { votesAreSettled } from "../votes/votes.ts";
 
 /** Whether a node may go down on purpose, and whether it is fully back. Reasons are clauses. Reads only. */
 
-/** null = it is a member that has caught up, and the votes include it. "Up" alone is too early for the next node. */
+/**
+ * Why the node does not count as a member; null = it is a member that has caught up, and the votes include it. "Up"
+ * alone is too early for the next node.
+ */
 export function whyNotMember(state: ClusterState, node: NodeId): string | null {
   const [row, name] = [nodeRow(state, node), nodeName(state, node)];
   if (row.state !== "Up") return `${name} is down`;
@@ -31,7 +34,10 @@ export function whyNotMember(state: ClusterState, node: NodeId): string | null {
   return votesAreSettled(state) ? null : "the votes are still changing";
 }
 
-/** null = its copies of replicated disks and databases are complete, and it has all shared volumes. */
+/**
+ * Why the node's storage is behind; null = its copies of replicated disks and databases are complete, and it has all
+ * shared volumes.
+ */
 export function whyStorageLags(state: ClusterState, node: NodeId): string | null {
   const name = nodeName(state, node);
   for (const { resource, copies, ledger } of replicatedDisks(state))
@@ -44,7 +50,7 @@ export function whyStorageLags(state: ClusterState, node: NodeId): string | null
   return whyReplicasLag(state, node);
 }
 
-/** null = nothing runs on the node, and what has left it is online again. */
+/** Why the node is not drained; null = nothing runs on the node, and what has left it is online again. */
 export function whyNotDrained(state: ClusterState, node: NodeId): string | null {
   const { drainAwaits = [] } = nodeRow(state, node);
   const [stays] = runningOn(state, node);
@@ -55,7 +61,7 @@ export function whyNotDrained(state: ClusterState, node: NodeId): string | null 
 }
 
 export interface Verdict {
-  /** null = it may go down. */
+  /** Why the node must stay up; null = it may go down. */
   readonly why: string | null;
   /** The reason is in the configuration, so waiting will not help. */
   readonly isLasting: boolean;

@@ -14,7 +14,7 @@ export interface ProcessAddress {
 }
 
 interface Process extends ProcessAddress {
-  /** It was in the group when this process came. */
+  /** Whether it was in the group when this process came. */
   readonly wasThere: boolean;
   hello: Hello | null;
   /** A newer incarnation of its node came: it does not return when that one dies. */

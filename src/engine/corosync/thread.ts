@@ -268,7 +268,10 @@ export class CorosyncThread {
     if (!this.#isOver) this.#options.onAlone(problem);
   }
 
-  /** It is held up when it has work and finishes none. While this process itself stalls nothing is counted. */
+  /**
+   * Checks the thread. It is held up when it has work and finishes none. While this process itself stalls nothing is
+   * counted.
+   */
   #check(): void {
     const beat = Atomics.load(this.#words, Word.beat);
     if (beat !== this.#lastBeat || distance(this.#posted, this.#words, Word.beat) === 0) {

@@ -20,7 +20,7 @@ export interface SequencerOptions {
   readonly timing: Timing;
   /** Members that were here before and are awaited, so that they come back together; null = unknown. */
   readonly expected: readonly Member[] | null;
-  /** It stalled for too long, or can no longer listen: it has closed itself. */
+  /** Called when the sequencer has stalled for too long, or can no longer listen: it has closed itself. */
   readonly onClosed: (reason: string) => void;
 }
 

@@ -39,7 +39,7 @@ export class StorageHost extends KernelHost {
     }));
   }
 
-  /** It runs, and no disk has a fault. */
+  /** Whether it runs, and no disk has a fault. */
   get isHealthy(): boolean {
     return this.isOn && !this.isPaused && this.disks.every(({ fault }) => fault === null);
   }

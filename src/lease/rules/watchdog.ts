@@ -3,7 +3,7 @@ import type { LeaseParameters } from "./parameters.ts";
 /** The watchdog's state when the next step is chosen. Times are CLOCK_MONOTONIC milliseconds. */
 export interface WatchdogSight {
   readonly isOpen: boolean;
-  /** It could not be opened, or failed. */
+  /** Whether it could not be opened, or failed. */
   readonly isRefused: boolean;
   /** Something of a role runs here, or its end is not proven. */
   readonly isNeeded: boolean;

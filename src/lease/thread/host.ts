@@ -261,7 +261,7 @@ export class LeaseHost {
     this.#post({ type: "watchdog", ...order });
   }
 
-  /** null = it has none. */
+  /** The watchdog of this node; null = it has none. */
   get watchdog(): WatchdogView | null {
     return this.#watchdog;
   }

@@ -15,7 +15,7 @@ export function encodeLeftOut(clusterId: string, { member, epoch }: LeftOut): Bu
   return bytes;
 }
 
-/** null = it is another message, or one of another cluster. */
+/** The decoded notice; null = it is another message, or one of another cluster. */
 export function decodeLeftOut(clusterId: string, data: Uint8Array): LeftOut | null {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   if (bytes.length !== LEFT_OUT_BYTES || bytes.readUInt32BE(0) !== MARK) return null;

@@ -42,7 +42,7 @@ export function encodeRelease(
   return bytes;
 }
 
-/** null = it is no release of this cluster. */
+/** The decoded release; null = it is no release of this cluster. */
 export function decodeRelease(clusterId: string, data: Uint8Array): ReleasedMember | null {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   if (

@@ -6,7 +6,7 @@ import { watchdogStep } from "../rules/watchdog.ts";
 
 /** The main thread's order for the watchdog. */
 export interface WatchdogOrder {
-  /** null = none is used. */
+  /** The watchdog device; null = none is used. */
   readonly device: string | null;
   /** Something of a role runs here, or its end is not proven. */
   readonly isNeeded: boolean;

@@ -28,7 +28,7 @@ export interface ResticSnapshot {
 export interface CatalogueEntry {
   readonly id: string;
   readonly clusterId: string;
-  /** null = it is not complete. */
+  /** The backup; null = it is not complete. */
   readonly backup: StoredBackup | null;
   /** Ids of snapshots. Of a complete backup: its parts in order, and then its manifest. */
   readonly snapshots: readonly string[];

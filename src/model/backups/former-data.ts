@@ -65,9 +65,9 @@ export interface FormerDataView {
   readonly state: "kept" | "interrupted" | "discarding";
   /** When they were replaced. */
   readonly sinceWallMs: number;
-  /** null = until they are discarded. */
+  /** The time until which the data are kept; null = until they are discarded. */
   readonly untilWallMs: number | null;
-  /** null = not known. */
+  /** The space that the data use; null = not known. */
   readonly usedBytes: number | null;
   readonly isSpaceShort: boolean;
   /** Paths, or images of Ceph. */

@@ -46,7 +46,7 @@ export interface Differences {
 /** What a cleanup or verification reports. */
 export interface TargetFindings extends Differences {
   readonly repositoryId: string;
-  /** null = there is none; absent = it was not checked. */
+  /** The damage that was found; null = there is none; absent = it was not checked. */
   readonly damage?: TargetDamage | null;
   /** Ids of the backups that are gone as intended. */
   readonly removed?: readonly string[];
@@ -64,7 +64,7 @@ export interface TargetInventory extends Differences {
   readonly replacedBy?: string;
   readonly damage?: TargetDamage;
   readonly readCount?: number;
-  /** It has no backups of release 0.5 that are still to be recorded. */
+  /** Whether it has no backups of release 0.5 that are still to be recorded. */
   readonly isImported: boolean;
   /** Ids of the latest attempts that have not succeeded. One may have stored its manifest all the same. */
   readonly attempts: readonly string[];

@@ -64,7 +64,10 @@ export const DEFAULT_RETENTION: Retention = { keepLast: 0, keepDaily: 7, keepWee
 export interface BackupJob extends Retention {
   readonly name: string;
   readonly target: string;
-  /** null = all roles, including future ones, and the cluster's configuration. Ids in the state, elsewhere names. */
+  /**
+   * The roles of the job; null = all roles, including future ones, and the cluster's configuration. Ids in the state,
+   * elsewhere names.
+   */
   readonly roles: readonly string[] | null;
   /** Local times of day, as HH:MM; none = it runs only on request. */
   readonly at: readonly string[];
@@ -106,7 +109,7 @@ export interface StoredBackup {
   readonly run?: string;
   /** When its manifest was stored; absent = not known. */
   readonly finishedAtWallMs?: number;
-  /** It lacks files or mounts, which its manifest names. */
+  /** Whether it lacks files or mounts, which its manifest names. */
   readonly isPartial?: true;
 }
 
@@ -120,7 +123,7 @@ export interface LastBackup {
   readonly addedBytes: number;
   /** What it lacks, or why it is not more consistent, as sentences; "" = nothing. */
   readonly note: string;
-  /** It lacks files or mounts. */
+  /** Whether it lacks files or mounts. */
   readonly isPartial?: true;
 }
 
@@ -175,7 +178,10 @@ export interface BackupTask {
   readonly claim?: BackupClaim;
   /** The attempts since it was last requested. `problem` is that of the last one, as a clause. */
   readonly retry?: { readonly attempts: number; readonly atWallMs: number; readonly problem: string };
-  /** It lasts until the next success. With `isDamage`, the cause is reported as a problem of the target. */
+  /**
+   * The last failure. It lasts until the next success. With `isDamage`, the cause is reported as a problem of the
+   * target.
+   */
   readonly failure?: {
     readonly id: string;
     readonly atWallMs: number;

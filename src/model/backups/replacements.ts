@@ -22,7 +22,7 @@ export type Replacement =
       readonly log: number | null;
       /** For a member of a replicated role: the DataId of that role. */
       readonly dataId?: string;
-      /** It must not write to the original's archive. */
+      /** Whether it must not write to the original's archive. */
       readonly isCopy: boolean;
     };
 

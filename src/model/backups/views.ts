@@ -19,13 +19,13 @@ export interface BackupTaskView {
   readonly reason: string;
   /** When the last successful attempt began; null = there was none. */
   readonly succeededAtWallMs: number | null;
-  /** null = it is not running. */
+  /** The node that runs the task; null = it is not running. */
   readonly node: string | null;
 }
 
 /** The backups of one role by one job. */
 export interface RoleBackupView extends BackupTaskView {
-  /** null = the cluster's configuration. */
+  /** The name of the role; null = the cluster's configuration. */
   readonly role: string | null;
   readonly job: string;
   readonly last: LastBackup | null;
@@ -43,7 +43,7 @@ export interface BackupTargetView extends Omit<BackupTarget, "password" | "envir
 }
 
 export interface BackupJobView extends BackupJob {
-  /** null = it has no schedule. */
+  /** The time of the next run; null = it has no schedule. */
   readonly nextAtWallMs: number | null;
 }
 

@@ -28,7 +28,7 @@ export interface FoundInterface {
   readonly hardwareAddress: string;
   readonly addresses: readonly string[];
   readonly defaultGateway: boolean;
-  /** It leads to no other machine, as a bridge of containers does. */
+  /** Whether it leads to no other machine, as a bridge of containers does. */
   readonly isLocal?: boolean;
 }
 
@@ -134,7 +134,7 @@ export const clusterCommands = {
       record: orNone(data<DomainRecord>("the account", { type: "object" })),
     },
   }),
-  /** null = no witness (Windows: quorum modes). */
+  /** Sets the witness; null = no witness (Windows: quorum modes). */
   "quorum.set": command({
     names: [],
     api: "PUT /quorum",

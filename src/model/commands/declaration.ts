@@ -49,7 +49,7 @@ export interface Declaration {
   readonly settles?: Settled;
   /** Operators may run this command: it changes what runs, and nothing that is configured. */
   readonly isOpenToOperators?: true;
-  /** It is tried out before it is sent: the service that is asked has a way to prove it. */
+  /** Whether it is tried out before it is sent: the service that is asked has a way to prove it. */
   readonly isProved?: true;
 }
 
@@ -60,7 +60,7 @@ export interface CommandName {
   readonly sets?: Readonly<Record<string, boolean>>;
   /** Fields that mean nothing under this name: it has no options for them. */
   readonly without?: readonly string[];
-  /** It works, and no help names it: another command does it as part of more. */
+  /** Whether it works, and no help names it: another command does it as part of more. */
   readonly isHidden?: true;
   /** When it is done; `{field}` is filled in. */
   readonly doneMessage: string;

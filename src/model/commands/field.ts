@@ -133,7 +133,7 @@ export function optional<Value>(one: Field<Value>): Field<Value, true> {
   return { ...one, isOptional: true };
 }
 
-/** null = none. */
+/** The same field, which also accepts null; null = none. */
 export function orNone<Value>(one: Field<Value, false>): Field<Value | null, false> {
   const { description, ...schema } = one.schema;
   return { ...one, schema: { anyOf: [schema, { type: "null" }], description } };

@@ -6,7 +6,10 @@ import { shownAs } from "./field.ts";
 
 export interface DomainAnswer extends Omit<ProcedureOutcome, "object">, DomainOutcome {}
 
-/** It goes into LDIF and into the input of programs, where a control character could begin another line. */
+/**
+ * A text for the directory. It goes into LDIF and into the input of programs, where a control character could begin
+ * another line.
+ */
 export const directoryText = (description: string) =>
   field<string>({ type: "string", pattern: "^[^\\x00-\\x1f]+$", maxLength: 512 }, description, "text");
 

@@ -4,7 +4,7 @@ import type { ProcedureOutcome } from "./declaration.ts";
 import { shownAs } from "./field.ts";
 
 export interface TokenOutcome extends ProcedureOutcome {
-  /** It is shown only once. Empty in a dry run. */
+  /** The token. It is shown only once. Empty in a dry run. */
   readonly token: string;
   readonly expiresAtWallMs: number;
 }

@@ -286,7 +286,7 @@ export function timing(state: NlbState): NlbTiming {
   return (state.active ?? state.wanted).timing;
 }
 
-/** It runs, hears long enough, and nothing speaks against its being in a map. */
+/** Whether it runs, hears long enough, and nothing speaks against its being in a map. */
 export function wantsIn(state: NlbState): boolean {
   return state.hasBegun && isRunning(state) && state.isLinkUp && state.out.reason === "none";
 }

@@ -20,7 +20,7 @@ export interface ConnectionQuery {
 }
 
 export interface Answer {
-  /** null = all hosts drop the packet. */
+  /** The host that accepts the packet; null = all hosts drop the packet. */
   readonly host: HostId | null;
   /** Key of the rule that decides; null = no rule covers it. */
   readonly rule: string | null;

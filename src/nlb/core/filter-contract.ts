@@ -116,7 +116,7 @@ export type LeaseOrder =
 /** The filter has carried a plan out in the kernel, or could not. */
 export interface FilterDone {
   readonly number: number;
-  /** null = done; otherwise the kernel's error. */
+  /** The outcome; null = done; otherwise the kernel's error. */
   readonly problem: string | null;
 }
 

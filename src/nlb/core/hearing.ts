@@ -176,7 +176,7 @@ export function peerOf(state: NlbState, lifecycle: HostLifecycle): Peer | null {
   return peer !== undefined && peer.incarnation === lifecycle.incarnation ? peer : null;
 }
 
-/** It is in this host's present map, has let go what the map gives to others, and is heard. */
+/** Whether it is in this host's present map, has let go what the map gives to others, and is heard. */
 export function followsMap(state: NlbState, lifecycle: HostLifecycle): boolean {
   const peer = peerOf(state, lifecycle);
   return state.map !== null && peer !== null && peer.heartbeat.isReleased && sameMap(peer.heartbeat.map, state.map.id);

@@ -23,7 +23,7 @@ export interface PeerReport extends HostLifecycle {
   readonly isCandidate: boolean;
   /** The peer's heartbeat carried the same map, and this host has released everything for it. */
   readonly isEcho: boolean;
-  /** It is in my map. */
+  /** Whether it is in my map. */
   readonly isMember: boolean;
   /**
    * For an incarnation of the peer outside this host's map: the rest of H since the last echo sent to it. null = none,
@@ -39,7 +39,7 @@ export interface Heartbeat extends HostLifecycle {
   /** The former life whose rules in the kernel this life has cleared; 0 = none was found. */
   readonly cleared: number;
   readonly state: HostState;
-  /** It would like to be in a map. */
+  /** Whether it would like to be in a map. */
   readonly wants: boolean;
   /** Its kernel serves nothing, and will not before it is in a map again. */
   readonly isEmpty: boolean;

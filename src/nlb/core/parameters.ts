@@ -34,7 +34,7 @@ export interface MetricCommand {
 }
 
 export interface PortRule {
-  /** null = every virtual address for which no rule of its own fits. */
+  /** The address of the rule; null = every virtual address for which no rule of its own fits. */
   readonly virtualAddress: string | null;
   readonly startPort: number;
   readonly endPort: number;

@@ -35,7 +35,7 @@ export interface BalancingView {
 
 export interface HostView {
   readonly id: HostId;
-  /** null = not reported yet. */
+  /** The name of the host; null = not reported yet. */
   readonly name: string | null;
   readonly address: string | null;
   /** notHeard = it is a host of the cluster, and sends no heartbeats: it is off, cut off or stopped. */

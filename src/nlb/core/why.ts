@@ -12,7 +12,7 @@ export interface HostReason {
   /** Windows' number. */
   readonly code: number;
   readonly reason: string;
-  /** null = nothing has to be done. */
+  /** The command that helps; null = nothing has to be done. */
   readonly next: string | null;
 }
 

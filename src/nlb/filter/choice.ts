@@ -11,7 +11,7 @@ export interface EngineFacts {
   readonly adapter: string;
   /** Virtual adapters report a meaningless speed. */
   readonly hasHardware: boolean;
-  /** null = not known, as long as the link is down. */
+  /** The speed of the adapter; null = not known, as long as the link is down. */
   readonly speedMbit: number | null;
   /** Why no program of XDP can be loaded here; null = it can. */
   readonly problem: string | null;

@@ -195,7 +195,10 @@ export class NftFilter implements KernelFilter {
     return lines;
   }
 
-  /** null = the kernel does not have the rule, or it has no extended affinity there (yet). */
+  /**
+   * The number of a rule's affinity list; null = the kernel does not have the rule, or it has no extended affinity
+   * there (yet).
+   */
   #affinityNumber(rule: string): number | null {
     const number = this.#numbers.get(rule);
     return number === undefined || !this.#loaded.kept.has(`inet set stay_${number}_4`) ? null : number;

@@ -114,7 +114,7 @@ export class LeftoverProgram {
     return Number(readNumber64(incarnation, 0));
   }
 
-  /** It takes no new clients from now on. */
+  /** Closes the lease, so the host takes no new clients from now on. */
   closeLease(): void {
     checked(
       "closing the lease",

@@ -9,7 +9,10 @@ export const PAUSE_MIN_MS = 1_000;
 const UNAWAITED_PAUSE_MAX_MS = 60_000;
 /** The part of the time that counting may take, if something waits for the result and if nothing does. */
 const PART = { awaited: 1 / 10, unawaited: 1 / 1_000 } as const;
-/** It takes two counts to forget the buckets that a map took away, and the first may come before they are released. */
+/**
+ * The number of counts after a new map. It takes two counts to forget the buckets that a map took away, and the first
+ * may come before they are released.
+ */
 const COUNTS_AFTER_MAP = 3;
 
 /**

@@ -112,7 +112,7 @@ export interface ConnectionList {
 export interface HostConnections {
   readonly host: HostId;
   readonly problem: string | null;
-  /** null = it could not be asked. */
+  /** The connections of the host; null = it could not be asked. */
   readonly list: ConnectionList | null;
 }
 
@@ -142,7 +142,7 @@ export interface CommandRequest {
   readonly verb: "start" | "stop" | "drainstop" | "suspend" | "resume" | "enable" | "disable" | "drain";
   /** Key of a rule; null = all. For enable, disable and drain. */
   readonly rule: string | null;
-  /** null = this host; "all" = every host that is heard. */
+  /** The hosts that are meant; null = this host; "all" = every host that is heard. */
   readonly hosts: readonly HostId[] | "all" | null;
   /** drainstop and drain: then stop, or disable, whatever is still open; null = wait for ever. */
   readonly deadlineMs: number | null;

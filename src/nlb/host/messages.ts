@@ -73,7 +73,7 @@ export type FromBalancer =
       readonly next: string | null;
     }
   | { readonly kind: "log"; readonly line: string }
-  /** It could not start; the thread exits. */
+  /** The balancer could not start; the thread exits. */
   | { readonly kind: "failed"; readonly error: ReturnType<MusterError["toBody"]> };
 
 /** All of it is plain data. */

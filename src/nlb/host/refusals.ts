@@ -29,7 +29,7 @@ export function resultText({ code, problem }: HostOutcome): string {
   return problem ?? RESULTS.get(code!) ?? `error ${code}`;
 }
 
-/** null = the host has carried it out. */
+/** The refusal of a command; null = the host has carried it out. */
 export function refusalOf(verb: CommandRequest["verb"], { host, code, problem }: HostOutcome): MusterError | null {
   if (problem !== null) return new MusterError("MUSTER_NLB_HOST_SILENT", { host, problem });
   // Suspending a host that runs answers 'stopped': it was stopped for it (reference: NLB 16).

@@ -6,7 +6,7 @@ import type { BalancerSnapshot } from "./messages.ts";
 /** Another host of the cluster, as it was heard last. */
 export interface KnownHost {
   readonly id: HostId;
-  /** null = not reported yet. */
+  /** The name of the host; null = not reported yet. */
   readonly name: string | null;
   readonly address: string | null;
   readonly incarnation: number;
@@ -77,7 +77,7 @@ export class Roster {
     this.#use(hosts, true);
   }
 
-  /** It is written when the set changes, and not with every heartbeat. */
+  /** Adopts a set of hosts. Its file is written when the set changes, and not with every heartbeat. */
   #use(hosts: ReadonlyMap<HostId, KnownHost>, isNews: boolean): void {
     const text = (all: ReadonlyMap<HostId, KnownHost>): string =>
       JSON.stringify([...all.values()].map(({ id, name, address }) => [id, name, address]));

@@ -17,7 +17,7 @@ export interface Reading {
   readonly nowMs: number;
   readonly timeoutMs: number;
   readonly primaryFlushed: number;
-  /** null = it has no connection. */
+  /** The position that the replica has flushed; null = it has no connection. */
   readonly flushed: number | null;
 }
 

@@ -39,7 +39,7 @@ export interface PrimarySituation {
   readonly nextTimeline: number;
   readonly ledger: ReplicaLedger;
   readonly members: readonly Pick<AssignedMember, "node" | "isSynchronous" | "isUp">[];
-  /** It is about to stop, so its replicas must stay complete. */
+  /** Whether it is about to stop, so its replicas must stay complete. */
   readonly isLeaving: boolean;
   readonly minimumCopies: number;
   readonly timeoutMs: number;
@@ -293,7 +293,10 @@ function isSafeChange(memory: PrimaryMemory, running: Running, wanted: Setting):
   return isLongEnough(memory.setting) && isLongEnough(wanted) && haveAllReloaded(memory, running);
 }
 
-/** It has no new name and is no shorter, so it is safe after any setting. Commits wait while it holds. */
+/**
+ * The setting between two others. It has no new name and is no shorter, so it is safe after any setting. Commits wait
+ * while it holds.
+ */
 function bridge(setting: Setting, wanted: Setting): Setting {
   const kept = setting.map((copy) => (wanted.includes(copy) ? copy : null));
   return padded(kept, wanted.length);

@@ -29,7 +29,10 @@ export interface StandbySituation {
   /** "broken": a rebuild was interrupted, or the server cannot recover them. */
   readonly data: "none" | "whole" | "broken";
   readonly isRunning: boolean;
-  /** It must listen on a new address, or its replay has stopped because the primary has a higher value of a setting. */
+  /**
+   * Whether it must listen on a new address, or its replay has stopped because the primary has a higher value of a
+   * setting.
+   */
   readonly needsRestart: boolean;
   /** The generation and address that it should follow; null = there is no primary. */
   readonly target: string | null;
@@ -38,11 +41,11 @@ export interface StandbySituation {
   /** What the server at that address has answered; null = nothing, or it is not promoted, or has no slot for it. */
   readonly primary: {
     readonly timeline: number;
-    /** null = not known yet. */
+    /** The relation of its data to the primary's; null = not known yet. */
     readonly kinship: Kinship | null;
     /** The last timeline in its own log; null = its server still replays that, so "fits" is not final. */
     readonly ownTimeline: number | null;
-    /** It has written a checkpoint on its timeline, without which pg_rewind finds nothing to do. */
+    /** Whether it has written a checkpoint on its timeline, without which pg_rewind finds nothing to do. */
     readonly canRewind: boolean;
   } | null;
 }

@@ -8,7 +8,7 @@ import type { XmlElement } from "../xml/reader.ts";
 export interface Call {
   readonly id: string;
   readonly name: string;
-  /** It is one of the standard's operations; otherwise a method of a class. */
+  /** Whether it is one of the standard's operations; otherwise a method of a class. */
   readonly isIntrinsic: boolean;
   readonly namespace: string;
   /** The target of a method call; without keys it is a class. */

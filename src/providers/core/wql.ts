@@ -9,7 +9,7 @@ import type { CimObject } from "./objects.ts";
  */
 export interface Query {
   readonly className: string;
-  /** null = all. */
+  /** The selected properties; null = all. */
   readonly properties: readonly string[] | null;
   /** @throws MusterError MUSTER_UNKNOWN_PROPERTY */
   filterFor(of: CimClass): (one: CimObject) => boolean;

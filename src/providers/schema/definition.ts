@@ -26,7 +26,7 @@ export interface CimPart {
 }
 
 export type CimScalar = string | number | boolean | CimPath | CimPart;
-/** null = no value. */
+/** The value of a property; null = no value. */
 export type CimValue = CimScalar | readonly CimScalar[] | null;
 
 export interface CimTyped {
@@ -46,7 +46,7 @@ export interface CimTyped {
 /** Where a property is changed: in which bag of the command, and under which name. */
 export interface Written {
   readonly bag: "properties" | "privateProperties";
-  /** null = it is the whole bag. */
+  /** The name of the property; null = it is the whole bag. */
   readonly name: string | null;
   /** From the value that tools know to the one of the API. */
   toApi(value: CimValue): unknown;
@@ -82,7 +82,7 @@ export type Read = <Answer>(path: string) => Promise<Answer>;
 export interface CimMethod<View = unknown> {
   readonly name: string;
   readonly about: string;
-  /** It is called on the class, not on an object. */
+  /** Whether it is called on the class, not on an object. */
   readonly isStatic?: true;
   readonly parameters: readonly CimParameter[];
   /** The API requests to send, in order; `view` is the object, or nothing for a static method. */
@@ -104,7 +104,7 @@ export interface CimClass<View = unknown> {
   readonly name: string;
   readonly base?: string;
   readonly about: string;
-  /** It has no objects of its own, only those of the classes that stand on it. */
+  /** Whether it has no objects of its own, only those of the classes that stand on it. */
   readonly isAbstract?: true;
   readonly properties: readonly CimProperty<View>[];
   readonly methods?: readonly CimMethod<View>[];
@@ -136,7 +136,7 @@ export interface CimAssociation<View = unknown> {
   readonly ends: readonly [End, End];
   /** Which of the ends knows the other: 0 or 1. */
   readonly knows: 0 | 1;
-  /** null = every one. */
+  /** The names; null = every one. */
   names(view: View): readonly string[] | null;
 }
 

@@ -61,7 +61,7 @@ function keep({ lists, newId, nowMs }: Asked, list: List): string {
 
 interface Page {
   readonly items: string;
-  /** null = that was all. */
+  /** The context for the next request; null = that was all. */
   readonly context: string | null;
 }
 

@@ -27,7 +27,7 @@ export interface Resource {
   readonly base: string;
 }
 
-/** null = it names no class. */
+/** The resource that a URI names; null = it names no class. */
 export function readResourceUri(uri: string): Resource | null {
   const byNamespace = BY_NAMESPACE.exec(uri);
   if (byNamespace !== null) return { className: byNamespace[3]!, namespace: byNamespace[2]!, base: byNamespace[1]! };

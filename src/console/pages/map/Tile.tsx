@@ -11,7 +11,7 @@ import { crowdsOf, isAlike } from "./crowds.ts";
 import type { Placed } from "./places.ts";
 
 interface Props {
-  /** null = what is on no node. */
+  /** The node of the tile; null = what is on no node. */
   readonly node: OverviewNode | null;
   readonly roles: readonly Placed[];
   readonly usage?: NodeUsage | undefined;

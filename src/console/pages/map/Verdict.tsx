@@ -5,7 +5,7 @@ import { Link } from "../../parts/links.tsx";
 
 interface Props {
   readonly out: readonly string[];
-  /** null = it is being worked out, or cannot be. */
+  /** The predicted plan; null = it is being worked out, or cannot be. */
   readonly plan: Plan | null;
   readonly problem: string | null;
 }

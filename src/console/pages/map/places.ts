@@ -8,7 +8,7 @@ import { roles } from "../../data/live.ts";
 export interface Placed {
   readonly role: OverviewRole;
   readonly state: string;
-  /** It would come from another node, or not run at all. */
+  /** Whether it would come from another node, or not run at all. */
   readonly isMoved: boolean;
 }
 

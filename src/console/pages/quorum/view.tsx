@@ -139,7 +139,7 @@ function Majority({ quorum: { votes, held, needed } }: { readonly quorum: Quorum
 
 interface Leased {
   readonly nodes: readonly NodeAnswer[];
-  /** null = nodes of one machine need none. */
+  /** The state of the lease; null = nodes of one machine need none. */
   readonly lease: LeaseView | null;
 }
 

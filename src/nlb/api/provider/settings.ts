@@ -19,7 +19,7 @@ const adapter: CimProperty<View> = {
   read: ({ configuration }) => configuration.adapter,
 };
 
-/** It is changed by its own name. */
+/** Marks a property that is changed by its own name. */
 export function writable<Of>(property: CimProperty<Of>): CimProperty<Of> {
   return { ...property, written: { bag: "properties", name: property.name, toApi: (value: CimValue) => value } };
 }

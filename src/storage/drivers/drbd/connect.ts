@@ -117,7 +117,7 @@ function request(family: number, command: number, parts: readonly Buffer[]): Buf
   return message(family, Flag.request, 1, Buffer.concat([Buffer.of(command, version, 0, 0), ...parts]));
 }
 
-/** It is there as soon as the request has been written. */
+/** The kernel's answer. It is there as soon as the request has been written. */
 function answerOf(socket: KernelSocket): Buffer {
   const answer = socket.receive();
   if (answer === null) throw new Error("the kernel has not answered");

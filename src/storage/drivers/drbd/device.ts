@@ -23,7 +23,7 @@ const LIMIT_MS = 30_000;
 /** A device that answers no request for this long is given up. */
 export const HUNG_MS = DEVICE_HUNG_MS;
 const POLL_MS = 50;
-/** It zeroes a bitmap of 32 MiB for each TiB. */
+/** The time limit for creating metadata. It zeroes a bitmap of 32 MiB for each TiB. */
 const METADATA_LIMIT_MS = 600_000;
 
 const DISK_OPTIONS = ["--fencing=resource-and-stonith", "--on-io-error=detach", "--c-fill-target=2M"];
@@ -34,7 +34,7 @@ const UP_TO_DATE_FLAGS = "0x00000011";
 /** The devices of a copy. */
 export interface Backing {
   readonly data: string;
-  /** null = DRBD's metadata are at the end of the data. */
+  /** The device for the metadata; null = DRBD's metadata are at the end of the data. */
   readonly metadata: string | null;
 }
 

@@ -38,7 +38,7 @@ export function whyNoFuse(): string | null {
   return existsSync("/dev/fuse") ? null : "there is no /dev/fuse. Run: modprobe fuse";
 }
 
-/** It also marks the process among the others, for a later run of the service. */
+/** The path of the client's socket. It also marks the process among the others, for a later run of the service. */
 function socketOf(clusterId: string, name: string): string {
   return `${RUN}/${createHash("sha256").update(`${clusterId} ${name}`).digest("hex").slice(0, 16)}.asok`;
 }
