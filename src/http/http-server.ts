@@ -81,7 +81,7 @@ declare module "fastify" {
   }
   interface FastifyRequest {
     /**
-     * The user who asks; null = who asks may do everything: root on this machine, or who has the cluster's own token.
+     * The user who asks; null = full access, for root on this machine or with the cluster's own token.
      */
     caller: Caller | null;
     /** By what the caller is known; null = by the listener. */
