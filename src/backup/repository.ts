@@ -7,14 +7,17 @@ import { MANIFEST_FILE, MANIFEST_FORMAT } from "../model/backups/contents.ts";
 import type { BackupManifest } from "../model/backups/contents.ts";
 import type { BackupTarget } from "../model/backups/records.ts";
 import { hangSignal } from "../platform/clock.ts";
+import { bytesOfProcess } from "../platform/progress.ts";
+import { watchForStall } from "../platform/run.ts";
 import { counted } from "./path-lists.ts";
 import { pipe, ProgramFailure, run } from "./programs.ts";
 import type { Program } from "./programs.ts";
-import { watchForStall } from "./stalls.ts";
 import { UnreadFiles } from "./unread-files.ts";
 
 /** A repository of restic 0.14 or later. Errors are clauses. */
 
+/** These limit the time without progress. restic has no timeouts of its own before 0.17. */
+const STALL_MS = 120_000;
 /** A small request must show sooner that the target is gone. */
 const ANSWER_LIMIT_MS = 25_000;
 /** restic tries for much longer to lock a read-only repository. */
@@ -90,6 +93,39 @@ interface Call extends Pick<Program, "directory" | "onLine"> {
   readonly to?: Program;
   readonly limitMs?: number;
   readonly onWritten?: ((bytes: number) => void) | undefined;
+}
+
+/** What restic writes is not progress, because that includes its own messages. */
+function watchRestic({ limitMs: stallMs = STALL_MS, onWritten }: Call) {
+  let processId = 0;
+  let answers = 0;
+  const onProgress = (): void => {
+    const bytes = bytesOfProcess(processId, "wchar");
+    if (bytes > 0) onWritten?.(bytes);
+  };
+  const watch = watchForStall(
+    { stallMs, totalMs: Infinity, counts: "ownReads", figure: () => answers, onProgress },
+    "restic",
+  );
+  const stalled = new AbortController();
+  void watch.exceeded.then(() =>
+    stalled.abort(new Error(`${watch.signal.reason.message}. Check that the target answers`)),
+  );
+  return {
+    signal: stalled.signal,
+    stop: watch.stop,
+    onStart: (id: number) => watch.add((processId = id)),
+    /** The target has answered, although without data. */
+    onAnswer: () => void answers++,
+    /** The other end of a pipe can wait for a processor too. */
+    beside: (program: Program): Program => ({
+      ...program,
+      onStart(id) {
+        watch.add(id, false);
+        program.onStart?.(id);
+      },
+    }),
+  };
 }
 
 /** For restic's --exclude and --include. */
@@ -360,7 +396,7 @@ export class Repository {
         /^\s*(?:export\s+)?(\w+)=(?:"(.*)"|'(.*)'|(.*?))\s*$/.exec(line)?.filter((one) => one !== undefined) ?? [];
       return name === undefined ? [] : [[name, value!] as const];
     });
-    const watch = watchForStall(call.limitMs, call.onWritten);
+    const watch = watchRestic(call);
     const restic: Program = {
       ...call,
       command: ["restic", `--limit-upload=${1_024 * target.bandwidth}`, ...args],
@@ -381,8 +417,8 @@ export class Repository {
     };
     const signal = AbortSignal.any([this.#options.signal, watch.signal]);
     try {
-      if (call.from !== undefined) return await pipe(call.from, restic, signal);
-      return await (call.to === undefined ? run(restic, signal) : pipe(restic, call.to, signal));
+      if (call.from !== undefined) return await pipe(watch.beside(call.from), restic, signal);
+      return await (call.to === undefined ? run(restic, signal) : pipe(restic, watch.beside(call.to), signal));
     } catch (error) {
       const holder = /already locked (?:exclusively )?by (PID \d+ on \S+)/.exec((error as ProgramFailure).errors ?? "");
       throw holder === null ? error : new RepositoryLocked(holder[1]!);

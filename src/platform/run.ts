@@ -1,9 +1,12 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { spawn } from "node:child_process";
 import { withinMs } from "./clock.ts";
 import { findExecutable, SYSTEM_PATH } from "./executables.ts";
 import { becomeOrdinary } from "./priority.ts";
+import { ActivityMeter } from "./progress.ts";
+import type { CountedBytes } from "./progress.ts";
 
-/** Runs programs with a limit on their time and output. */
+/** Runs programs with a limit on their output, and on their time or their progress (docs/reference/time-limits.md). */
 
 export interface RunOptions {
   /** The whole environment. Default: that of this process. */
@@ -26,14 +29,32 @@ export interface RunOptions {
   /** It moves much data, so it does not inherit the raised priority of the service. */
   readonly isBulk?: boolean;
   readonly onStart?: (processId: number) => void;
+  /** Receives its standard error as it comes. It must not throw. */
+  readonly onErrors?: (text: string) => void;
 }
+
+/** A limit for work that grows with data or load. Computing always counts as progress. */
+export interface ProgressLimit {
+  /** The time without progress. Time in which a program waits for a processor is left out. */
+  readonly stallMs: number;
+  /** Bounds work that advances without end; default: a day. */
+  readonly totalMs?: number;
+  readonly counts?: CountedBytes;
+  /** Reads a figure whose every change is progress. It must not throw. */
+  readonly figure?: () => number;
+  /** Called while the work is not stalled, so that an outer limit can count from now again. */
+  readonly onProgress?: (() => void) | undefined;
+}
+
+/** A number is a fixed time in milliseconds. */
+export type RunLimit = number | ProgressLimit;
 
 export interface RunResult {
   /** null = it was killed. */
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   /** Why the runner killed it; null = it did not. */
-  readonly killedFor: "timeout" | "abort" | "output" | null;
+  readonly killedFor: "timeout" | "stall" | "abort" | "output" | null;
   readonly output: string;
   /** The end of its standard error. */
   readonly errors: string;
@@ -62,16 +83,17 @@ const TOOL_OPTIONS = { directory: "/", environment: { PATH: TOOL_PATH, LC_ALL: "
 export async function runProgram(
   program: string,
   args: readonly string[],
-  limitMs: number,
+  limit: RunLimit,
   options: RunOptions = {},
 ): Promise<RunResult> {
   options.signal?.throwIfAborted();
-  return start(program, args, options.input === undefined ? "ignore" : "pipe", options)(options.input, limitMs);
+  return start(program, args, options.input === undefined ? "ignore" : "pipe", options)(options.input, limit);
 }
 
 /** Why a program failed: its standard error, or else its exit status. */
 export function failureOf(result: RunResult | Error): string {
   if (result instanceof Error) return result.message;
+  if (result.killedFor === "stall") return result.errors.trim() || "it has made no progress";
   if (result.killedFor === "timeout") return result.errors.trim() || "it did not exit in time";
   return result.errors.trim() || `it exited with ${result.code ?? result.signal}`;
 }
@@ -120,20 +142,117 @@ function start(program: string, args: readonly string[], stdin: "ignore" | "pipe
   });
   child.stderr?.setEncoding("utf8").on("data", (text: string) => {
     errors = (errors + text).slice(-ERRORS_MAX);
+    options.onErrors?.(text);
     checkLength(errors.length);
   });
   child.on("error", resolve);
   child.once("close", (code, by) => resolve({ code, signal: by, killedFor: null, output, errors }));
+  if (child.pid !== undefined) enclosingWatch.getStore()?.add(child.pid);
   if (child.pid !== undefined) options.onStart?.(child.pid);
-  return async (input: string | Uint8Array | undefined, limitMs: number): Promise<RunResult> => {
+  return async (input: string | Uint8Array | undefined, limit: RunLimit): Promise<RunResult> => {
     const abort = (): void => resolve(kill("abort"));
     signal?.addEventListener("abort", abort, { once: true });
     child.stdin?.end(input);
-    const result = await withinMs(ended, limitMs, null);
+    const result = await (typeof limit === "number"
+      ? withinMs(ended, limit, "timeout" as const)
+      : untilStalled(ended, limit, child.pid));
     signal?.removeEventListener("abort", abort);
     if (result instanceof Error) throw result;
-    return result ?? kill("timeout");
+    return typeof result === "string" ? kill(result) : result;
   };
+}
+
+// ---- limits by progress ------------------------------------------------------
+
+const TOTAL_MS = 86_400_000;
+const SAMPLES_MIN = 8;
+const SAMPLE_MS_MAX = 2_000;
+/** A program that only waits also reads and computes a little. */
+const PROGRESS_MIN = { bytes: 4_096, computedMs: 3_000, computedShare: 0.025 } as const;
+
+const enclosingWatch = new AsyncLocalStorage<StallWatch>();
+
+export interface StallWatch {
+  /** Aborted at the limit. Its reason is an Error with a clause. */
+  readonly signal: AbortSignal;
+  /** Resolves at the same moment. "timeout" = the work still advanced at `totalMs`. */
+  readonly exceeded: Promise<"stall" | "timeout">;
+  /** Watches a process too. @param isOwn false = it only feeds or drains the one that does the work */
+  readonly add: (processId: number, isOwn?: boolean) => void;
+  /** Watches every program that `work` starts through this module. */
+  readonly during: <Result>(work: () => Result) => Result;
+  readonly stop: () => void;
+}
+
+/** A watch for work that no longer advances. It counts the ticks of a timer, so a pause of this host is not a stall. */
+export function watchForStall(limit: ProgressLimit, subject = "it"): StallWatch {
+  const { stallMs, totalMs = TOTAL_MS } = limit;
+  const stepMs = Math.min(SAMPLE_MS_MAX, stallMs / SAMPLES_MIN);
+  const computedMinMs = Math.max(PROGRESS_MIN.computedMs, PROGRESS_MIN.computedShare * stallMs);
+  const meter = new ActivityMeter(limit.counts);
+  const abort = new AbortController();
+  const { promise: exceeded, resolve } = Promise.withResolvers<"stall" | "timeout">();
+  let since = { bytes: 0, computedMs: 0, idleMs: 0, figure: limit.figure?.() };
+  let ranMs = 0;
+  const timer = setInterval(() => {
+    if (since.idleMs > 0) meter.findDescendants();
+    const { bytes, computedMs, isRunnable } = meter.read();
+    const figure = limit.figure?.();
+    ranMs += stepMs;
+    since.bytes += bytes;
+    since.computedMs += computedMs;
+    const advances = figure !== since.figure || since.bytes >= PROGRESS_MIN.bytes || since.computedMs >= computedMinMs;
+    if (advances) since = { bytes: 0, computedMs: 0, idleMs: 0, figure };
+    if (advances || isRunnable) limit.onProgress?.();
+    else since.idleMs += stepMs;
+    if (since.idleMs < stallMs && ranMs < totalMs) return;
+    const why = since.idleMs < stallMs ? "timeout" : "stall";
+    clearInterval(timer);
+    abort.abort(new Error(`${subject} ${exceededText(limit, why)}`));
+    resolve(why);
+  }, stepMs);
+  const watch: StallWatch = {
+    signal: abort.signal,
+    exceeded,
+    add: (processId, isOwn = true) => meter.add(processId, isOwn),
+    during: (work) => enclosingWatch.run(watch, work),
+    stop: () => clearInterval(timer),
+  };
+  return watch;
+}
+
+/**
+ * Waits for work for as long as its programs advance. It kills none of them.
+ *
+ * @throws Error, as a clause about `subject`, at the limit
+ */
+export async function whileAdvancing<Result>(
+  limit: ProgressLimit,
+  subject: string,
+  work: (watch: StallWatch) => Promise<Result>,
+): Promise<Result> {
+  const watch = watchForStall(limit, subject);
+  try {
+    return await Promise.race([
+      watch.during(() => work(watch)),
+      watch.exceeded.then(() => Promise.reject(watch.signal.reason)),
+    ]);
+  } finally {
+    watch.stop();
+  }
+}
+
+function untilStalled<Result>(ended: Promise<Result>, limit: ProgressLimit, processId: number | undefined) {
+  const watch = watchForStall(limit);
+  if (processId !== undefined) watch.add(processId);
+  return Promise.race([ended, watch.exceeded]).finally(watch.stop);
+}
+
+function exceededText(limit: RunLimit, why: RunResult["killedFor"]): string {
+  if (typeof limit === "number") return `did not exit within ${limit / 1_000} s`;
+  return why === "stall"
+    ? `has made no progress for ${limit.stallMs / 1_000} s`
+    : `did not finish within ${(limit.totalMs ?? TOTAL_MS) / 1_000} s`;
 }
 
 // ---- system tools: a fixed environment, and errors in one line ---------------
@@ -154,9 +273,9 @@ export async function runScript(
   what: string,
   script: string,
   args: readonly string[],
-  limitMs: number,
+  limit: RunLimit,
 ): Promise<string> {
-  const { code, output, errors } = await runTool("sh", ["-ec", script, "sh", ...args], limitMs);
+  const { code, output, errors } = await runTool("sh", ["-ec", script, "sh", ...args], limit);
   if (code !== 0) throw new Error(`${what} (${errors})`);
   return output;
 }
@@ -170,14 +289,14 @@ export async function runScript(
 export async function runTool(
   program: string,
   args: readonly string[],
-  limitMs: number,
+  limit: RunLimit,
   options: RunOptions = {},
 ): Promise<ToolResult> {
-  return launch(program, args, "ignore", options)("", limitMs);
+  return launch(program, args, "ignore", options)("", limit);
 }
 
 /** Sends a program all its input, and waits as {@link runTool} does. Later calls send nothing. */
-export type StartedTool = (input: string | Uint8Array, limitMs: number) => Promise<ToolResult>;
+export type StartedTool = (input: string | Uint8Array, limit: RunLimit) => Promise<ToolResult>;
 
 /** Starts a program whose input is not known yet. */
 export function startTool(program: string, args: readonly string[]): StartedTool {
@@ -185,10 +304,10 @@ export function startTool(program: string, args: readonly string[]): StartedTool
 }
 
 /** Has a child process write the bytes in one system call, for a call that can block. Waits as {@link runTool} does. */
-export function writeByTool(descriptor: number, bytes: Uint8Array, limitMs: number): Promise<ToolResult> {
+export function writeByTool(descriptor: number, bytes: Uint8Array, limit: RunLimit): Promise<ToolResult> {
   // As standard output, the descriptor would be made blocking, for this process too.
   const script = `exec dd bs=${bytes.length} count=1 iflag=fullblock status=none >&3`;
-  return launch("sh", ["-c", script], "pipe", { descriptors: [descriptor] })(bytes, limitMs);
+  return launch("sh", ["-c", script], "pipe", { descriptors: [descriptor] })(bytes, limit);
 }
 
 function launch(
@@ -198,12 +317,12 @@ function launch(
   options: RunOptions = {},
 ): StartedTool {
   const finish = start(program, args, stdin, { ...TOOL_OPTIONS, ...options });
-  return async (input, limitMs) => {
-    const { code, killedFor, output, errors } = await finish(input, limitMs).catch((error: Error) => {
+  return async (input, limit) => {
+    const { code, killedFor, output, errors } = await finish(input, limit).catch((error: Error) => {
       throw new Error(`${program} cannot be started: ${error.message}`);
     });
     if (killedFor === "abort") return { code, output, errors: "it was stopped" };
-    if (killedFor !== null) return { code, output, errors: `it did not exit within ${limitMs / 1_000} s` };
+    if (killedFor !== null) return { code, output, errors: `it ${exceededText(limit, killedFor)}` };
     return {
       code,
       output,
