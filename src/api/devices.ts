@@ -4,19 +4,19 @@ import { invalid } from "../model/errors.ts";
 import { rbdImageOf } from "../model/rbd.ts";
 import type { ImageAnswer, ImageName, ImageOrder } from "../model/rbd.ts";
 import type { ServiceFacade } from "../service/facade.ts";
+import { runJob } from "../service/peers/run-job.ts";
 
 /** Block devices and Ceph images that are not cluster disks yet, as the nodes see them. */
 
 type ImageOnNode = ImageAnswer & { readonly node: string };
-
-const SILENCE: ImageAnswer = { problem: "the Cluster Service does not answer", disk: null, warnings: [] };
 
 function onAllNodes<Answer>(facade: ServiceFacade, ask: (node: string) => Promise<Answer>): Promise<Answer[]> {
   return Promise.all(describeNodes(facade.state()).map(({ name }) => ask(name)));
 }
 
 async function imageOn(facade: ServiceFacade, node: string, order: ImageOrder): Promise<ImageOnNode> {
-  return { node, ...((await facade.rpc.ask(node, "rbdImage", order)) ?? SILENCE) };
+  const { result, problem = null } = await runJob(facade.rpc, node, "disk.image", order);
+  return { node, problem, disk: null, warnings: [], ...result };
 }
 
 /** Has every node read its block devices. */

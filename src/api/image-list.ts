@@ -1,9 +1,9 @@
 import { describeVolumes } from "../core/index.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ImageView } from "../model/images.ts";
-import type { VmAnswer } from "../model/vm-requests.ts";
 import type { VolumeNodeView } from "../model/volumes.ts";
 import type { ServiceFacade } from "../service/facade.ts";
+import { runJob } from "../service/peers/run-job.ts";
 
 /** The names of the volumes that this node can use now. */
 export function activeVolumes(facade: ServiceFacade): string[] {
@@ -15,9 +15,8 @@ export function activeVolumes(facade: ServiceFacade): string[] {
 export async function listImages(facade: ServiceFacade): Promise<readonly ImageView[]> {
   const volumes = activeVolumes(facade);
   if (volumes.length === 0) return [];
-  const order = { name: "listImages", order: { volumes } } as const;
-  const answer = (await facade.rpc.ask(facade.nodeName, "machineQuery", order)) as VmAnswer<"listImages"> | null;
-  if (answer !== null && "result" in answer) return answer.result;
-  const problem = `The images cannot be listed: ${answer?.problem ?? "a volume does not answer"}`;
+  const reply = await runJob(facade.rpc, facade.nodeName, "vm.listImages", { volumes });
+  if (reply.problem === undefined) return reply.result;
+  const problem = `The images cannot be listed: ${reply.problem}`;
   throw new MusterError("MUSTER_MACHINE_REFUSED", { problem, next: "Next: muster volume list" });
 }

@@ -9,11 +9,9 @@ import type { ServiceFacade } from "../service/facade.ts";
  */
 export function fixUnitsOnNodes(facade: ServiceFacade, units: readonly string[], dryRun: boolean): Promise<UnitFix[]> {
   const nodes = describeNodes(facade.state()).filter(({ state }) => state !== "Down" && state !== "StateUnknown");
-  const fix = async (node: string): Promise<UnitFix> =>
-    (await facade.rpc.ask(node, "fixUnits", { units, dryRun })) ?? {
-      node,
-      commands: [],
-      problems: ["it does not answer"],
-    };
+  const fix = async (node: string): Promise<UnitFix> => {
+    const reply = await facade.rpc.call(node, "fixUnits", { units, dryRun });
+    return reply.result ?? { node, commands: [], problems: [reply.problem] };
+  };
   return Promise.all(nodes.map(({ name }) => fix(name)));
 }

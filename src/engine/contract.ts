@@ -25,7 +25,8 @@ export interface Engine {
   /**
    * Bulk transfer over a connection of its own, so that ticks are never starved.
    *
-   * @throws when the member is gone or does not answer within `timeoutMs`
+   * @throws when the member is gone, or sends nothing for `timeoutMs`. The detail `answer` is "failure" if it has
+   *   answered with an error
    */
   fetch(from: Member, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   /** Leaves: the others see it as a membership change at once. */

@@ -26,15 +26,6 @@ export interface PoolOrders {
 
 export type PoolOrderName = keyof PoolOrders;
 export type PoolOrder<Name extends PoolOrderName> = Parameters<PoolOrders[Name]>[0];
-export type PoolResult<Name extends PoolOrderName> = ReturnType<PoolOrders[Name]>;
-export type NamedPoolOrder<Name extends PoolOrderName = PoolOrderName> = {
-  readonly name: Name;
-  readonly order: PoolOrder<Name>;
-};
-/** The problem is a clause with the next step. */
-export type PoolAnswer<Name extends PoolOrderName = PoolOrderName> =
-  | { readonly result: PoolResult<Name> }
-  | { readonly problem: string };
 
 export interface InspectedDevice {
   /** Its path without symbolic links, or the name of the volume group. */

@@ -169,18 +169,7 @@ export type VmOrderName = keyof VmOrders;
 export type DataOrderName = "remove" | "snapshot" | "resize";
 /** The problem of an order that was cancelled, and has left nothing. */
 export const CANCELLED = "it was cancelled";
-/** These may copy a whole disk. */
-export const LONG_ORDERS: readonly VmOrderName[] = [
-  "create",
-  "remove",
-  "snapshot",
-  "resize",
-  "frozenSnapshot",
-  "storeImage",
-];
 export type VmOrder<Name extends VmOrderName> = Parameters<VmOrders[Name]>[0];
-export type VmResult<Name extends VmOrderName> = ReturnType<VmOrders[Name]>;
-export type VmAnswer<Name extends VmOrderName> = { readonly result: VmResult<Name> } | { readonly problem: string };
 
 /** What an import can take from a guest. Each kind must be accepted by its name. */
 export const IMPORT_LOSS_KINDS = ["isolation", "boot", "keys", "devices"] as const;

@@ -13,12 +13,15 @@ import type { FenceStep, FenceStepResult } from "../storage/fence-steps.ts";
 import { tryFence } from "../storage/fence-trial.ts";
 import type { TrialNodes } from "../storage/fence-trial.ts";
 import type { ServiceFacade } from "./facade.ts";
-import { ANSWER_LIMITS_MS } from "./peers/rpc.ts";
+import { runJob } from "./peers/run-job.ts";
 import { commitToLedger } from "./storage/ledger.ts";
 
-type Service = Pick<ServiceFacade, "state" | "command" | "read" | "configuration" | "checkReadiness" | "rpc">;
+type Service = Pick<ServiceFacade, "state" | "command" | "read" | "configuration" | "rpc">;
 
 const LIMIT_MS = 30_000;
+const STEP_MS = 120_000;
+/** Only a bound: each check of a node has a limit of its own. */
+const READINESS_MS = 600_000;
 /** Why the fence of a driver cannot be tested between two nodes that are up. */
 const UNTESTABLE: Readonly<Partial<Record<DiskDriverName, string>>> = {
   drbd: "each node has its own copy, and fencing a node that is up would leave its copy incomplete",
@@ -41,7 +44,7 @@ export async function testFence(service: Service, wanted: string, dryRun: boolea
   if (!diskDrivers[disk.driver].fences) return result([], withoutFence(service.state(), name));
   if (driver in UNTESTABLE) throw invalid("disk", `a ${driver} disk cannot be tested: ${UNTESTABLE[disk.driver]}`);
   const all = describeNodes(service.state()).map((node) => node.name);
-  await service.checkReadiness(all, LIMIT_MS);
+  await Promise.all(all.map((node) => runJob(service.rpc, node, "node.checkReadiness", READINESS_MS)));
   const { reachedBy } = requireOffline(service.state(), name);
   if (reachedBy.length < 2)
     throw invalid("disk", `the test needs two nodes that reach '${name}'. See: muster node check`);
@@ -54,8 +57,10 @@ export async function testFence(service: Service, wanted: string, dryRun: boolea
       const [{ clusterId }, generation] = [service.configuration, generationAt(at.epoch, at.index)];
       return { clusterId, nodeName, diskName: quoteWord(name), generation, consent: {} };
     },
-    run: async (node, step) =>
-      (await service.rpc.ask(node, "fenceStep", step)) ?? { kind: "failed", reason: "it does not answer" },
+    async run(node, step) {
+      const reply = await runJob(service.rpc, node, "disk.fenceStep", step);
+      return reply.result ?? { kind: "failed", reason: reply.problem };
+    },
   };
   const trials: FenceTrial[] = [];
   for (const [index, fenced] of reachedBy.entries()) {
@@ -70,7 +75,7 @@ export async function testFence(service: Service, wanted: string, dryRun: boolea
 
 /** One step of a test, on this node. */
 export function fenceStepHere(node: ClusterNode, step: FenceStep): Promise<FenceStepResult> {
-  const signal = AbortSignal.timeout(ANSWER_LIMITS_MS.fenceStep);
+  const signal = AbortSignal.timeout(STEP_MS);
   const ledger: Work["ledger"] = (change) => commitToLedger(node, step.disk.id, change);
   const work: Work = { signal, ledger, progress: () => undefined, log: () => undefined };
   return runFenceStep(step, work);

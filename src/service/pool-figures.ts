@@ -1,14 +1,17 @@
 import { describePool, describePools, diskSpecNamed, findPool, poolOfDisk } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { DiskView } from "../model/disks.ts";
+import { duration } from "../model/durations.ts";
 import { invalid } from "../model/errors.ts";
-import type { CephUsage, PoolAnswer } from "../model/pool-orders.ts";
+import type { CephUsage } from "../model/pool-orders.ts";
 import { promisableBytes, snapshotOfVolume, volumePrefixOf } from "../model/pools.ts";
 import type { DiskSnapshotView, PoolRecord, PoolView } from "../model/pools.ts";
 import { RBD_PREFIX } from "../model/rbd.ts";
 import type { ImageName } from "../model/rbd.ts";
-import { withinMs } from "../platform/clock.ts";
+import { monotonicMs, withinMs } from "../platform/clock.ts";
+import type { JobReply } from "./peers/jobs.ts";
 import type { Rpc } from "./peers/rpc.ts";
+import { runJob } from "./peers/run-job.ts";
 
 /** Pools and snapshots, with what only Ceph knows about its own. */
 
@@ -16,9 +19,12 @@ import type { Rpc } from "./peers/rpc.ts";
 const LIST_LIMIT_MS = 5_000;
 /** A request for one pool also waits for a slow Ceph. Clients give up after 30 s. */
 const SHOW_LIMIT_MS = 25_000;
+const FIGURES_AGE_MAX_MS = 600_000;
 
 /** The questions that Ceph has not answered yet, so that repeated lists do not pile up. */
-const pending = new Map<string, Promise<PoolAnswer | null>>();
+const pending = new Map<string, Promise<JobReply<"pool.cephUsage">>>();
+/** The newest figures of each pool. A Ceph that is slower than the limits above would otherwise never show any. */
+const newest = new WeakMap<PoolRecord, { readonly usage: CephUsage; readonly atMs: number }>();
 
 /** An image in a pool of Ceph. */
 export function imageIn({ ceph }: PoolRecord, name: string): ImageName {
@@ -52,24 +58,35 @@ async function withFigures(
 ): Promise<PoolView> {
   if (view.kind !== "ceph") return view;
   const pool = findPool(state, view.name);
-  const ask = () => rpc.ask(node, "poolQuery", { name: "cephUsage", order: imageIn(pool, "any") });
+  const ask = async () => {
+    const reply = await runJob(rpc, node, "pool.cephUsage", imageIn(pool, "any"));
+    if (reply.problem === undefined) newest.set(pool, { usage: reply.result, atMs: monotonicMs() });
+    else newest.delete(pool);
+    return reply;
+  };
   if (!pending.has(pool.name))
     pending.set(
       pool.name,
       ask().finally(() => pending.delete(pool.name)),
     );
-  const answer = (await withinMs(pending.get(pool.name)!, limitMs, null)) as PoolAnswer<"cephUsage"> | null;
-  if (answer === null) return view;
-  if ("problem" in answer) return { ...view, reason: `On ${node}, ${answer.problem}.` };
-  const { usedBytes, freeBytes, images } = answer.result;
+  const reply = await withinMs(pending.get(pool.name)!, limitMs, null);
+  if (reply?.problem !== undefined) return { ...view, reason: `On ${node}, ${reply.problem}.` };
+  const earlier = newest.get(pool);
+  const ageMs = monotonicMs() - (earlier?.atMs ?? 0);
+  const usage = reply?.result ?? (ageMs < FIGURES_AGE_MAX_MS ? earlier?.usage : undefined);
+  if (usage === undefined) return view;
+  const { usedBytes, freeBytes, images } = usage;
   const sizeOf = (name: string): number | null => images[diskSpecNamed(state, name).id.replace(/^.*\//, "")] ?? null;
   return {
     ...view,
-    state: "Healthy",
-    reason: "Ceph answers. It keeps the redundancy itself, and 'muster status' reports its health.",
+    state: reply === null ? view.state : "Healthy",
+    reason:
+      reply === null
+        ? `Ceph has not answered yet. These figures are ${duration(ageMs)} old. See: ceph status`
+        : "Ceph answers. It keeps the redundancy itself, and 'muster status' reports its health.",
     sizeBytes: usedBytes + freeBytes,
     usedBytes,
-    ...promisesOf(pool, answer.result),
+    ...promisesOf(pool, usage),
     disks: view.disks.map((disk) => ({ ...disk, sizeBytes: sizeOf(disk.name) })),
   };
 }
@@ -89,11 +106,9 @@ export async function snapshotsOf(
   const pool = requirePool(service.state(), disk);
   const { id, settings } = diskSpecNamed(service.state(), disk.name);
   if (pool.ceph !== undefined) {
-    const order = { name: "cephSnapshots", order: { id, settings } } as const;
-    const answer = (await service.rpc.ask(service.nodeName, "poolQuery", order)) as PoolAnswer<"cephSnapshots"> | null;
-    if (answer === null || "problem" in answer)
-      throw invalid("resource", answer?.problem ?? "the node does not answer");
-    return answer.result;
+    const reply = await runJob(service.rpc, service.nodeName, "pool.cephSnapshots", { id, settings });
+    if (reply.problem !== undefined) throw invalid("resource", reply.problem);
+    return reply.result;
   }
   return pool.members
     .flatMap(({ node, report }) =>

@@ -1,10 +1,9 @@
-import { describeNodes } from "../core/index.ts";
-import type { BackupAnswer, NamedBackupOrder } from "../model/backups/contents.ts";
-import type { JobControl } from "../model/operations.ts";
-import type { NamedPoolOrder, PoolAnswer } from "../model/pool-orders.ts";
+import { describeNodes, levelOf } from "../core/index.ts";
+import type { JobControl, JobRequest } from "../model/operations.ts";
+import { limitLogLines } from "../platform/connection-limits.ts";
 import { noteExit } from "../platform/exit-note.ts";
 import type { Secrets } from "../security/secrets.ts";
-import { growFileSystem, rescanDisk } from "../storage/grow.ts";
+import { rescanDisk } from "../storage/grow.ts";
 import type { Examiner } from "../validation/examiner.ts";
 import { describeAgent } from "./admission/agent-types.ts";
 import { examineHere } from "./admission/examination.ts";
@@ -14,12 +13,15 @@ import type { ClusterConfiguration } from "./directory/cluster-files.ts";
 import { diskSpacesHere } from "./disk-spaces.ts";
 import type { ServiceHistory } from "./events/history.ts";
 import { readOutput } from "./events/role-log.ts";
-import { fenceStepHere } from "./fence-test.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { informationOf } from "./information.ts";
 import { Jobs } from "./operations/jobs.ts";
-import type { NamedOrder } from "./peers/payloads.ts";
-import { askNode } from "./peers/rpc.ts";
+import { isLongJob } from "./peers/jobs.ts";
+import type { JobName, JobReply, NamedJob } from "./peers/jobs.ts";
+import { level6Handlers } from "./peers/level-6-jobs.ts";
+import type { Reply } from "./peers/payloads.ts";
+import { SILENCE } from "./peers/payloads.ts";
+import { askNode, failedCall } from "./peers/rpc.ts";
 import type { NodeAnswered, Rpc, RpcArguments, RpcMethod, RpcResult } from "./peers/rpc.ts";
 import type { Sampler } from "./usage/sampler.ts";
 import type { UserTypes } from "./user-types.ts";
@@ -36,6 +38,7 @@ export interface RpcHandlerOptions {
   readonly alerts: () => AlertSender;
   readonly updateActivity: () => string | null;
   readonly sampler: Pick<Sampler, "answer">;
+  readonly log: (line: string) => void;
   readonly examiner: () => Promise<Examiner>;
 }
 
@@ -46,8 +49,6 @@ type Handlers = {
   ) => RpcResult<Method> | Promise<RpcResult<Method>>;
 };
 
-type VmAnswer = RpcResult<"machineQuery">;
-
 const CRASH_AFTER_MS = 100;
 
 /** Simulates a crash: only the reason is recorded, and no node is notified. */
@@ -57,12 +58,18 @@ function crashSoon(): true {
   return true;
 }
 
-async function vmOrder(about: NamedOrder, control?: JobControl): Promise<VmAnswer> {
-  return (await import("./vm-orders.ts")).answerVmOrder(about, control);
-}
-
-async function poolOrder({ subsystems }: Incarnation, about: NamedPoolOrder): Promise<PoolAnswer> {
-  return (await import("./storage/pool-orders.ts")).answerPoolOrder(about, subsystems.pools);
+function jobHandlers({ nodeName, directory, secrets }: RpcHandlerOptions) {
+  const jobs = new Jobs<NamedJob, JobReply>();
+  const run = async <Name extends JobName>(incarnation: Incarnation, job: NamedJob<Name>, control?: JobControl) =>
+    (await import("./job-handlers.ts")).doJob(job, { nodeName, directory, secrets, incarnation }, control);
+  const job = async (incarnation: Incarnation, request: JobRequest<NamedJob>) => {
+    const answer = await jobs.answer(request, (one, control) => run(incarnation, one, control));
+    // The first request of a short job is never repeated, and frequent ones would fill the table.
+    if (answer.kind === "done" && request.start !== undefined && !isLongJob(request.start.name))
+      jobs.forget(request.id);
+    return answer;
+  };
+  return { job, ...level6Handlers(run, job) };
 }
 
 /** This node's handlers for RPCs from other nodes. */
@@ -72,15 +79,16 @@ export class RpcHandlers implements Rpc {
   /** As this machine knows them while it has no state. */
   readonly #founders: readonly string[];
   readonly #answers: Handlers;
-  readonly #vmJobs = new Jobs<NamedOrder, VmAnswer>();
-  readonly #backupJobs = new Jobs<NamedBackupOrder, BackupAnswer>();
+  readonly #logLimited: ReturnType<typeof limitLogLines>;
 
   constructor(options: RpcHandlerOptions) {
     const { nodeName, directory, configuration, secrets, incarnation: current, types, history, alerts } = options;
     this.#nodeName = nodeName;
     this.#incarnation = current;
     this.#founders = configuration.nodes.map(({ name }) => name);
+    this.#logLimited = limitLogLines(options.log);
     this.#answers = {
+      ...jobHandlers(options),
       information: (incarnation) => informationOf(nodeName, configuration.clusterId, incarnation),
       calls: (incarnation) => incarnation.monitor.callFigures(),
       progress: (incarnation) => incarnation.subsystems.operations.progress(),
@@ -97,25 +105,8 @@ export class RpcHandlers implements Rpc {
       disks: async () => (await import("../storage/discovery.ts")).discoverDisks(),
       diskSpaces: ({ node }) => diskSpacesHere(node.stateMachine.state, nodeName),
       rescanDisk: async (_incarnation, id) => ({ sizeBytes: await rescanDisk(id) }),
-      growDisk: (_incarnation, order) => growFileSystem(order),
-      rbdImage: async (_incarnation, order) =>
-        (await import("../storage/drivers/rbd/administration.ts")).administerImage(order),
-      poolQuery: poolOrder,
-      poolChange: poolOrder,
-      machineQuery: (_incarnation, about) => vmOrder(about),
-      machineChange: (_incarnation, about) => vmOrder(about),
-      vmJob: (_incarnation, about) => this.#vmJobs.answer(about, vmOrder),
-      backupJob: (_incarnation, about) =>
-        this.#backupJobs.answer(about, async (order, control) =>
-          (await import("./backups/orders.ts")).answerBackupOrder(order, options, control),
-        ),
       backupProgress: ({ subsystems, node }) => subsystems.backups.progress(node.stateMachine.state),
       shareSessions: async (_incarnation, order) => (await import("./share-sessions.ts")).sessionsHere(order),
-      controlProgram: async ({ node, monitor }, order) => {
-        const { controlProgram } = await import("./program-control.ts");
-        return { problem: await controlProgram(node.stateMachine.state, secrets, monitor, order) };
-      },
-      fenceStep: ({ node }, step) => fenceStepHere(node, step),
       fixUnits: (incarnation, about) => incarnation.subsystems.units.fix(about),
       agent: (_incarnation, about) => describeAgent(about),
       events: (_incarnation, about) => history().events.known(about),
@@ -145,6 +136,11 @@ export class RpcHandlers implements Rpc {
     return Buffer.from(JSON.stringify(await this.#answers[what as RpcMethod](incarnation, about as never)));
   }
 
+  level(): number {
+    const state = this.#incarnation()?.node.stateMachine.state;
+    return state === undefined ? 0 : levelOf(state);
+  }
+
   async ask<Method extends RpcMethod>(
     nodeName: string,
     what: Method,
@@ -153,13 +149,31 @@ export class RpcHandlers implements Rpc {
     const incarnation = this.#incarnation();
     if (incarnation === null) return null;
     if (nodeName === this.#nodeName) return this.#answers[what](incarnation, ...about);
+    const { result = null, problem, isSilent } = await this.call(nodeName, what, ...about);
+    if (problem !== undefined && isSilent !== true)
+      this.#logLimited(nodeName, `RPC '${what}' to ${nodeName}: ${problem}`);
+    return result;
+  }
+
+  async call<Method extends RpcMethod>(
+    nodeName: string,
+    what: Method,
+    ...about: RpcArguments<Method>
+  ): Promise<Reply<RpcResult<Method>>> {
+    const incarnation = this.#incarnation();
+    if (incarnation === null) return SILENCE;
+    try {
+      if (nodeName === this.#nodeName) return { result: await this.#answers[what](incarnation, ...about) };
+    } catch (error) {
+      return failedCall(error);
+    }
     const { replica, stateMachine } = incarnation.node;
     const { status } = replica;
     const member =
       status.phase === "active"
         ? status.members.find(({ node }) => stateMachine.state.tables.nodes.get(String(node))?.name === nodeName)
         : undefined;
-    return member === undefined ? null : askNode(incarnation.engine, member, what, ...about);
+    return member === undefined ? SILENCE : askNode(incarnation.engine, member, what, ...about);
   }
 
   askOthers<Method extends RpcMethod>(

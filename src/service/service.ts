@@ -153,6 +153,7 @@ export class ClusterService implements ServiceFacade {
     });
     this.#sampler = this.#createSampler();
     this.rpc = new RpcHandlers({
+      log: (line) => this.#options.log(line),
       nodeName: options.node,
       directory,
       configuration,

@@ -37,7 +37,8 @@ export async function shareSessions(
   const lists = copies.map(async ({ node, nodeId, resource }) => {
     const nodeNumber = server.type === SCALE_OUT_FILE_SERVER ? nodeId - 1 : null;
     const order: SessionOrder = { resource, paths, nodeNumber, filter, closes };
-    const answer = (await rpc.ask(node, "shareSessions", order)) ?? { problem: "it does not answer" };
+    const reply = await rpc.call(node, "shareSessions", order);
+    const answer = reply.result ?? { problem: reply.problem };
     if ("sessions" in answer) return answer.sessions.map((session) => ({ node, ...session }));
     const what = `The clients on ${node} are not known: ${answer.problem}.`;
     throw new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster why ${node}` });

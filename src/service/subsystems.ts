@@ -165,7 +165,9 @@ function watchDisk(options: SubsystemOptions, incarnation: Parts, onDead: (reaso
       const others =
         status.phase === "active" ? status.members.filter(({ node }) => node !== incarnation.member.node) : [];
       return Promise.all(
-        others.map(async (member) => (await askNode(incarnation.engine, member, "information"))?.diskWaitsMs ?? null),
+        others.map(
+          async (member) => (await askNode(incarnation.engine, member, "information")).result?.diskWaitsMs ?? null,
+        ),
       );
     },
     onDead,

@@ -14,7 +14,6 @@ import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { FenceTest } from "../model/fence-test.ts";
 import type { CheckResult, ValidationReport, ValidationRequest } from "../model/validation.ts";
-import type { VmAnswer } from "../model/vm-requests.ts";
 import { FILTER_LEVEL } from "../model/vms.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { Examiner } from "../validation/examiner.ts";
@@ -30,6 +29,7 @@ import type { HostSettings } from "./directory/cluster-files.ts";
 import { leasePortOf } from "./engines/lease-channels.ts";
 import type { ServiceFacade } from "./facade.ts";
 import { testFence } from "./fence-test.ts";
+import { runJob } from "./peers/run-job.ts";
 import { takeDown } from "./take-down.ts";
 
 const READ_LIMIT_MS = 5_000;
@@ -102,7 +102,10 @@ export class ClusterValidation {
     const problem = "it is down, its TCP port for transfers is closed, or it runs an older release";
     return {
       name,
-      answer: async (step) => (await this.#service.rpc.ask(name, "validate", step)) ?? { problem },
+      answer: async (step) => {
+        const reply = await this.#service.rpc.call(name, "validate", step);
+        return reply.result ?? { problem: reply.isSilent ? problem : reply.problem };
+      },
     };
   }
 
@@ -156,10 +159,9 @@ export class ClusterValidation {
       hardware === null ? [] : { role: name, type: hardware.machineType },
     );
     const ask = async ({ name: node }: { readonly name: string }) => {
-      const order = { name: "support", order: {} } as const;
-      const answer = (await this.#service.rpc.ask(node, "machineQuery", order)) as VmAnswer<"support"> | null;
+      const { result, problem, isSilent } = await runJob(this.#service.rpc, node, "vm.support", {});
       // A node without a working QEMU is a finding of the check of roles, if it is a possible owner.
-      const value = answer !== null && "problem" in answer ? [] : answer?.result.deprecatedMachineTypes;
+      const value = problem !== undefined && !isSilent ? [] : result?.deprecatedMachineTypes;
       return { node, types: value === undefined ? { problem: "it is down, or runs an older release" } : { value } };
     };
     return {

@@ -113,7 +113,7 @@ test("operations of virtual machines", { timeout: 900_000 }, (t) =>
       await cluster.muster("n3", "role", "start", "web", "--on", "n2");
       await cluster.muster("n3", "vm", "stop", "web", "--turn-off");
       const { exited, id } = await hold("n1", "snapshot", "create", "web", "first");
-      await sleepMs(ANSWER_LIMITS_MS.vmJob + 1_000);
+      await sleepMs(ANSWER_LIMITS_MS.job + 1_000);
       release();
       const { code, printed } = await exited;
       assert.deepEqual([code, await snapshots()], [0, ["first"]]);

@@ -30,11 +30,11 @@ export async function reloadRole(work: Work, { group }: InputOf<"role reload">):
   for (const { id, name: resource, nodes } of running)
     for (const node of nodes) {
       const order = { resource: id, action: "reload" } as const;
-      const answer = work.dryRun ? { problem: null } : await work.facade.rpc.ask(node, "controlProgram", order);
-      const problem = answer === null ? "the node does not answer" : answer.problem;
+      const reply = work.dryRun ? null : await work.on(node, "program.control", order);
+      const problem = reply?.problem ?? reply?.result.problem ?? null;
       if (problem !== null) throw refuse(`'${resource}' on ${node} was not reloaded: ${problem}.`, "log");
       work.step(`Reload '${resource}' on ${node}`);
-      const unapplied = (await work.facade.rpc.ask(node, "controlProgram", { ...order, action: "unapplied" }))?.problem;
+      const unapplied = (await work.on(node, "program.control", { ...order, action: "unapplied" })).result?.problem;
       if (unapplied != null) work.warn(`In '${resource}', ${unapplied}: muster role restart ${quoteWord(name)}`);
     }
   for (const line of pendingLines(restartPending)) work.warn(line);

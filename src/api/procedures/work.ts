@@ -9,11 +9,15 @@ import { MusterError } from "../../model/errors.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
 import { PROCEDURE_OPERATIONS_LEVEL } from "../../model/operations.ts";
-import type { JobAnswer, JobRequest, ProcedurePlan } from "../../model/operations.ts";
+import type { ProcedurePlan } from "../../model/operations.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import { quoteWord } from "../../model/quote.ts";
+import type { DataOrderName } from "../../model/vm-requests.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
+import type { JobInput, JobName, JobReply } from "../../service/peers/jobs.ts";
+import { isLongJob } from "../../service/peers/jobs.ts";
+import { runJob } from "../../service/peers/run-job.ts";
 import { originOf } from "../audit.ts";
 import type { ProcedureTrail } from "../audit.ts";
 import { checkEffects, isAdministrator, runnerOf } from "../callers.ts";
@@ -23,9 +27,6 @@ import { ProcedureOperation } from "./operation.ts";
 const COMMAND_MS = 15_000;
 const POLL_MS = 40;
 const WAIT_DEFAULT_MS = 300_000;
-/** A node with a job may be unreachable for this long. */
-const JOB_SILENCE_MS = 30_000;
-const JOB_RETRY_MS = 500;
 
 /** The options that every procedure takes. */
 interface Query {
@@ -135,34 +136,32 @@ export class Work {
     return this.#mayCancel && this.#operation!.isCancelled;
   }
 
-  /** For long work that is no {@link job}. @param fraction from 0 to 1 */
+  /** For long work that is not a job. @param fraction from 0 to 1 */
   progress(fraction: number): void {
     this.#operation?.progress(fraction);
   }
 
   /**
-   * Has a node do work of any length (service/operations/jobs.ts), and passes its progress and a cancellation on.
+   * Has a node do a job of any length (service/peers/jobs.ts), and passes its progress and a cancellation on.
    *
-   * @param ask sends the RPC of this kind of job
-   * @returns null if the node was lost or restarted; its work may then be half done
+   * @throws MusterError MUSTER_CANCELLED before a long job. A failure of the job is the reply's `problem`
    */
-  async job<Order, Result>(
-    order: Order,
-    ask: (request: JobRequest<Order>) => Promise<JobAnswer<Result> | null>,
-  ): Promise<Result | null> {
+  on<Name extends Exclude<JobName, `vm.${DataOrderName}`>>(node: string, name: Name, input: JobInput<Name>) {
+    return this.uncheckedOn(node, name, input);
+  }
+
+  /** As {@link on}, also for jobs that replace or remove a guest's data. vms/data.ts checks the ownership first. */
+  async uncheckedOn<Name extends JobName>(node: string, name: Name, input: JobInput<Name>): Promise<JobReply<Name>> {
+    if (!isLongJob(name)) return runJob(this.facade.rpc, node, name, input);
     this.throwIfCancelled();
-    const id = randomBytes(9).toString("base64url");
-    let start: Order | undefined = order;
-    for (let heardMs = monotonicMs(); monotonicMs() - heardMs < JOB_SILENCE_MS;) {
-      const answer: JobAnswer<Result> | null = await ask({ id, start, cancel: this.isCancelled });
-      if (answer?.kind === "done") return answer.result;
-      if (answer?.kind === "unknown") break;
-      if (answer === null) await sleepMs(JOB_RETRY_MS);
-      else [start, heardMs] = [undefined, monotonicMs()];
-      if (typeof answer?.fraction === "number") this.#operation?.progress(answer.fraction);
-    }
+    const reply = await runJob(this.facade.rpc, node, name, input, this);
+    if (reply.isSilent) this.markIncomplete();
+    return reply;
+  }
+
+  /** Records that some work may be half done, so that `status` reports the operation if it fails. */
+  markIncomplete(): void {
     this.#isIncomplete = true;
-    return null;
   }
 
   /** Waits until `state` is as new as the cluster. */

@@ -76,10 +76,10 @@ function serviceLogRoute(server: ApiServer, facade: ServiceFacade): void {
     },
     async ({ params }) => {
       const { name } = describeNode(facade.state(), params.node);
-      const lines = await facade.rpc.ask(name, "serviceLog");
-      if (lines === null)
+      const { result: lines, problem, isSilent } = await facade.rpc.call(name, "serviceLog");
+      if (lines === undefined)
         throw new MusterError("MUSTER_NOT_AS_ASKED", {
-          what: `${name} does not answer.`,
+          what: isSilent ? `${name} does not answer.` : `On ${name}, ${problem}.`,
           command: `muster why ${name}`,
         });
       return lines;

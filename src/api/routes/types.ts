@@ -18,14 +18,10 @@ export function typeRoutes(server: ApiServer, facade: ServiceFacade): void {
     async () => {
       const nodes = describeNodes(facade.state()).filter(({ state }) => state !== "Down" && state !== "StateUnknown");
       const answers = await Promise.all(
-        nodes.map(
-          async ({ name }) =>
-            (await facade.rpc.ask(name, "types")) ?? {
-              node: name,
-              types: [],
-              problems: [{ file: "", problem: "the node does not answer" }],
-            },
-        ),
+        nodes.map(async ({ name }) => {
+          const reply = await facade.rpc.call(name, "types");
+          return reply.result ?? { node: name, types: [], problems: [{ file: "", problem: reply.problem }] };
+        }),
       );
       return answers;
     },

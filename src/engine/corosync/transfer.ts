@@ -337,8 +337,8 @@ export class Transfer {
 
   #ask(socket: TLSSocket, from: Member, request: Uint8Array, leftMs: number, timeoutMs: number): Promise<Uint8Array> {
     const { clusterId, self, protocolVersion, lowestVersion } = this.#options;
-    const notReachable = (problem: string): MusterError =>
-      new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem, tcp: "open" });
+    const notReachable = (problem: string, answer = "none"): MusterError =>
+      new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem, tcp: "open", answer });
     return new Promise((resolve, reject) => {
       socket.removeAllListeners("error");
       const channel = new Channel(socket, FETCH_BYTES_MAX);
@@ -368,7 +368,7 @@ export class Transfer {
               limit: `${SERVED_MAX} at once`,
             }),
           );
-        if (!text.startsWith(REFUSED_VERSION)) return fail(notReachable(text));
+        if (!text.startsWith(REFUSED_VERSION)) return fail(notReachable(text, "failure"));
         fail(
           new MusterError("MUSTER_VERSION_MISMATCH", {
             node: from.node,

@@ -136,8 +136,8 @@ export function fetchFrom(
   }
   const { credentials } = options;
   const name = directName(options.clusterId, from);
-  const notReachable = (problem: string): MusterError =>
-    new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem });
+  const notReachable = (problem: string, answer = "none"): MusterError =>
+    new MusterError("MUSTER_NOT_REACHABLE", { address: `node ${from.node}`, problem, answer });
   return new Promise((resolve, reject) => {
     const socket = connect({ path: name });
     const channel = new Channel(socket, HANDSHAKE_BODY_BYTES_MAX);
@@ -162,7 +162,7 @@ export function fetchFrom(
           channel.reader.bodyBytesMax = FETCH_BYTES_MAX;
           channel.onFrame = (type, body) => {
             if (type === Frame.Reply) return finish(() => resolve(body));
-            fail(notReachable(type === Frame.Failure ? body.toString() : "not a reply"));
+            fail(type === Frame.Failure ? notReachable(body.toString(), "failure") : notReachable("not a reply"));
           };
           channel.send(frame(Frame.Request, request));
         },

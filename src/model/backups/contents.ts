@@ -145,13 +145,6 @@ export interface BackupOrders {
 export type BackupOrderName = keyof BackupOrders;
 export type BackupOrder<Name extends BackupOrderName> = Parameters<BackupOrders[Name]>[0];
 export type BackupResult<Name extends BackupOrderName> = ReturnType<BackupOrders[Name]>;
-export type NamedBackupOrder<Name extends BackupOrderName = BackupOrderName> = {
-  readonly name: Name;
-  readonly order: BackupOrder<Name>;
-};
-export type BackupAnswer<Name extends BackupOrderName = BackupOrderName> =
-  | { readonly result: BackupResult<Name> }
-  | { readonly problem: string };
 
 /** The disks of a guest that its backup has: those that it writes to, and a seed of cloud-init in its directory. */
 export function savedDisksOf({ disks, stateDirectory }: VmSpec): VmDisk[] {

@@ -7,6 +7,7 @@ import { configurationTestsOf } from "../../model/program-control.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { ResourceView } from "../../model/views.ts";
 import type { Rpc } from "../peers/rpc.ts";
+import { runJob } from "../peers/run-job.ts";
 
 /** A program with a mistake in its configuration files keeps running, but would not start again. */
 
@@ -28,7 +29,8 @@ export async function testConfigurations(rpc: Rpc, resources: readonly ResourceV
     ({ type, privateProperties }) => configurationTestsOf(type, privateProperties).length > 0,
   );
   const test = async ({ id, name }: ResourceView, node: string): Promise<void> => {
-    const { problem = null } = (await rpc.ask(node, "controlProgram", { resource: id, action: "test" })) ?? {};
+    const { problem = null } =
+      (await runJob(rpc, node, "program.control", { resource: id, action: "test" })).result ?? {};
     if (problem !== null) throw new MusterError("MUSTER_BAD_CONFIGURATION", { name, node, problem, retry });
   };
   await Promise.all(tested.flatMap((one) => one.nodes.map((node) => test(one, node))));

@@ -22,7 +22,7 @@ import type { BackupClaim, BackupTarget, BackupTask, BackupWork } from "../../mo
 import type { CommandOf } from "../../model/commands/index.ts";
 import { snapshotVolume } from "../../model/pools.ts";
 import { pollUntil, sleepMs } from "../../platform/clock.ts";
-import { answerPoolOrder } from "../storage/pool-orders.ts";
+import { requirePools, snapshotOn } from "../storage/pool-jobs.ts";
 import type { Pools } from "../storage/pools.ts";
 import { backupOf } from "./configuration.ts";
 import { openRepository } from "./orders.ts";
@@ -161,8 +161,11 @@ async function backUp(
 
 async function snapshotDisk({ pools, state }: TaskOptions, { snapshot, directory }: FilesSource, name: string) {
   const { disk, copy } = snapshot as Extract<typeof snapshot, { kind: "disk" }>;
-  const answer = await answerPoolOrder({ name: "snapshot", order: { disk, copy, mountPoint: directory, name } }, pools);
-  if ("problem" in answer) throw new Error(`the snapshot of ${directory} failed: ${answer.problem}`);
+  try {
+    await snapshotOn(requirePools(pools), { disk, copy, mountPoint: directory, name });
+  } catch (cause) {
+    throw new Error(`the snapshot of ${directory} failed: ${(cause as Error).message}`, { cause });
+  }
   if (copy === null) return null;
   const device = (): string | undefined =>
     allPools(state())

@@ -40,7 +40,7 @@ export function createResourceFiles(
   };
   const ask = async <Method extends RpcMethod>(node: NodeId, what: Method, ...about: RpcArguments<Method>) => {
     const member = others().find((one) => one.node === node);
-    return member === undefined ? null : askNode(incarnation.engine, member, what, ...about);
+    return member === undefined ? null : ((await askNode(incarnation.engine, member, what, ...about)).result ?? null);
   };
   return new ResourceFiles({
     self,

@@ -6,7 +6,7 @@ import { HangTimer, withinMs } from "../../platform/clock.ts";
 const ANSWER_WITHIN_MS = 1_000;
 /** A job whose caller has been silent for this long is cancelled, and its result is dropped. */
 const ABANDONED_AFTER_MS = 60_000;
-const JOBS_MAX = 256;
+const JOBS_MAX = 512;
 
 interface Job<Result> {
   readonly abort: AbortController;
@@ -48,6 +48,12 @@ export class Jobs<Order, Result> {
     job.timer.unref();
     const done = job.result.then((result) => ({ kind: "done", result }) as const);
     return (await withinMs(done, ANSWER_WITHIN_MS, null)) ?? { kind: "running", fraction: job.fraction };
+  }
+
+  /** Drops a finished job for which no caller will ask again. */
+  forget(id: string): void {
+    this.#jobs.get(id)?.timer?.stop();
+    this.#jobs.delete(id);
   }
 
   #start(id: string, run: (control: JobControl) => Promise<Result>): void {

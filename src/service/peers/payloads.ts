@@ -3,7 +3,6 @@ import type { GroupId, ResourceId } from "../../model/identifiers.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { UsageView } from "../../model/usage.ts";
-import type { VmOrder, VmOrderName } from "../../model/vm-requests.ts";
 
 /** Arguments and results of RPCs that belong to no lower layer. Nodes of the previous release send and read them. */
 
@@ -65,10 +64,17 @@ export type UsageRequest = { readonly of: "node" | "latest" } | { readonly of: "
 
 export type UsageAnswer = Omit<UsageView, "missing">;
 
-export interface NamedOrder<Name extends VmOrderName = VmOrderName> {
-  readonly name: Name;
-  readonly order: VmOrder<Name>;
-}
+/** The result of a call to a node, or why there is none, as a clause about that node. */
+export type Reply<Result> =
+  | { readonly result: Result; readonly problem?: undefined; readonly isSilent?: undefined }
+  | {
+      readonly result?: undefined;
+      readonly problem: string;
+      /** No answer has arrived, so it is not known what the node has done. */
+      readonly isSilent?: true;
+    };
+
+export const SILENCE = { problem: "the node does not answer", isSilent: true } as const;
 
 /** The file system of a cluster disk, as its owner measures it. */
 export interface DiskSpace {

@@ -5,46 +5,42 @@ import type { EventQuery } from "../../history/events.ts";
 import type { FailoverQuery } from "../../history/waterfall.ts";
 import type { AgentName } from "../../model/agents.ts";
 import type { AlertTrial } from "../../model/alerts.ts";
-import type { BackupAnswer, NamedBackupOrder } from "../../model/backups/contents.ts";
 import type { CallFigures } from "../../model/calls.ts";
 import type { SeenDisk } from "../../model/disks.ts";
 import type { ErrorBody } from "../../model/errors.ts";
+import { MusterError } from "../../model/errors.ts";
 import type { ClusterEvent } from "../../model/events.ts";
 import type { Failover } from "../../model/failovers.ts";
 import type { UnitFix } from "../../model/findings.ts";
 import type { OutputLine, PastView } from "../../model/history.ts";
 import type { Member, NodeId } from "../../model/identifiers.ts";
 import type { JobAnswer, JobRequest, OperationProgress } from "../../model/operations.ts";
-import type { NamedPoolOrder, PoolAnswer } from "../../model/pool-orders.ts";
-import type { ProgramOrder } from "../../model/program-control.ts";
-import type { ImageAnswer, ImageOrder } from "../../model/rbd.ts";
 import type { RealmTrial } from "../../model/realms.ts";
 import type { ReplicaFigures } from "../../model/replicas.ts";
 import type { NodeInformation, NodeTypes } from "../../model/views.ts";
-import type { VmAnswer, VmOrderName } from "../../model/vm-requests.ts";
-import type { FenceStep, FenceStepResult } from "../../storage/fence-steps.ts";
-import type { Grown, GrowOrder } from "../../storage/grow.ts";
 import type { Step } from "../../validation/examiner.ts";
 import type { Fact } from "../../validation/rules/facts.ts";
+import type { JobReply, NamedJob, NodeJobs } from "./jobs.ts";
 import type {
-  Examination,
   AgentAnswer,
   Contents,
   DiskSpace,
-  UnitFixRequest,
-  PastRequest,
-  OutputRequest,
+  Examination,
   OutputAnswer,
-  UsageRequest,
+  OutputRequest,
+  PastRequest,
+  Reply,
+  UnitFixRequest,
   UsageAnswer,
-  NamedOrder,
+  UsageRequest,
 } from "./payloads.ts";
+import { SILENCE } from "./payloads.ts";
 
 /**
  * The RPCs between nodes, with their argument and result. Both travel as JSON. Nodes of the previous release call
  * and answer them during an upgrade, so names and shapes can only be extended.
  */
-export interface Rpcs {
+export interface Rpcs extends Level6Rpcs {
   information(): NodeInformation;
   calls(nothing: null): readonly CallFigures[];
   /** The progress of the node's operations, by their ids. */
@@ -64,25 +60,11 @@ export interface Rpcs {
   diskSpaces(): readonly DiskSpace[];
   /** The size is null if the node does not have the disk. */
   rescanDisk(id: string): { readonly sizeBytes: number | null };
-  growDisk(order: GrowOrder): Grown;
-  /** Creates, enlarges or inspects a Ceph image. */
-  rbdImage(order: ImageOrder): ImageAnswer;
-  /** The node's part of a command about a pool. The two differ only in their timeout. */
-  poolQuery(order: NamedPoolOrder): PoolAnswer;
-  poolChange(order: NamedPoolOrder): PoolAnswer;
-  /** The node's part of a `muster vm` command. The two differ only in their timeout. */
-  machineQuery(order: NamedOrder): VmAnswer<VmOrderName>;
-  machineChange(order: NamedOrder): VmAnswer<VmOrderName>;
-  /** The same as a job, from functional level 6 on. */
-  vmJob(request: JobRequest<NamedOrder>): JobAnswer<VmAnswer<VmOrderName>>;
-  /** The node's part of a `muster backup` command. */
-  backupJob(request: JobRequest<NamedBackupOrder>): JobAnswer<BackupAnswer>;
+  /** Starts, follows or cancels a job. Call it through `runJob`. */
+  job(request: JobRequest<NamedJob>): JobAnswer<JobReply>;
   /** The bytes that the node's running backups have read, by the keys of their tasks. */
   backupProgress(): Readonly<Record<string, number>>;
   shareSessions(order: SessionOrder): { readonly sessions: readonly LocalSession[] } | { readonly problem: string };
-  /** Tests the configuration of a running program, or reloads it. */
-  controlProgram(order: ProgramOrder): { readonly problem: string | null };
-  fenceStep(step: FenceStep): FenceStepResult;
   /** Leaves the systemd services of roles to the cluster. */
   fixUnits(request: UnitFixRequest): UnitFix;
   agent(name: AgentName): AgentAnswer;
@@ -106,6 +88,27 @@ export interface Rpcs {
   validate(step: Step): Fact<unknown>;
 }
 
+/** A job of release 0.5.0. Its name lacks the feature, which the RPC implies. */
+export interface Level6Order {
+  readonly name: string;
+  readonly order: unknown;
+}
+
+/** Only for level-6-jobs.ts. */
+interface Level6Rpcs {
+  growDisk: NodeJobs["disk.grow"];
+  rbdImage: NodeJobs["disk.image"];
+  fenceStep: NodeJobs["disk.fenceStep"];
+  controlProgram: NodeJobs["program.control"];
+  poolQuery(order: Level6Order): JobReply;
+  poolChange(order: Level6Order): JobReply;
+  machineQuery(order: Level6Order): JobReply;
+  /** Release 0.5.0 sends it in dry runs. */
+  machineChange(order: Level6Order): JobReply;
+  vmJob(request: JobRequest<Level6Order>): JobAnswer<JobReply>;
+  backupJob(request: JobRequest<Level6Order>): JobAnswer<JobReply>;
+}
+
 export type RpcMethod = keyof Rpcs;
 export type RpcArguments<Method extends RpcMethod> = Parameters<Rpcs[Method]>;
 export type RpcResult<Method extends RpcMethod> = ReturnType<Rpcs[Method]>;
@@ -124,6 +127,7 @@ export const ANSWER_LIMITS_MS: Readonly<Record<RpcMethod, number>> = {
   disks: 120_000,
   diskSpaces: 2_000,
   rescanDisk: 120_000,
+  job: 25_000,
   growDisk: 120_000,
   rbdImage: 120_000,
   poolQuery: 60_000,
@@ -161,7 +165,15 @@ export interface NodeAnswered<Answer> {
 
 /** Calls the nodes of this node's view. */
 export interface Rpc {
-  /** The node may be this one. @returns null when it does not answer */
+  /** The cluster's functional level, which decides what other nodes understand; 0 while this node has no state. */
+  level(): number;
+  /** Calls a node, which may be this one. Never throws. */
+  call<Method extends RpcMethod>(
+    nodeName: string,
+    what: Method,
+    ...about: RpcArguments<Method>
+  ): Promise<Reply<RpcResult<Method>>>;
+  /** As `call`, for a caller that can do without the result. @returns null if there is none; an error is logged */
   ask<Method extends RpcMethod>(
     nodeName: string,
     what: Method,
@@ -174,14 +186,24 @@ export interface Rpc {
   ): Promise<readonly NodeAnswered<RpcResult<Method>>[]>;
 }
 
-/** Calls another node. @returns null when it does not answer */
+/** Calls another node. Never throws. */
 export function askNode<Method extends RpcMethod>(
   engine: Engine,
   member: Member,
   what: Method,
   ...about: RpcArguments<Method>
-): Promise<RpcResult<Method> | null> {
-  return callNode(engine, member, what, ...about).catch(() => null);
+): Promise<Reply<RpcResult<Method>>> {
+  return callNode(engine, member, what, ...about).then((result) => ({ result }), failedCall);
+}
+
+/** The reply for a call that has thrown. Only a timeout or a failed connection means that the node does not answer. */
+export function failedCall(error: unknown): Reply<never> {
+  const { code, details, message } = MusterError.from(error);
+  if (code === "MUSTER_TIMEOUT") return SILENCE;
+  const why = String(details["problem"] ?? message).replace(/\.$/, "");
+  return code === "MUSTER_NOT_REACHABLE" && details["answer"] !== "failure"
+    ? { ...SILENCE, problem: `${SILENCE.problem} (${why})` }
+    : { problem: `the request has failed: ${why}` };
 }
 
 /** The same. @throws MusterError why it does not answer */

@@ -9,8 +9,8 @@ import type { InputOf, OutcomeOf, ProcedureName } from "../../../src/model/proce
 import { vmSpecOf } from "../../../src/model/vms.ts";
 import { sealCommand } from "../../../src/service/admission/secret-values.ts";
 import { tendFormerData } from "../../../src/service/backups/former-data-keeper.ts";
-import { answerBackupOrder } from "../../../src/service/backups/orders.ts";
 import { runTask } from "../../../src/service/backups/tasks.ts";
+import { answerBackupOrder } from "../../support/jobs.ts";
 import { FacadeOfCore } from "../../unit/api/facade.ts";
 import { DISK_BYTES, PASSWORD } from "./storage.ts";
 import type { Storage } from "./storage.ts";

@@ -6,7 +6,7 @@ import { imageNameOf, savedDisksOf } from "../../../src/model/backups/contents.t
 import type { BackupOrder, GuestSource } from "../../../src/model/backups/contents.ts";
 import { asidePlaceOf, placeOf } from "../../../src/model/backups/former-data.ts";
 import type { VmOrder } from "../../../src/model/vm-requests.ts";
-import type { NamedOrder } from "../../../src/service/peers/payloads.ts";
+import type { Level6Order } from "../../../src/service/peers/rpc.ts";
 import { DISK_BYTES } from "./storage.ts";
 import type { Storage } from "./storage.ts";
 
@@ -40,7 +40,7 @@ export function openStorage(): Storage {
   };
 }
 
-function answerVmOrder({ name, order }: NamedOrder) {
+function answerVmOrder({ name, order }: Level6Order) {
   const { disks: named = [], images = [], dryRun } = order as Partial<VmOrder<"create"> & VmOrder<"remove">>;
   const missing = named.filter(({ source }) => !disks.has(source)).map((disk) => disk.name);
   if (images.some(({ disk }) => disks.has(disk.source))) return { problem: "it exists already" };

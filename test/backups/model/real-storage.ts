@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { answerVmOrder } from "../../../src/service/vm-orders.ts";
+import { answerVmOrder } from "../../support/jobs.ts";
 import { DISK_BYTES, PASSWORD } from "./storage.ts";
 import type { Storage } from "./storage.ts";
 

@@ -1,4 +1,4 @@
-import type { NamedOrder } from "../../../src/service/peers/payloads.ts";
+import type { Level6Order } from "../../../src/service/peers/rpc.ts";
 
 /** The guests' disks and the repository of one sequence: in memory, or real. A disk is filled with one byte value. */
 export interface Storage {
@@ -17,7 +17,7 @@ export interface Storage {
   snapshots(): string[];
   /** As a cleanup rule of the target's server would. */
   removeSnapshot(id: string): void;
-  answerVmOrder(order: NamedOrder): Promise<unknown>;
+  answerVmOrder(order: Level6Order): Promise<unknown>;
   close(): void;
 }
 

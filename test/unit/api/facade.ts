@@ -8,6 +8,7 @@ import {
   expectedVolumesReport,
   findAlert,
   findReplicaSet,
+  levelOf,
   lossesOf,
   newestCopyCheck,
   risksOf,
@@ -34,9 +35,11 @@ import { EventFigures } from "../../../src/service/events/event-figures.ts";
 import { RepeatedChanges } from "../../../src/service/events/repeated-changes.ts";
 import type { ServiceFacade, ServiceStatus } from "../../../src/service/facade.ts";
 import { Jobs } from "../../../src/service/operations/jobs.ts";
+import type { NamedJob } from "../../../src/service/peers/jobs.ts";
 import { Joining } from "../../../src/service/peers/joining.ts";
-import type { NamedOrder } from "../../../src/service/peers/payloads.ts";
-import type { Rpc, RpcArguments, RpcMethod, RpcResult } from "../../../src/service/peers/rpc.ts";
+import { askAtLevel6 } from "../../../src/service/peers/level-6-jobs.ts";
+import { SILENCE } from "../../../src/service/peers/payloads.ts";
+import type { Level6Order, Rpc, RpcArguments, RpcMethod, RpcResult } from "../../../src/service/peers/rpc.ts";
 import { UsageOfNodes } from "../../../src/service/usage/usage-of-nodes.ts";
 import { Reports } from "../../../src/validation/reports.ts";
 import { validate } from "../../../src/validation/validate.ts";
@@ -71,6 +74,12 @@ export class FacadeOfCore implements ServiceFacade {
   readonly answers: Answers = {
     progress: () => this.#progress,
     disks: () => [],
+    // Tests answer for one feature at a time, as the RPCs of level 6 do.
+    job: async (node, request) => {
+      if (request.start !== undefined) this.#started.set(request.id, request.start);
+      return (await askAtLevel6(this.rpc, node, this.#started.get(request.id)!, request)).result ?? null;
+    },
+    checkReadiness: (node) => this.checkReadiness([node]).then(() => true),
     vmJob: (node, request) =>
       this.#jobs.answer(request, async (order, control) => {
         this.job = control;
@@ -84,7 +93,13 @@ export class FacadeOfCore implements ServiceFacade {
       problems: [],
     }),
   };
+  readonly #started = new Map<string, NamedJob>();
   readonly rpc: Rpc = {
+    level: () => levelOf(this.state()),
+    call: async (node, what, ...about) => {
+      const result = await this.rpc.ask(node, what, ...about);
+      return result === null ? SILENCE : { result };
+    },
     ask: async (node, what, ...about) => (await this.answers[what]?.(node, ...about)) ?? null,
     askOthers: (what, ...about) => {
       const others = this.configuration.nodes.filter(({ name }) => name !== this.nodeName);
@@ -95,7 +110,7 @@ export class FacadeOfCore implements ServiceFacade {
   };
   /** What the newest job of a node gets from its operation. */
   job: JobControl | null = null;
-  readonly #jobs = new Jobs<NamedOrder, never>();
+  readonly #jobs = new Jobs<Level6Order, never>();
   readonly #progress: Record<number, OperationProgress> = {};
   reportProgress = (id: number, fraction: number): void => void (this.#progress[id] = { fraction, leftMs: null });
   tasks = { figures: () => [] };
@@ -143,7 +158,7 @@ export class FacadeOfCore implements ServiceFacade {
   readonly usage = new UsageOfNodes(
     "n1",
     () => ({ stepMs: 15_000, samples: [], processors: null, memoryBytes: null, diskBytes: null }),
-    { ask: async () => null, askOthers: async () => [] },
+    { ...this.rpc, ask: async () => null, askOthers: async () => [] },
   );
   readonly agents: ServiceFacade["agents"] = {
     installed: () => [],

@@ -43,7 +43,7 @@ export function simulateBackups(facade: FacadeOfCore, calls: string[]): void {
       : { problem: "restic failed: wrong password" };
   };
   facade.answers.backupJob = (node, { start }) => {
-    const { name, order } = start!;
+    const { name, order } = start as { name: string; order: BackupOrder<"open" | "replace" | "extract"> };
     if (name === "open") return { kind: "done", result: open(order as BackupOrder<"open">) };
     const measure = { files: 1, sizeBytes: STORED.sizeBytes, usedBytes: STORED.sizeBytes };
     if (name === "measure") return { kind: "done", result: { result: [measure] } };

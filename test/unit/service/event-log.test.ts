@@ -37,7 +37,7 @@ class Nodes {
       },
       self: () => ({ id: at + 1, name: `node${at + 1}` }),
       state: () => null,
-      rpc: { ask: async () => null, askOthers } as Rpc,
+      rpc: { ask: async () => null, askOthers } as unknown as Rpc,
     });
   }
 }

@@ -8,7 +8,10 @@ test("one pool is shown with the figures of a Ceph that is too slow for the list
   const driver = Driver.started(1, true);
   driver.do({ verb: "pool.create", name: "slow", ceph: { pool: "rbd", settings: {} } });
   const answer = Promise.withResolvers<unknown>();
-  const rpc = { ask: () => answer.promise } as unknown as Rpc;
+  const rpc = {
+    level: () => 7,
+    call: async () => ({ result: { kind: "done", result: await answer.promise } }),
+  } as unknown as Rpc;
   const shown = poolWithFigures(driver.state, rpc, "node1", "slow");
   const [listed] = await poolsWithFigures(driver.state, rpc, "node1");
   assert.equal(listed!.state, "Unknown");

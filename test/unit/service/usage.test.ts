@@ -169,7 +169,7 @@ test("the history of a role is joined from all nodes, and a silent one is named"
     { node: "n1", answer: answer("n1", 20, 2, 3) },
     { node: "n3", answer: null },
   ];
-  const rpc = { ask: async () => null, askOthers: async () => others } as Rpc;
+  const rpc = { ask: async () => null, askOthers: async () => others } as unknown as Rpc;
   const usage = new UsageOfNodes("n2", () => answer("n2", 10, 1, 2), rpc);
   const { samples, diskBytes, missing } = await usage.ofRole("g1.5");
   assert.equal(samples.map(({ atMs, node }) => `${atMs} ${node}`).join(), "1 n2,2 n1,2 n2,3 n1");

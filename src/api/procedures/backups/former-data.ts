@@ -97,7 +97,7 @@ const measureText = ({ files, sizeBytes }: Measure): string => `${files} files w
 /** Someone who needed space may have deleted some of them. */
 async function measureAgain(work: Work, node: string, former: FormerData, allowsLess: boolean) {
   const replacements = replacementsNow(work.state, former);
-  const measures = await orderOn(work, node, "measure", { replacements, token: former.id });
+  const measures = await orderOn(work, node, "backup.measure", { replacements, token: former.id });
   for (const [at, one] of replacements.entries()) {
     const [was, is, place] = [former.measures?.[at] ?? null, measures[at]!, asidePlaceOf(one, former.id)];
     if (is === null && (was !== null || one.kind === "files"))
@@ -115,7 +115,7 @@ async function requireDetachedDisks(work: Work, node: string, { hardware, replac
   const disks = hardware
     .flatMap(({ after }) => savedDisksOf(vmSpecOf(after)))
     .filter(({ source }) => !replacements.some((one) => placeOf(one) === source));
-  if (disks.length > 0) await orderVm(work, node, "checkDisks", { disks });
+  if (disks.length > 0) await orderVm(work, node, "vm.checkDisks", { disks });
 }
 
 export async function discardFormerData(

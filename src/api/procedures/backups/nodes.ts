@@ -1,5 +1,6 @@
-import type { BackupAnswer, BackupOrder, BackupOrderName, BackupResult } from "../../../model/backups/contents.ts";
+import type { BackupOrderName } from "../../../model/backups/contents.ts";
 import { MusterError } from "../../../model/errors.ts";
+import type { JobInput, JobResult } from "../../../service/peers/jobs.ts";
 import type { Work } from "../work.ts";
 
 /** How the procedures of backups call nodes. */
@@ -9,26 +10,15 @@ export function failed(problem: string, next = "When that is fixed, repeat the c
   return new MusterError("MUSTER_BACKUP_FAILED", { problem, next });
 }
 
-/** Never throws for a problem of the node. */
-export async function tryOrderOn<Name extends BackupOrderName>(
+/** The result of `work.on`. @throws MusterError MUSTER_BACKUP_FAILED with the node's reason, or MUSTER_CANCELLED */
+export async function orderOn<Name extends `backup.${BackupOrderName}`>(
   work: Work,
   node: string,
   name: Name,
-  order: BackupOrder<Name>,
-): Promise<BackupAnswer<Name>> {
-  const answer = await work.job({ name, order }, (request) => work.facade.rpc.ask(node, "backupJob", request));
-  return (answer as BackupAnswer<Name> | null) ?? { problem: "the node does not answer" };
-}
-
-/** @throws MusterError MUSTER_BACKUP_FAILED with the node's reason, or MUSTER_CANCELLED */
-export async function orderOn<Name extends BackupOrderName>(
-  work: Work,
-  node: string,
-  name: Name,
-  order: BackupOrder<Name>,
-): Promise<BackupResult<Name>> {
-  const answer = await tryOrderOn(work, node, name, order);
-  if ("result" in answer) return answer.result;
+  input: JobInput<Name>,
+): Promise<JobResult<Name>> {
+  const reply = await work.on(node, name, input);
+  if (reply.problem === undefined) return reply.result;
   work.throwIfCancelled();
-  throw failed(`On ${node}, ${answer.problem}.`);
+  throw failed(`On ${node}, ${reply.problem}.`);
 }

@@ -58,7 +58,7 @@ export async function deleteFormerData(work: Work, id: string): Promise<void> {
   if ("waitsFor" in site)
     throw failed(`The data are not deleted yet, because ${site.waitsFor}.`, "They are deleted when that has changed.");
   const order = { step: "finish", replacements: site.replacements, token: id, staged: stagedIdOf(id) } as const;
-  await orderOn(work, site.node, "replace", order);
+  await orderOn(work, site.node, "backup.replace", order);
   // That node may have reported it already.
   await work.internally({ verb: "formerdata.delete", id }).catch(() => undefined);
 }
@@ -154,7 +154,7 @@ export class Replacer {
   async #take(step: RestoreStep, replacements = this.#exchange.replacements): Promise<void> {
     const { id: token, backup, node } = this.#options;
     const names = { token, staged: this.#isRecorded ? stagedIdOf(token) : undefined, undoes: this.#exchange.undoes };
-    const notes = await orderOn(this.#work, node(), "replace", { step, backup, replacements, ...names });
+    const notes = await orderOn(this.#work, node(), "backup.replace", { step, backup, replacements, ...names });
     for (const note of notes ?? []) this.#work.warn(note);
   }
 
@@ -166,7 +166,7 @@ export class Replacer {
     const work = this.#work;
     const site = siteOfFormer(work.state, work.state.tables.formerData.get(id)!);
     if ("waitsFor" in site) throw failed(`The former data are not measured, because ${site.waitsFor}.`);
-    const measures = await orderOn(work, site.node, "measure", { replacements: site.replacements, token: id });
+    const measures = await orderOn(work, site.node, "backup.measure", { replacements: site.replacements, token: id });
     await work.internally({ verb: "formerdata.set", id, measures });
   }
 

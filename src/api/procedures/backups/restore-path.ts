@@ -63,7 +63,7 @@ export async function restorePath(
   if (work.dryRun) return work.outcome(role);
   const paths = { path: path.slice((source ?? tree).shownAt!.length + 1), newPath: wanted.slice(shownAt.length + 1) };
   const order = { backup: reference, part: manifest.parts.indexOf(tree), directory, ...paths };
-  const result = await orderOn(work, node, "extract", order).catch((error: MusterError) => {
+  const result = await orderOn(work, node, "backup.extract", order).catch((error: MusterError) => {
     throw error.message.includes("is damaged") ? adviseOnDamage(error, reference) : error;
   });
   if (result === null)

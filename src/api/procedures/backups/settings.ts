@@ -12,7 +12,7 @@ import type { BackupPasswordOutcome } from "../../../model/procedures/backups.ts
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import type { Work } from "../work.ts";
-import { failed, orderOn, tryOrderOn } from "./nodes.ts";
+import { failed, orderOn } from "./nodes.ts";
 import { requireRecords } from "./records.ts";
 
 /** The targets and jobs of backups. All of these throw MusterError. */
@@ -39,8 +39,8 @@ async function checkOnAllNodes(work: Work, target: BackupTarget, id: string | nu
   for (const { name } of nodes.filter((one) => !isUp(one))) work.warn(`It was not tried on ${name}, which is not up.`);
   const problems = await Promise.all(
     nodes.filter(isUp).map(async ({ name }) => {
-      const answer = await tryOrderOn(work, name, "open", { target, creates: false });
-      if ("problem" in answer) return [`On ${name}, ${answer.problem}.`];
+      const answer = await work.on(name, "backup.open", { target, creates: false });
+      if (answer.problem !== undefined) return [`On ${name}, ${answer.problem}.`];
       const found = answer.result === null ? "no" : "another";
       return answer.result === id ? [] : [`${name} finds ${found} repository there. All nodes must see the same one.`];
     }),
@@ -61,10 +61,10 @@ export async function addTarget(work: Work, input: InputOf<"backup target add">)
   const command = { verb: "backuptarget.create", ...input, password } as const;
   await work.rehearse([command], { examine: false });
   const target = { name, repository, password, bandwidth: 0, verifyDays: 0, ...sealed(work, command) };
-  const answer = await tryOrderOn(work, work.here, "open", { target, creates: false });
-  if ("problem" in answer && given === undefined && answer.problem.includes("wrong password"))
+  const answer = await work.on(work.here, "backup.open", { target, creates: false });
+  if (answer.problem !== undefined && given === undefined && answer.problem.includes("wrong password"))
     throw invalid("password", "the repository exists already. Give its password with --password-file");
-  if ("problem" in answer) throw failed(`On ${work.here}, ${answer.problem}.`);
+  if (answer.problem !== undefined) throw failed(`On ${work.here}, ${answer.problem}.`);
   await checkOnAllNodes(work, target, answer.result);
   const risk = whyTargetIsAtRisk(work.state, name, repository);
   if (risk !== null) work.warn(risk);
@@ -72,7 +72,7 @@ export async function addTarget(work: Work, input: InputOf<"backup target add">)
   if (work.dryRun) return { ...work.outcome(name), password: "" };
   if (answer.result === null) {
     work.remains(`An empty repository may remain in ${repository}. Remove it before you try again.`);
-    await checkOnAllNodes(work, target, await orderOn(work, work.here, "open", { target, creates: true }));
+    await checkOnAllNodes(work, target, await orderOn(work, work.here, "backup.open", { target, creates: true }));
   }
   await work.command(command);
   const job = work.state.tables.backupJobs.has("nightly") ? name : "nightly";
@@ -88,7 +88,7 @@ export async function setTarget(work: Work, input: InputOf<"backup target set">)
   const target = { ...findBackupTarget(work.state, input.target), ...sealed(work, input) };
   checkAppendOnly(work, input);
   if ((input.password ?? input.environment) !== undefined) {
-    const id = await orderOn(work, work.here, "open", { target, creates: false });
+    const id = await orderOn(work, work.here, "backup.open", { target, creates: false });
     if (id === null) throw failed(`${work.here} finds no repository in ${target.repository}.`);
   }
   await work.command({ verb: "backuptarget.set", ...input });

@@ -6,6 +6,7 @@ import { invalid, MusterError } from "../../../model/errors.ts";
 import type { InputOf, OutcomeOf } from "../../../model/procedures/index.ts";
 import type { ImageOrder } from "../../../model/rbd.ts";
 import { writeSize } from "../../../model/sizes.ts";
+import type { Reply } from "../../../service/peers/payloads.ts";
 import type { Rpc } from "../../../service/peers/rpc.ts";
 import { findPooled, growPooled, requireSpaceInCeph } from "../pools/disks.ts";
 import type { Work } from "../work.ts";
@@ -36,6 +37,11 @@ export async function growDisk(work: Work, input: InputOf<"disk grow">): Promise
     work.step(`Grow the file system of disk '${name}' until it fills ${writeSize(sizeBytes)}`);
     return { ...work.outcome(name), sizeBytes };
   };
+  const checked = <Result extends { readonly problem: string | null }>(reply: Reply<Result>): Result => {
+    const problem = reply.problem ?? reply.result.problem;
+    if (problem !== null) throw refuse(`on ${ownerNode}, ${problem}`);
+    return reply.result!;
+  };
   if (newBytes !== undefined) {
     if (spec.driver !== "rbd")
       throw invalid(
@@ -46,17 +52,12 @@ export async function growDisk(work: Work, input: InputOf<"disk grow">): Promise
     if (pool !== undefined)
       await requireSpaceInCeph(work, pool, (images) => newBytes - (images[id.replace(/^.*\//, "")] ?? 0));
     const enlarge: ImageOrder = { ...spec, action: "enlarge", sizeBytes: newBytes, dryRun };
-    const answer = await rpc.ask(ownerNode, "rbdImage", enlarge);
-    if (answer === null) throw refuse(`${ownerNode} does not answer`);
-    if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
+    checked(await work.on(ownerNode, "disk.image", enlarge));
     if (dryRun) return grown(newBytes);
   }
   const sizeBytes = await (isReplicated(spec) ? sizeOfCopies : sizeOfShared)({ state, rpc, disk, refuse });
   const order = { disk: spec, mountPoint, fileSystem: disk.fileSystem as FileSystem };
-  const answer = dryRun ? { problem: null } : await rpc.ask(ownerNode, "growDisk", order);
-  if (answer === null) throw refuse(`${ownerNode} does not answer`);
-  if (answer.problem !== null) throw refuse(`on ${ownerNode}, ${answer.problem}`);
-  if (answer.isUnchanged !== true) return grown(sizeBytes);
+  if (dryRun || checked(await work.on(ownerNode, "disk.grow", order)).isUnchanged !== true) return grown(sizeBytes);
   work.warn(
     `Disk '${name}' has not grown: its file system fills ${writeSize(sizeBytes)} already. Enlarge the disk first.`,
   );
@@ -71,10 +72,11 @@ interface Rescan {
 }
 
 async function sizeOn({ rpc, refuse }: Rescan, node: string, id: string): Promise<number | null> {
-  const answer = await rpc.ask(node, "rescanDisk", id);
+  const reply = await rpc.call(node, "rescanDisk", id);
   // It may be running, and could not mount a file system that is larger than the disk that it remembers.
-  if (answer === null) throw refuse(`${node} does not answer`);
-  return answer.sizeBytes;
+  if (reply.problem !== undefined)
+    throw refuse(reply.isSilent ? `${node} does not answer` : `on ${node}, ${reply.problem}`);
+  return reply.result.sizeBytes;
 }
 
 async function sizeOfShared(rescan: Rescan): Promise<number> {

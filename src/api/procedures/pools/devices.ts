@@ -39,7 +39,7 @@ async function inspectAll(work: Work, args: readonly string[], force: boolean, p
       if (node === undefined) throw invalid(FIELD, `there is no node '${name}'. See: muster node list`);
       requireOwnership(work.state, undefined, [device]);
       const label = labelOf(randomBytes(13).toString("hex"));
-      return { ...(await askNode(work, FIELD, node, "inspect", { device })), node, label };
+      return { ...(await askNode(work, FIELD, node, "pool.inspect", { device })), node, label };
     }),
   );
   for (const device of devices) checkDevice(work, device, devices, force, pool);
@@ -132,7 +132,7 @@ async function join(
     const what = volumeGroup === undefined ? path : `the free space of the volume group ${path}`;
     work.step(`Use ${what} on ${node} (${roundedSize(sizeBytes)})`);
     if (!work.dryRun && volumeGroup === undefined)
-      await askNode(work, FIELD, node, "label", { device: path, uuid: label, force });
+      await askNode(work, FIELD, node, "pool.label", { device: path, uuid: label, force });
   }
   if (work.dryRun) return;
   for (const command of commands) await work.command(command);
@@ -169,7 +169,10 @@ export async function createPool(work: Work, input: InputOf<"pool create">): Pro
     const ceph = { pool: rbd, settings: { ...(user !== undefined && { user }), ...(conf !== undefined && { conf }) } };
     const command = { verb: "pool.create", name, ceph, ...settings } as const;
     await work.rehearse([command], { examine: false });
-    await askNode(work, "--rbd", work.here, "cephUsage", { id: `${RBD_PREFIX}${rbd}/any`, settings: ceph.settings });
+    await askNode(work, "--rbd", work.here, "pool.cephUsage", {
+      id: `${RBD_PREFIX}${rbd}/any`,
+      settings: ceph.settings,
+    });
     work.step(`Register Ceph's pool '${rbd}'`);
     await work.command(command);
     return work.outcome(name, work.dryRun ? {} : { message: `Created pool '${name}'.`, next });

@@ -119,7 +119,7 @@ export async function requireSpaceInCeph(
   pool: PoolRecord,
   bytes: (images: Readonly<Record<string, number>>) => number,
 ): Promise<void> {
-  const usage = await askNode(work, "--size", work.here, "cephUsage", imageIn(pool, "any"));
+  const usage = await askNode(work, "--size", work.here, "pool.cephUsage", imageIn(pool, "any"));
   const { availableBytes } = promisesOf(pool, usage);
   if (bytes(usage.images) > availableBytes)
     throw invalid(
@@ -150,7 +150,7 @@ async function planImage(
   work.step(`Create the disk '${name}' with ${writeSize(sizeBytes)} in pool '${pool.name}', as ${image.id}`);
   const create = async (): Promise<void> => {
     await createImage(work.facade, image, sizeBytes, false);
-    work.undo(() => askNode(work, "--size", work.here, "cephRemove", image), `The image ${image.id} remains.`);
+    work.undo(() => askNode(work, "--size", work.here, "pool.cephRemove", image), `The image ${image.id} remains.`);
     await work.command(command);
     work.undo(() => work.command({ verb: "resource.delete", resource: name, force: true }), remainder(name));
   };
@@ -248,7 +248,7 @@ export async function eraseDisk(work: Work, view: DiskView): Promise<ProcedureOu
     await untilErased(work, pool.name, `Disk '${name}' is deleted, but its volumes are not erased yet`);
   } else {
     // The image goes first, so that an interruption leaves a disk that is listed. Ceph refuses an image that is open.
-    await askNode(work, "--erase", work.here, "cephRemove", { id, settings });
+    await askNode(work, "--erase", work.here, "pool.cephRemove", { id, settings });
     await work.command(command);
   }
   return work.outcome(name, { message: `Erased disk '${name}'.`, object: view });

@@ -1,14 +1,14 @@
 import { findPool } from "../../../core/index.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import type { FindingCode } from "../../../model/findings.ts";
-import type { MemberActivity, PoolAnswer, PoolOrder, PoolOrderName, PoolResult } from "../../../model/pool-orders.ts";
+import type { MemberActivity, PoolOrderName } from "../../../model/pool-orders.ts";
 import type { PoolMember, PoolRecord } from "../../../model/pools.ts";
 import { monotonicMs, PollLimit, sleepMs } from "../../../platform/clock.ts";
+import type { JobInput, JobResult } from "../../../service/peers/jobs.ts";
 import type { Work } from "../work.ts";
 
 /** How the procedures of pools call nodes, and wait for them. All of these throw MusterError. */
 
-const CHANGES: readonly PoolOrderName[] = ["label", "snapshot", "cephRemove"];
 const POLL_MS = 100;
 const ACTIVITY_MS = 1_000;
 /** Steps for other changes count too, so they extend a wait only this often. */
@@ -16,19 +16,18 @@ const EXTENSIONS_MAX = 100;
 /** A node repeats a failed step twice in this time. */
 const PROBLEM_LASTS_MS = 15_000;
 
-/** @param field that an error names */
-export async function askNode<Name extends PoolOrderName>(
-  { facade }: Work,
+/** The result of `work.on`. @param field that an error names */
+export async function askNode<Name extends `pool.${PoolOrderName}`>(
+  work: Work,
   field: string,
   node: string,
   name: Name,
-  order: PoolOrder<Name>,
-): Promise<PoolResult<Name>> {
-  const method = CHANGES.includes(name) ? "poolChange" : "poolQuery";
-  const answer = (await facade.rpc.ask(node, method, { name, order })) as PoolAnswer<Name> | null;
-  if (answer === null) throw notNow(`${node} does not answer.`, `See why: muster why ${node}`);
-  if ("problem" in answer) throw invalid(field, `on ${node}, ${answer.problem}`);
-  return answer.result;
+  input: JobInput<Name>,
+): Promise<JobResult<Name>> {
+  const reply = await work.on(node, name, input);
+  if (reply.problem === undefined) return reply.result;
+  if (reply.isSilent) throw notNow(`On ${node}, ${reply.problem}.`, `See why: muster why ${node}`);
+  throw invalid(field, `on ${node}, ${reply.problem}`);
 }
 
 /** undefined = it is gone. */
@@ -113,7 +112,7 @@ class Activities {
   refresh(members: readonly PoolMember[]): void {
     for (const { id, node } of members.filter((one) => monotonicMs() >= (this.#askAtMs.get(one.node) ?? 0))) {
       this.#askAtMs.set(node, Number.POSITIVE_INFINITY);
-      void askNode(this.#work, "pool", node, "activity", { member: id })
+      void askNode(this.#work, "pool", node, "pool.activity", { member: id })
         .catch(() => null)
         .then((activity) => {
           this.#byNode.set(node, activity ?? { steps: this.#byNode.get(node)?.steps ?? 0, isWorking: false });

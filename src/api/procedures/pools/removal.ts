@@ -10,20 +10,21 @@ import { deviceOfCopy } from "../../../model/disk-ledger.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import { same } from "../../../model/identifiers.ts";
 import { nodeOfCopy } from "../../../model/ledger.ts";
-import type { JobAnswer } from "../../../model/operations.ts";
 import { snapshotOfVolume } from "../../../model/pools.ts";
 import type { PoolMember, PoolRecord } from "../../../model/pools.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { roundedSize } from "../../../model/sizes.ts";
-import { sleepMs } from "../../../platform/clock.ts";
+import { PollLimit, sleepMs } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { askNode, poolNow, untilDone } from "./nodes.ts";
 
 /** Taking devices, nodes and volumes out of a pool. The nodes do the work, also if the procedure is interrupted. */
 
 const POLL_MS = 250;
+/** A member may be down, or have a problem, for this long. */
+const PROBLEM_LASTS_MS = 30_000;
 const FIELD = "device";
 const NOT_WIPED = "Its old blocks are not overwritten.";
 
@@ -64,7 +65,9 @@ async function uuidOf(work: Work, pool: PoolRecord, member: PoolMember, word: st
   const known = member.devices.find((uuid) => uuid === word);
   if (known !== undefined) return known;
   // The name is looked up now, because the one in the last report may mean another device by now.
-  const { physicalVolume = "", volumeGroup } = await askNode(work, FIELD, member.node, "inspect", { device: word });
+  const { physicalVolume = "", volumeGroup } = await askNode(work, FIELD, member.node, "pool.inspect", {
+    device: word,
+  });
   if (volumeGroup !== undefined && volumeGroup === member.volumeGroup) return undefined;
   if (member.devices.includes(physicalVolume)) return physicalVolume;
   throw invalid(FIELD, `${word} on ${member.node} is not in the pool. See: muster pool show ${pool.name}`);
@@ -78,19 +81,21 @@ async function follow(
   progress: (member: PoolMember) => number | undefined,
 ): Promise<void> {
   work.remains(`The pool continues with that when it can. See: muster pool show ${pool.name}`);
-  const done = await work.job(null, async (): Promise<JobAnswer<true> | null> => {
+  for (let limit = new PollLimit(PROBLEM_LASTS_MS); !limit.isOver;) {
     await sleepMs(POLL_MS);
     const member = poolNow(work, pool)?.members.find((one) => one.id === id);
     const fraction = member && progress(member);
-    if (fraction === undefined) return { kind: "done", result: true };
+    if (fraction === undefined) return;
     const view = describePool(work.state, pool.name).members.find((one) => one.node === node)!;
-    return view.state === "NodeDown" || view.problem !== null ? null : { kind: "running", fraction };
+    if (view.state === "NodeDown" || view.problem !== null) continue;
+    limit = new PollLimit(PROBLEM_LASTS_MS);
+    work.progress(fraction);
+  }
+  work.markIncomplete();
+  throw new MusterError("MUSTER_NOT_AS_ASKED", {
+    what: describePool(work.state, pool.name).reason,
+    command: `muster pool show ${pool.name}`,
   });
-  if (done === null)
-    throw new MusterError("MUSTER_NOT_AS_ASKED", {
-      what: describePool(work.state, pool.name).reason,
-      command: `muster pool show ${pool.name}`,
-    });
 }
 
 async function moveOffDevice(

@@ -44,7 +44,7 @@ export async function createSnapshot(work: Work, { resource, snapshot: name }: I
   const frozen = mountPoint && `, with ${mountPoint} frozen for a moment`;
   work.step(`Take the snapshot '${name}' of disk '${disk.name}' on ${node}${frozen}`);
   if (work.dryRun) return work.outcome(disk.name);
-  await askNode(work, "resource", node, "snapshot", {
+  await askNode(work, "resource", node, "pool.snapshot", {
     disk: diskSpecNamed(work.state, disk.name),
     copy: copy?.device ?? null,
     mountPoint,
@@ -86,6 +86,6 @@ export async function deleteSnapshot(work: Work, { resource, snapshot }: Input):
   if (pool.ceph === undefined) {
     await work.command({ verb: "pool.erase", pool: pool.name, volume: snapshotVolume(id, snapshot) });
     await untilErased(work, pool.name, `The snapshot '${snapshot}' is deleted as soon as it is no longer mounted`);
-  } else if (!work.dryRun) await askNode(work, "snapshot", work.here, "cephRemove", { id, settings, snapshot });
+  } else if (!work.dryRun) await askNode(work, "snapshot", work.here, "pool.cephRemove", { id, settings, snapshot });
   return work.outcome(disk.name);
 }

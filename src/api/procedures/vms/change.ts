@@ -21,7 +21,7 @@ import { filesRemain, imageStep, removalCommand } from "./create.ts";
 import { changeData } from "./data.ts";
 import { refuseDiskMove, refuseMoving, whileStopped } from "./disk-lock.ts";
 import { createdFilesOf, hasRecords, requireKnownHardware, unmountedDisksOf, withFiles } from "./files.ts";
-import { findVm, newMac, orderOn, refused, tryOrderOn } from "./nodes.ts";
+import { findVm, newMac, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 import { reserveForChange } from "./pool.ts";
 import { untilFollowed, untilUndone } from "./running.ts";
@@ -72,7 +72,7 @@ export async function changeVm(work: Work, input: InputOf<"vm set">): Promise<Pr
   };
   const storeWithFiles = () =>
     withFiles(work, vm, async (node) => {
-      await orderOn(work, node, "checkDisks", { disks: files });
+      await orderOn(work, node, "vm.checkDisks", { disks: files });
       await createImages(work, vm, node, images);
       await store();
     });
@@ -104,8 +104,8 @@ async function plan(work: Work, vm: ValidVm, { eject, ...input }: InputOf<"vm se
   let { spec, images } = planned();
   // A disk that was removed has left its file.
   for (; images.length > 0 && kept.length < KEPT_DISKS_MAX; { spec, images } = planned()) {
-    const answer = await tryOrderOn(work, vm.ownerNode ?? work.here, "sizes", { disks: [images[0]!.disk] });
-    if (answer === null || !("result" in answer) || answer.result === 0) break;
+    const answer = await work.on(vm.ownerNode ?? work.here, "vm.sizes", { disks: [images[0]!.disk] });
+    if ((answer.result ?? 0) === 0) break;
     kept.push(images[0]!.disk.name);
   }
   requireKnownHardware(work, spec);
@@ -155,7 +155,7 @@ async function createImages(work: Work, vm: ValidVm, node: string, images: reado
   const created = images.map(({ disk }) => disk);
   if (created.length === 0) return;
   // An existing file must be refused before the recovery can name it.
-  await orderOn(work, node, "create", { directory: null, images, dryRun: true });
+  await orderOn(work, node, "vm.create", { directory: null, images, dryRun: true });
   await warnOfCapacity(work, node, sizesOf(images));
   if (work.dryRun) return;
   await work.recordOperation({
@@ -166,7 +166,7 @@ async function createImages(work: Work, vm: ValidVm, node: string, images: reado
     removes: created.map(({ source }) => source),
     isCancellable: true,
   });
-  await orderOn(work, node, "create", { directory: null, images, dryRun: false });
+  await orderOn(work, node, "vm.create", { directory: null, images, dryRun: false });
   work.undo(async () => {
     // After a timeout the change may have been made.
     const { hardware } = await findVm(work, vm.name);

@@ -14,7 +14,7 @@ import type { VmDisk, VmSpec } from "../../../model/vms.ts";
 import { volumesNamedIn } from "../../../model/volumes.ts";
 import { examineOn } from "../examine.ts";
 import type { Work } from "../work.ts";
-import { orderOn, refused, tryOrderOn } from "./nodes.ts";
+import { orderOn, refused } from "./nodes.ts";
 import { poolOfPath } from "./pool.ts";
 
 /** Checks that run before a VM is created or changed. All of them throw MusterError. */
@@ -22,10 +22,10 @@ import { poolOfPath } from "./pool.ts";
 /** The capabilities of the nodes that have QEMU. */
 export async function supportOfNodes(work: Work): Promise<VmSupport[]> {
   const answers = await Promise.all(
-    work.nodes.map(async (node) => ({ node, ...(await tryOrderOn(work, node, "support", {})) })),
+    work.nodes.map(async (node) => ({ node, ...(await work.on(node, "vm.support", {})) })),
   );
   const found = answers.flatMap((answer) => ("result" in answer ? [{ node: answer.node, ...answer.result! }] : []));
-  if (found.length === 0) await orderOn(work, work.here, "support", {});
+  if (found.length === 0) await orderOn(work, work.here, "vm.support", {});
   const emulating = found.filter(({ hasKvm }) => !hasKvm).map(({ node }) => node);
   if (emulating.length > 0) work.warn(`Without KVM, guests are slow on ${emulating.join(", ")}.`);
   return found;
@@ -90,8 +90,8 @@ export function clusterDisksOf(work: Work, role: string) {
 export async function warnOfCapacity(work: Work, node: string, disks: readonly (readonly [VmDisk, bytes: number])[]) {
   // The volume of a pool has grown for them, or would have.
   for (const [disk, sizeBytes] of disks.filter(([{ source }]) => poolOfPath(work, source) === undefined)) {
-    const answer = await tryOrderOn(work, node, "capacity", { disk });
-    const capacity = answer !== null && "result" in answer ? answer.result : null;
+    const answer = await work.on(node, "vm.capacity", { disk });
+    const capacity = answer.result ?? null;
     if (capacity !== null && capacity < sizeBytes)
       work.warn(
         `${disk.name} has ${writeSize(sizeBytes)}, but its storage has space for only ${roundedSize(capacity)}. ` +
@@ -120,8 +120,8 @@ export async function checkSharedPaths(work: Work, spec: VmSpec, force = false):
   if (own.length === 0 || others.length === 0) return undefined;
   const name = `.muster-token-${randomBytes(8).toString("hex")}`;
   const ask = async (node: string, action: "write" | "read" | "remove", directories: readonly string[]) => {
-    const answer = await tryOrderOn(work, node, "token", { action, name, directories });
-    return answer !== null && "result" in answer ? answer.result : null;
+    const answer = await work.on(node, "vm.token", { action, name, directories });
+    return answer.result ?? null;
   };
   const wanted = [...new Set(own.map((path) => dirname(path)))];
   const apart = new Map<string, string>();
@@ -145,8 +145,8 @@ export async function checkSharedPaths(work: Work, spec: VmSpec, force = false):
 }
 
 async function warnOfMounts(work: Work, paths: readonly string[]): Promise<void> {
-  const answers = await Promise.all(work.nodes.map((node) => tryOrderOn(work, node, "mounts", { paths })));
-  const problems = answers.map((answer) => (answer !== null && "result" in answer ? answer.result : null));
+  const answers = await Promise.all(work.nodes.map((node) => work.on(node, "vm.mounts", { paths })));
+  const problems = answers.map((answer) => answer.result ?? null);
   for (const [problem, nodes] of Map.groupBy(work.nodes, (_, at) => problems[at]))
     if (problem) work.warn(`The machine cannot migrate live to or from ${nodes.join(", ")}: ${problem}.`);
 }

@@ -33,7 +33,7 @@ export async function cloneVm(work: Work, input: Input): Promise<ProcedureOutcom
   await work.rehearse([{ verb: "group.create", name }], { examine: false });
   // What exists must be refused before the recovery names it.
   const images = disks.map((disk) => ({ disk, content: { kind: "empty", sizeBytes: 0 } }) as const);
-  await orderOn(work, work.here, "create", { directory, images, dryRun: true });
+  await orderOn(work, work.here, "vm.create", { directory, images, dryRun: true });
   const commands = [
     ...(clone.snapshot === null ? [] : [deletionOf(vm, clone.snapshot)]),
     `muster role delete ${name} --force`,
@@ -102,7 +102,7 @@ async function copy(work: Work, vm: ValidVm, input: Input, clone: Plan & { node:
     const state = { from: order.directory!, to: spec.stateDirectory!, names: stateFilesOf(spec) };
     if (state.names.length > 0) work.step(`Copy ${state.names.join(" and ")}`);
     if (work.dryRun) return;
-    if (state.names.length > 0) await orderOn(work, node, "copyState", state);
+    if (state.names.length > 0) await orderOn(work, node, "vm.copyState", state);
     // This fails if the snapshot was deleted meanwhile, which makes the copy wrong without any error.
     if (snapshot !== null) await changeSnapshot(work, vm.name, "delete", snapshot);
   });
@@ -112,11 +112,11 @@ async function imagesOf(work: Work, input: Input, { spec, copies, snapshot, node
   const images: NewImage[] = [];
   for (const { from, disk } of copies) {
     if (!isSeed(from)) {
-      const sizeBytes = await orderOn(work, node, "sizes", { disks: [from] });
+      const sizeBytes = await orderOn(work, node, "vm.sizes", { disks: [from] });
       images.push({ disk, content: { kind: "disk", from, snapshot, sizeBytes } });
       continue;
     }
-    const files = await orderOn(work, node, "readSeed", { disk: from });
+    const files = await orderOn(work, node, "vm.readSeed", { disk: from });
     if ("network-config" in files && input.networkConfig === undefined)
       work.warn("It has the network configuration of the original. For other addresses, give --network-config.");
     images.push({
@@ -136,7 +136,7 @@ async function imagesOf(work: Work, input: Input, { spec, copies, snapshot, node
 async function takeSnapshot(work: Work, vm: ValidVm, node: string, order: VmOrder<"frozenSnapshot">): Promise<void> {
   work.step(`Create the snapshot '${order.name}' of '${vm.name}'`);
   if (work.dryRun) return;
-  const why = await orderOn(work, node, "frozenSnapshot", order);
+  const why = await orderOn(work, node, "vm.frozenSnapshot", order);
   work.undo(
     () =>
       changeSnapshot(work, vm.name, "delete", order.name).catch((error: unknown) => {

@@ -125,8 +125,8 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
   const following = [...disks.map(({ mountPoint }) => mountPoint), ...(directory === null ? [] : [directory])];
   const existing = spec.disks.filter((disk) => !images.some((image) => image.disk === disk));
   await checkNodes(work, plan, following, plan.force);
-  if (disks.length === 0) await orderOn(work, work.here, "checkDisks", { disks: existing });
-  await orderOn(work, work.here, "create", { directory, images, dryRun: true });
+  if (disks.length === 0) await orderOn(work, work.here, "vm.checkDisks", { disks: existing });
+  await orderOn(work, work.here, "vm.create", { directory, images, dryRun: true });
   const possibleOwners = disks.length === 0 ? await checkSharedPaths(work, spec, plan.force) : undefined;
   const resource = { ...(commands.at(-1) as CommandOf<"resource.create">), ...(possibleOwners && { possibleOwners }) };
   if (disks.length === 0) await warnOfCapacity(work, work.here, sizesOf(images));
@@ -147,9 +147,9 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
   if (disks.length > 0) {
     // The image to copy is on this node, so the disk must be too.
     await work.complete({ verb: "group.online", group: name, node: work.here });
-    await orderOn(work, work.here, "checkDisks", { disks: existing });
+    await orderOn(work, work.here, "vm.checkDisks", { disks: existing });
     // Only now can a file that exists be refused, and it must be before the recovery names it.
-    await orderOn(work, work.here, "create", { directory, images, dryRun: true });
+    await orderOn(work, work.here, "vm.create", { directory, images, dryRun: true });
     await warnOfCapacity(work, work.here, sizesOf(images));
   }
   await work.refresh();
@@ -161,7 +161,7 @@ export async function build(work: Work, plan: Blueprint, beforeResource?: () => 
     role: describeRole(work.state, name).id,
     isCancellable: true,
   });
-  await orderOn(work, node, "create", { directory, images, dryRun: false });
+  await orderOn(work, node, "vm.create", { directory, images, dryRun: false });
   work.undo(
     () => changeData(work, name, node, "remove", { directory, disks: created }).catch(() => filesRemain(created)),
     filesRemain(created),

@@ -3,7 +3,7 @@ import type { DataOrderName, VmFiles, VmOrder } from "../../../model/vm-requests
 import { savedStatePath, STATE_FILES } from "../../../model/vms.ts";
 import type { VmDisk } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
-import { uncheckedOrderOn } from "./nodes.ts";
+import { resultOf } from "./nodes.ts";
 
 /** The orders that replace or remove data. `orderOn` does not take them, so each passes the check of ownership. */
 
@@ -37,5 +37,6 @@ export async function changeData<Name extends DataOrderName>(
 ): Promise<void> {
   await work.refresh();
   requireOwnership(work.state, role === null ? undefined : work.state.groupIdNamed(role), placesOf(order));
-  if (!work.dryRun || "dryRun" in order) await uncheckedOrderOn(work, node, name, order);
+  if (!work.dryRun || "dryRun" in order)
+    resultOf(node, await work.uncheckedOn<`vm.${DataOrderName}`>(node, `vm.${name}`, order));
 }

@@ -41,7 +41,8 @@ export async function listSnapshots(work: Work, name: string): Promise<readonly 
   const vm = await findVm(work, name);
   const order = orderFor(work, vm, vm.hardware.disks.filter(takesSnapshots));
   let snapshots: readonly VmSnapshot[] = [];
-  const read = () => withFiles(work, vm, async (node) => (snapshots = await orderOn(work, node, "snapshots", order)));
+  const read = () =>
+    withFiles(work, vm, async (node) => (snapshots = await orderOn(work, node, "vm.snapshots", order)));
   if (unmountedDisksOf(work, vm).length === 0) return (await read())!;
   const plan = { title: `List the snapshots of '${vm.name}'`, recovery: `muster vm show ${quoteWord(vm.name)}` };
   await whileStopped(work, vm, plan, read).then(
@@ -83,7 +84,7 @@ export async function changeSnapshot(
     isCancellable: action === "create",
   };
   const change = async (node: string): Promise<readonly VmDisk[]> => {
-    const found = (await orderOn(work, node, "snapshots", order)).find((one) => one.name === name);
+    const found = (await orderOn(work, node, "vm.snapshots", order)).find((one) => one.name === name);
     const see = `See: muster vm snapshot list ${quoted}`;
     if ((found === undefined) !== (action === "create"))
       throw invalid("snapshot", `'${name}' ${found ? "exists already" : "does not exist"}. ${see}`);
@@ -137,7 +138,7 @@ export async function resizeDisk(
   await (order.isRunning ? whileInPlace : whileStopped)(work, vm, plan, () =>
     withFiles(work, vm, async (node) => {
       if (poolOfPath(work, disks[0]!.source) !== undefined)
-        await reserveForGuests(work, vm.hardware, sizeBytes - (await orderOn(work, node, "sizes", { disks })));
+        await reserveForGuests(work, vm.hardware, sizeBytes - (await orderOn(work, node, "vm.sizes", { disks })));
       await warnOfCapacity(work, node, [[disks[0]!, sizeBytes]]);
       await changeData(work, vm.name, node, "resize", order);
     }),

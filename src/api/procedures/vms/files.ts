@@ -93,5 +93,5 @@ function nodeWithFiles(work: Work, { name, resource, state }: ValidVm): string {
 
 /** Checks all disks before the first is changed. @returns null during an upgrade */
 export async function examineDisks(work: Work, node: string, order: VmOrder<"examineDisks">) {
-  return hasRecords(work) ? orderOn(work, node, "examineDisks", order) : null;
+  return hasRecords(work) ? orderOn(work, node, "vm.examineDisks", order) : null;
 }

@@ -44,7 +44,7 @@ export async function addImage(work: Work, input: InputOf<"image add">): Promise
   const volume = chooseVolume(work, input);
   if ((await listImages(work.facade)).some((image) => image.name === name))
     throw invalid("name", `the library has '${name}' already. Give another name, or: muster image remove ${name}`);
-  const sizeBytes = upload?.sizeBytes ?? (await orderOn(work, work.here, "sizeOfDownload", { url: source }));
+  const sizeBytes = upload?.sizeBytes ?? (await orderOn(work, work.here, "vm.sizeOfDownload", { url: source }));
   const { path } = imageView(volume, name, 0);
   const pool = poolOfPath(work, path);
   if (pool !== undefined) await prepareVolume(work, pool, sizeBytes ?? 0);
@@ -54,7 +54,7 @@ export async function addImage(work: Work, input: InputOf<"image add">): Promise
   const recovery = `rm -f ${directory}/${partial}`;
   await work.recordOperation({ title: titleOfAdding(name), recovery, isCancellable: true });
   const order = { source: upload ?? source, checksum, directory, partial, name, bytesMax };
-  const stored = work.dryRun ? sizeBytes : await orderOn(work, work.here, "storeImage", order);
+  const stored = work.dryRun ? sizeBytes : await orderOn(work, work.here, "vm.storeImage", order);
   work.step(`Store ${path}${stored === null ? "" : ` (${roundedSize(stored)})`}`);
   return work.outcome(name);
 }
@@ -74,7 +74,7 @@ function chooseVolume(work: Work, { volume, pool }: InputOf<"image add">): strin
 async function requireSpace(work: Work, volume: string, path: string, sizeBytes: number): Promise<number> {
   if (!activeVolumes(work.facade).includes(volume))
     throw refused(`The volume '${volume}' is not active on ${work.here}`, "muster volume list");
-  const freeBytes = await orderOn(work, work.here, "capacity", { disk: fileAt(path) });
+  const freeBytes = await orderOn(work, work.here, "vm.capacity", { disk: fileAt(path) });
   const bytesMax = Math.floor(SHARE_MAX * (freeBytes ?? IMAGE_BYTES.max));
   if (sizeBytes <= bytesMax) return bytesMax;
   throw refused(`The image has ${roundedSize(sizeBytes)}, and '${volume}' has space for only ${roundedSize(bytesMax)}`);

@@ -37,7 +37,7 @@ export async function importVm(work: Work, input: InputOf<"vm import">): Promise
   const read = hasRecords(work) ? imported.spec : forEarlierNodes(imported.spec);
   if (bootOrder.length > 0) requireRecords(work, "Its boot order");
   const name = checkVmName(input.name ?? domain);
-  const leave = (node: string, dryRun: boolean) => orderOn(work, node, "leaveLibvirt", { domain, dryRun });
+  const leave = (node: string, dryRun: boolean) => orderOn(work, node, "vm.leaveLibvirt", { domain, dryRun });
   await Promise.all(work.nodes.map((node) => leave(node, true)));
   const support = await supportOfNodes(work);
   const [volume] = volumesNamedIn({ sources: read.disks.map(({ source }) => source) });
@@ -59,7 +59,7 @@ export async function importVm(work: Work, input: InputOf<"vm import">): Promise
     for (const file of files) {
       work.step(`Copy ${file.path} on ${work.here} to ${spec.stateDirectory}/${file.name}`);
       if (!work.dryRun)
-        await orderOn(work, work.here, "copyImportedFile", { ...file, directory: spec.stateDirectory! });
+        await orderOn(work, work.here, "vm.copyImportedFile", { ...file, directory: spec.stateDirectory! });
     }
     for (const node of work.nodes) for (const step of await leave(node, work.dryRun)) work.step(`${step} on ${node}`);
   });
@@ -108,7 +108,7 @@ async function checkFiles(work: Work, { spec, variables, tpmState, losses: known
     [tpmState, STATE_FILES.tpm, "keys", "state of the TPM", TPM_LOSS],
   ] as const) {
     if (path === null) continue;
-    const why = await orderOn(work, work.here, "checkImportedFile", { path, name });
+    const why = await orderOn(work, work.here, "vm.checkImportedFile", { path, name });
     if (why === null) files.push({ path, name });
     else
       losses.push({

@@ -67,13 +67,13 @@ export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutco
   ]);
   await (order.isRunning ? whileInPlace : whileStopped)(work, vm, { ...plan, recovery }, () =>
     withFiles(work, vm, async (node) => {
-      const snapshots = takesSnapshots(from) ? await orderOn(work, node, "snapshots", order) : [];
+      const snapshots = takesSnapshots(from) ? await orderOn(work, node, "vm.snapshots", order) : [];
       if (snapshots.length > 0)
         throw refused(
           `'${from.name}' has snapshots, which would stay behind`,
           `muster vm snapshot delete ${quoteWord(vm.name)} ${snapshots[0]!.name}`,
         );
-      const sizeBytes = await orderOn(work, node, "sizes", { disks: [from] });
+      const sizeBytes = await orderOn(work, node, "vm.sizes", { disks: [from] });
       if (sizeBytes === 0)
         throw invalid("disk", `the size of ${from.source} is not known. Only files and images can move`);
       const image: NewImage = {
@@ -131,7 +131,7 @@ async function prepare(work: Work, vm: ValidVm, parts: { spec: VmSpec; node: str
   // A move that was interrupted has left it.
   const isLeftOver = createdFilesOf(work, vm).includes(disk.source);
   if (isLeftOver) await changeData(work, vm.name, node, "remove", { directory: null, disks: [disk] });
-  if (!isLeftOver) await orderOn(work, node, "create", { directory: null, images: [image], dryRun: true });
+  if (!isLeftOver) await orderOn(work, node, "vm.create", { directory: null, images: [image], dryRun: true });
   await warnOfCapacity(work, node, [[disk, (image.content as { sizeBytes: number }).sizeBytes]]);
   if (work.dryRun) return false;
   if (!isLeftOver) await record(work, vm, "CreatedFiles+", disk);
@@ -140,7 +140,7 @@ async function prepare(work: Work, vm: ValidVm, parts: { spec: VmSpec; node: str
     () => removeIfUnused(work, vm, disk),
     `${disk.source} may remain. A repetition of the command replaces it.`,
   );
-  await orderOn(work, node, "create", { directory: null, images: [image], dryRun: false });
+  await orderOn(work, node, "vm.create", { directory: null, images: [image], dryRun: false });
   return true;
 }
 

@@ -2,10 +2,12 @@ import { randomBytes } from "node:crypto";
 import { describeVm, describeVms } from "../../../core/index.ts";
 import { invalid, MusterError } from "../../../model/errors.ts";
 import { quoteWord } from "../../../model/quote.ts";
-import { CANCELLED, LONG_ORDERS } from "../../../model/vm-requests.ts";
-import type { DataOrderName, VmAnswer, VmOrder, VmOrderName } from "../../../model/vm-requests.ts";
-import type { VmResult, VmView } from "../../../model/vm-requests.ts";
+import { CANCELLED } from "../../../model/vm-requests.ts";
+import type { DataOrderName, VmOrderName } from "../../../model/vm-requests.ts";
+import type { VmView } from "../../../model/vm-requests.ts";
 import type { VmSpec } from "../../../model/vms.ts";
+import type { JobInput } from "../../../service/peers/jobs.ts";
+import type { Reply } from "../../../service/peers/payloads.ts";
 import type { Work } from "../work.ts";
 
 /** What all procedures of virtual machines share: finding one, and giving orders about it to a node. */
@@ -24,39 +26,21 @@ export async function findVm(work: Work, name: string): Promise<ValidVm> {
 /** The others are sent by data.ts. */
 type HarmlessOrder = Exclude<VmOrderName, DataOrderName>;
 
-/** @returns null if the node does not answer */
-export function tryOrderOn<Name extends HarmlessOrder>(work: Work, node: string, name: Name, order: VmOrder<Name>) {
-  return send(work, node, name, order);
-}
-
-function send<Name extends VmOrderName>(work: Work, node: string, name: Name, order: VmOrder<Name>) {
-  const { rpc } = work.facade;
-  const isLong = LONG_ORDERS.includes(name);
-  const isJob = isLong && !work.dryRun && work.hasOperations;
-  return (
-    isJob
-      ? work.job({ name, order }, (request) => rpc.ask(node, "vmJob", request))
-      : rpc.ask(node, isLong ? "machineChange" : "machineQuery", { name, order })
-  ) as Promise<VmAnswer<Name> | null>;
-}
-
-/** @throws MusterError MUSTER_MACHINE_REFUSED with the node's reason */
-export function orderOn<Name extends HarmlessOrder>(work: Work, node: string, name: Name, order: VmOrder<Name>) {
-  return uncheckedOrderOn(work, node, name, order);
-}
-
-/** As {@link orderOn}. Only for data.ts, which checks the ownership first. */
-export async function uncheckedOrderOn<Name extends VmOrderName>(
+/** The result of `work.on`. @throws MusterError as {@link resultOf} */
+export async function orderOn<Name extends `vm.${HarmlessOrder}`>(
   work: Work,
   node: string,
   name: Name,
-  order: VmOrder<Name>,
-): Promise<VmResult<Name>> {
-  const answer = await send(work, node, name, order);
-  if (answer === null) throw refused(`${node} does not answer`, `muster why ${quoteWord(node)}`);
-  if ("result" in answer) return answer.result;
-  if (answer.problem === CANCELLED) throw new MusterError("MUSTER_CANCELLED", {});
-  throw refused(`On ${node}, ${answer.problem}`);
+  input: JobInput<Name>,
+) {
+  return resultOf(node, await work.on(node, name, input));
+}
+
+/** The result of a job. @throws MusterError MUSTER_MACHINE_REFUSED with the node's reason, or MUSTER_CANCELLED */
+export function resultOf<Result>(node: string, reply: Reply<Result>): Result {
+  if (reply.problem === undefined) return reply.result;
+  if (reply.problem === CANCELLED) throw new MusterError("MUSTER_CANCELLED", {});
+  throw refused(`On ${node}, ${reply.problem}`, reply.isSilent && `muster why ${quoteWord(node)}`);
 }
 
 /** A locally administered address in QEMU's range that no virtual machine of the cluster has. */

@@ -50,7 +50,8 @@ async function bytesOfImages(work: Work, images: readonly NewImage[]): Promise<n
   const own = images.flatMap(({ content }) => (content.kind === "seed" ? [] : [content]));
   const sizes = await Promise.all(
     own.map(
-      (one) => one.sizeBytes ?? orderOn(work, work.here, "sizes", { disks: [], image: (one as { path: string }).path }),
+      (one) =>
+        one.sizeBytes ?? orderOn(work, work.here, "vm.sizes", { disks: [], image: (one as { path: string }).path }),
     ),
   );
   return sizes.reduce((sum, one) => sum + one, 0);
@@ -112,7 +113,7 @@ export async function reserveForGuests(
     0,
   );
   const sizeBytes = Math.ceil(
-    ((await orderOn(work, work.here, "sizes", { disks })) + memoryBytes + libraryBytes + extraBytes) / USABLE_SHARE,
+    ((await orderOn(work, work.here, "vm.sizes", { disks })) + memoryBytes + libraryBytes + extraBytes) / USABLE_SHARE,
   );
   if (sizeBytes > disk.entry.sizeBytes) await growPooled(work, disk, sizeBytes);
 }

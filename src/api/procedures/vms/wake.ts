@@ -13,7 +13,7 @@ export async function wakeVm(work: Work, group: string): Promise<ProcedureOutcom
   if (state !== "Online") throw refused(`'${name}' does not run`, `muster vm start ${quoteWord(name)}`);
   work.step(`Wake the guest of '${name}'`);
   if (work.dryRun) return work.outcome(name);
-  await orderOn(work, ownerNode!, "wake", { uuid: hardware.uuid });
+  await orderOn(work, ownerNode!, "vm.wake", { uuid: hardware.uuid });
   const isAwake = (): boolean => !describeVm(work.state, name).conditions?.some(({ kind }) => kind === "guestAsleep");
   await pollUntil(isAwake, { everyMs: 40, limitMs: SHOWN_LIMIT_MS });
   return work.outcome(name);

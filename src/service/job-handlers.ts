@@ -1,0 +1,123 @@
+import { extract, replace } from "../backup/restore.ts";
+import { measureSetAside } from "../backup/set-aside.ts";
+import type { JobControl } from "../model/operations.ts";
+import { whileAdvancing } from "../platform/run.ts";
+import { qemuCapabilities } from "../qemu/capabilities.ts";
+import { changeSnapshot, examineDisks, listSnapshots, resizeDisk, wakeGuest } from "../qemu/disk-changes.ts";
+import { copyState, readSeed, takeFrozenSnapshot } from "../qemu/disk-copy.ts";
+import { listImages, storeImage } from "../qemu/image-library.ts";
+import { sizeOfDownload } from "../qemu/image-sources.ts";
+import { checkDisks, removeFiles } from "../qemu/images.ts";
+import { leaveLibvirt } from "../qemu/libvirt-host.ts";
+import { copyImportedFile, whyFileUnusable } from "../qemu/libvirt-state.ts";
+import { createFiles } from "../qemu/new-disks.ts";
+import { capacityOf, handleToken, sumOfSizes } from "../qemu/storage-checks.ts";
+import { administerImage } from "../storage/drivers/rbd/administration.ts";
+import { whyUnfit } from "../storage/file-servers.ts";
+import { growFileSystem } from "../storage/grow.ts";
+import { cephRemove, cephSnapshots, cephUsage } from "../storage/pool/ceph.ts";
+import { inspectDevice, labelDevice } from "../storage/pool/labels.ts";
+import { openRepository } from "./backups/orders.ts";
+import type { RepositoryAccess } from "./backups/orders.ts";
+import { fenceStepHere } from "./fence-test.ts";
+import type { Incarnation } from "./incarnation.ts";
+import type { JobInput, JobName, JobReply, JobResult, NamedJob } from "./peers/jobs.ts";
+import { controlProgram } from "./program-control.ts";
+import { requirePools, snapshotOn } from "./storage/pool-jobs.ts";
+import type { Pools } from "./storage/pools.ts";
+
+/** This node's part of every job. It is loaded with the first one. */
+
+/** What jobs use of the service. */
+export interface JobHost extends RepositoryAccess {
+  readonly incarnation: Incarnation;
+}
+
+type Handlers = {
+  readonly [Name in JobName]: (
+    input: JobInput<Name>,
+    control: JobControl,
+    host: JobHost,
+  ) => Promise<JobResult<Name> | void>;
+};
+
+/** LVM is never killed, so only the wait for it is limited. A change gets longer, because it may still take effect. */
+const LVM_QUERY = { stallMs: 60_000, counts: "reads" } as const;
+const LVM_CHANGE = { stallMs: 880_000, counts: "reads" } as const;
+
+const handlers: Handlers = {
+  async "vm.support"() {
+    const { hasKvm, machineTypes, deprecatedMachineTypes, cpuModels } = await qemuCapabilities();
+    const usable = cpuModels.filter(({ missingFeatures }) => missingFeatures.length === 0);
+    return { hasKvm, machineTypes, deprecatedMachineTypes, cpuModels: usable.map(({ name }) => name) };
+  },
+  "vm.checkDisks": ({ disks }) => checkDisks(disks),
+  "vm.create": createFiles,
+  "vm.remove": removeFiles,
+  "vm.examineDisks": examineDisks,
+  "vm.capacity": ({ disk }) => capacityOf(disk),
+  "vm.sizes": sumOfSizes,
+  "vm.token": handleToken,
+  "vm.mounts": async ({ paths }) => whyUnfit(paths),
+  "vm.wake": ({ uuid }) => wakeGuest(uuid),
+  "vm.snapshots": listSnapshots,
+  "vm.snapshot": changeSnapshot,
+  "vm.resize": resizeDisk,
+  "vm.frozenSnapshot": takeFrozenSnapshot,
+  "vm.copyState": copyState,
+  "vm.readSeed": readSeed,
+  "vm.listImages": listImages,
+  "vm.sizeOfDownload": ({ url }) => sizeOfDownload(url),
+  "vm.storeImage": storeImage,
+  "vm.leaveLibvirt": ({ domain, dryRun }) => leaveLibvirt(domain, dryRun),
+  "vm.checkImportedFile": whyFileUnusable,
+  "vm.copyImportedFile": (order) => copyImportedFile(order, order.directory),
+
+  "pool.inspect": ({ device }) => whileAdvancing(LVM_QUERY, "LVM", () => inspectDevice(device)),
+  "pool.label": (order) => whileAdvancing(LVM_CHANGE, "LVM", () => labelDevice(order)),
+  "pool.snapshot": (order, _control, host) =>
+    whileAdvancing(LVM_CHANGE, "the snapshot", () => snapshotOn(poolsOf(host), order)),
+  "pool.activity": async ({ member }, _control, host) => poolsOf(host).activityOf(member),
+  "pool.cephUsage": cephUsage,
+  "pool.cephSnapshots": cephSnapshots,
+  "pool.cephRemove": cephRemove,
+
+  async "backup.open"({ target, creates }, { signal }, host) {
+    const repository = openRepository(host, target, signal);
+    if (creates) await repository.create();
+    return repository.id();
+  },
+  "backup.replace": (order, control, host) =>
+    replace(order.backup ? openRepository(host, order.backup.target, control.signal) : null, order, control),
+  "backup.measure": (order, { signal }) => measureSetAside(order, signal),
+  "backup.extract": (order, control, host) =>
+    extract(openRepository(host, order.backup.target, control.signal), order, control),
+
+  "disk.grow": growFileSystem,
+  "disk.image": administerImage,
+  "disk.fenceStep": (step, _control, { incarnation }) => fenceStepHere(incarnation.node, step),
+  "program.control": async (order, _control, { incarnation: { node, monitor }, secrets }) => ({
+    problem: await controlProgram(node.stateMachine.state, secrets, monitor, order),
+  }),
+  "node.checkReadiness": (limitMs, _control, { incarnation }) =>
+    incarnation.subsystems.readiness.checkNow(limitMs).then(() => true),
+};
+
+function poolsOf({ incarnation }: JobHost): Pools {
+  return requirePools(incarnation.subsystems.pools);
+}
+
+/** Does a job on this node. Never throws: a failure is the reply's `problem`. */
+export async function doJob<Name extends JobName>(
+  { name, input }: NamedJob<Name>,
+  host: JobHost,
+  control: JobControl = { signal: new AbortController().signal, progress: () => undefined },
+): Promise<JobReply<Name>> {
+  if (!Object.hasOwn(handlers, name)) return { problem: `this release has no job '${name}'` };
+  try {
+    if (name.startsWith("pool.")) poolsOf(host);
+    return { result: ((await handlers[name](input, control, host)) ?? null) as JobResult<Name> };
+  } catch (error) {
+    return { problem: (error as Error).message };
+  }
+}

@@ -1,0 +1,17 @@
+import type { PoolOrder } from "../../model/pool-orders.ts";
+import { volumeOfDevice } from "../../model/pools.ts";
+import { takeSnapshot } from "../../storage/pool/snapshots.ts";
+import type { Pools } from "./pools.ts";
+
+/** What jobs and backups ask of this node's pools. Errors are clauses. */
+
+/** The pools of this node. @param pools null = all nodes share one host */
+export function requirePools(pools: Pools | null): Pools {
+  if (pools === null) throw new Error("pools need nodes that are machines of their own. See: muster lab up --help");
+  return pools;
+}
+
+/** Takes the snapshot of a disk, and has its member report it. */
+export function snapshotOn(pools: Pools, order: PoolOrder<"snapshot">): Promise<void> {
+  return pools.withSurvey(volumeOfDevice(order.copy ?? "")?.memberId ?? "", (survey) => takeSnapshot(order, survey));
+}
