@@ -2,29 +2,37 @@ import { spawn } from "node:child_process";
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import type { Writable } from "node:stream";
 import type { BackupJob } from "../model/backups/records.ts";
 import { outlasting } from "../platform/outlasting.ts";
 import { inBackground } from "../platform/priority.ts";
-import { TOOL_PATH } from "../platform/run.ts";
+import { TOOL_PATH, watchForStall } from "../platform/run.ts";
 
-const LIMIT_S = 600;
-const TIMED_OUT = "124";
+/** A command that writes nothing and does not compute for this long is stopped. */
+const STALL_S = 600;
 
 /**
  * Runs the second command when its input is closed, and so also if the service dies. Each prints one line: its exit
- * status and the end of its output.
+ * status and the end of its output. A line on descriptor 3 stops the first, and one on 4 the second. Without the
+ * service nothing watches their progress, so they get a fixed time from then on.
  */
 const SCRIPT = `
 run() {
   log=$(mktemp)
-  timeout --kill-after=5 ${LIMIT_S} sh -c "$1" < /dev/null > "$log" 2>&1
-  echo "$? $(tail -c 300 "$log" | tr '\\n' ' ')"
+  timeout --kill-after=5 0 sh -c "$1" < /dev/null > "$log" 2>&1 3<&- 4<&- &
+  command=$!
+  timeout 0 sh -c 'read -r _ || sleep ${STALL_S}; kill -ALRM "$0"' "$command" <&"$2" > /dev/null 2>&1 &
+  guard=$!
+  wait "$command"
+  code=$?
+  kill "$guard"
+  echo "$code $(tail -c 300 "$log" | tr '\\n' ' ')"
   rm -f "$log"
 }
 trap : PIPE
-run "$1"
+run "$1" 3
 read -r _
-run "$2"`;
+run "$2" 4`;
 
 /** The commands of a job around the backup of one role. Once the first has begun, the second runs in any case. */
 export class Hooks {
@@ -46,13 +54,18 @@ export class Hooks {
     signal.throwIfAborted();
     const [program, ...args] = outlasting(inBackground(["sh", "-c", SCRIPT, "sh", before, after]));
     const env = { PATH: TOOL_PATH, ...this.#environment };
-    const child = spawn(program!, args, { cwd: "/", env, detached: true });
+    const child = spawn(program!, args, {
+      cwd: "/",
+      env,
+      detached: true,
+      stdio: ["pipe", "pipe", "pipe", "pipe", "pipe"],
+    });
     await once(child, "spawn");
-    child.stdin.on("error", () => undefined);
+    for (const stream of child.stdio) stream!.on("error", () => undefined);
     child.stderr.resume();
     this.#child = child;
     this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-    await this.#outcome("--before");
+    await this.#outcome("--before", signal);
   }
 
   /** Only the first call runs the command. @throws Error, as a clause, if it fails */
@@ -61,11 +74,20 @@ export class Hooks {
     return (this.#after ??= this.#child === null ? Promise.resolve() : this.#outcome("--after"));
   }
 
-  async #outcome(option: string): Promise<void> {
-    const { value: line = "" } = await this.#lines!.next();
+  async #outcome(option: "--before" | "--after", signal?: AbortSignal): Promise<void> {
+    const { pid, stdio } = this.#child!;
+    const stop = (): void => void (stdio[option === "--before" ? 3 : 4] as Writable).write("\n");
+    const watch = watchForStall({ stallMs: 1_000 * STALL_S, counts: "writes" }, `the command of ${option}`);
+    watch.add(pid!);
+    void watch.exceeded.then(stop);
+    signal?.addEventListener("abort", stop);
+    const { value: line = "" } = await this.#lines!.next().finally(watch.stop);
+    signal?.removeEventListener("abort", stop);
     const [, code = "", output = ""] = /^(\d+) (.*)/.exec(line) ?? [];
     if (code === "0") return;
-    const how = code === TIMED_OUT ? `took more than ${LIMIT_S} s` : code ? `exited with ${code}` : "was killed";
-    throw new Error(`the command of ${option} ${how}${output.trim() && `: ${output.trim()}`}`);
+    signal?.throwIfAborted();
+    const how = code ? `exited with ${code}` : "was killed";
+    const problem = watch.signal.aborted ? watch.signal.reason.message : `the command of ${option} ${how}`;
+    throw new Error(`${problem}${output.trim() && `: ${output.trim()}`}`);
   }
 }

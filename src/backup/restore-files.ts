@@ -2,7 +2,9 @@ import { randomBytes } from "node:crypto";
 import type { BackupOrder } from "../model/backups/contents.ts";
 import { RESTORE_MARK } from "../model/backups/replacements.ts";
 import type { Replacement, RestoreStep } from "../model/backups/replacements.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
 import { hangSignal } from "../platform/clock.ts";
+import { whileAdvancing } from "../platform/run.ts";
 import { Pins } from "../qemu/pins.ts";
 import { anyFileIn, mountAt, mountsBelow, OWN_FILES } from "./files.ts";
 import type { PartReader } from "./part-reader.ts";
@@ -14,7 +16,8 @@ import type { Restoring } from "./restoring.ts";
  * able to write around it, so it is pinned. Errors are clauses.
  */
 
-const CLEANUP_LIMIT_MS = 3_600_000;
+/** The names that `rm -v` prints show its progress on any file system. */
+const CLEANUP_LIMIT = { stallMs: 3_600_000, counts: "writes" } as const;
 
 const FUNCTIONS = `shopt -s dotglob nullglob; moving=()
 # Copies the owner, mode, ACLs and extended attributes of a directory.
@@ -150,7 +153,7 @@ export function extractPath(
   const { parts, signal } = reader;
   const [top, own] = [parts[part]!.name, `extract-${randomBytes(4).toString("hex")}`];
   mountAt(directory);
-  return Pins.with(hangSignal(24 * CLEANUP_LIMIT_MS, directory), async (pins) => {
+  return Pins.with(hangSignal(OPERATION_STEP_LIMIT_MS, directory), async (pins) => {
     const stage = await pins.directory(`${directory}/${RESTORE_MARK}`);
     await run({ command: script(PREPARE, stage, own) }, signal);
     try {
@@ -162,8 +165,11 @@ export function extractPath(
       const command = script(PLACE, `${stage}/${own}/${tree}`, directory, suffix, ...newPath.split("/"));
       return (await run({ command }, signal)).slice(0, -1) || null;
     } finally {
-      const remove = `rm -rf --one-file-system "$1"; rmdir --ignore-fail-on-non-empty "$2/${RESTORE_MARK}"`;
-      await run({ command: script(remove, `${stage}/${own}`, directory) }, hangSignal(CLEANUP_LIMIT_MS, directory));
+      const remove = `rm -rfv --one-file-system "$1" > /dev/null; rmdir --ignore-fail-on-non-empty "$2/${RESTORE_MARK}"`;
+      const command = script(remove, `${stage}/${own}`, directory);
+      await whileAdvancing(CLEANUP_LIMIT, `the cleanup of ${directory}`, (watch) =>
+        run({ command, onStart: watch.add }, watch.signal),
+      );
     }
   });
 }

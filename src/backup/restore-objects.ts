@@ -6,7 +6,7 @@ import type { VmDisk } from "../model/vms.ts";
 import { findUser } from "../platform/users.ts";
 import { MARK_FILE } from "../postgresql/inspection.ts";
 import type { Mark } from "../postgresql/inspection.ts";
-import { LONG_MS, runRbd } from "../qemu/images.ts";
+import { runRbd } from "../qemu/images.ts";
 import { Pins } from "../qemu/pins.ts";
 import { removeImage } from "../storage/ceph/image-removal.ts";
 import { identityOf } from "../storage/ceph/programs.ts";
@@ -135,7 +135,7 @@ async function replaceImage(step: RestoreStep, part: number | null, disk: VmDisk
   const rename = (from: string, to: string) => runRbd(disk, ["rename", `${pool}/${from}`, `${pool}/${to}`]);
   const removed = step === "finish" ? [staged, former] : step === "stage" || step === "discard" ? [staged] : [];
   for (const one of removed.filter((other) => present.has(other)))
-    await removeImage({ ...image, name: one, path: `${pool}/${one}` }, LONG_MS);
+    await removeImage({ ...image, name: one, path: `${pool}/${one}` });
   if (step === "check" && present.has(name)) throw new Error(`the image ${image.path} exists already`);
   const importer = ["rbd", ...identityOf(image), "import", "--no-progress", "-", `${pool}/${staged}`] as const;
   if (part !== null) await restoring.reader?.dump(part, { command: importer });

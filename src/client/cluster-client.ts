@@ -1,9 +1,11 @@
+import { BACKUP_LISTING_LIMIT_MS } from "../model/backups/files.ts";
 import type { ChangeFilter, ClusterChange } from "../model/changes.ts";
 import type { Command, FieldsOf, NameOfCommand } from "../model/commands/index.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import type { Done, Hypothesis, Plan } from "../model/explanations.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
 import type { ProcedureOptions } from "../model/procedures/request.ts";
+import { testsBeforeMs } from "../model/test-times.ts";
 import { ApiClient } from "./api-client.ts";
 import { DatabaseWriter } from "./database-writer.ts";
 import { followChanges } from "./follow.ts";
@@ -22,6 +24,8 @@ export interface AskOptions {
 export interface RunOptions {
   /** Nothing is changed; the answer has the plan. */
   readonly dryRun?: boolean;
+  /** Also wait for the test of a configuration before a restart or move. Default: unless `timeoutMs` is given. */
+  readonly awaitsTests?: boolean;
   /** Longest time until the command is in the log; default 15 s. */
   readonly timeoutMs?: number;
 }
@@ -51,7 +55,7 @@ export class ClusterClient extends ApiClient {
     const path = queries[query].path.replace(/:\w+/, () => encodeURIComponent(about ?? ""));
     return this.get<AnswerOf<Name>>(`/v1${path}`, {
       query: { consistent: options.consistent === true ? "true" : undefined },
-      timeoutMs: options.timeoutMs,
+      timeoutMs: options.timeoutMs ?? (query === "backup list" ? BACKUP_LISTING_LIMIT_MS : undefined),
     });
   }
 
@@ -68,14 +72,15 @@ export class ClusterClient extends ApiClient {
   }
 
   /** The same for a command as it stands in the log. */
-  async command(command: Command, { dryRun, timeoutMs = RUN_TIMEOUT_MS }: RunOptions = {}): Promise<Done> {
+  async command(command: Command, options: RunOptions = {}): Promise<Done> {
+    const { dryRun, timeoutMs = RUN_TIMEOUT_MS, awaitsTests = options.timeoutMs === undefined } = options;
     // A client that only asks needs no declarations of commands.
     const { requestOf } = await import("../model/commands/request.ts");
     const { method, path, query, body } = requestOf(command);
     return this.send<Done>(method, `/v1${path}`, {
       body,
       query: { ...query, dryRun: dryRun === true ? "true" : undefined, timeoutMs: String(timeoutMs) },
-      timeoutMs: timeoutMs + ANSWER_MARGIN_MS,
+      timeoutMs: timeoutMs + ANSWER_MARGIN_MS + (awaitsTests ? testsBeforeMs(command.verb) : 0),
     });
   }
 

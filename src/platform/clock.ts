@@ -169,3 +169,8 @@ export function withinMs<T, U>(promise: Promise<T>, limitMs: number, onTimeout: 
     );
   });
 }
+
+/** A {@link hangSignal} for a limit that the user may have set. Without one, it is never aborted. */
+export function timeoutSignal(timeoutMs: number | undefined): AbortSignal {
+  return timeoutMs === undefined ? new AbortController().signal : hangSignal(timeoutMs);
+}

@@ -3,6 +3,7 @@ import { MATCHED_SETTINGS } from "../model/postgresql-settings.ts";
 import { RunningTime } from "../model/running-time.ts";
 import { reasonOf } from "../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, TIMER_MAX_MS } from "../platform/clock.ts";
+import type { StallWatch } from "../platform/run.ts";
 import { copyNamed, matchedOf, namesOf } from "./configuration.ts";
 import { BUSY_MS, QUERY_LIMIT_MS } from "./parts.ts";
 import type { Parts } from "./parts.ts";
@@ -12,9 +13,11 @@ import { bytesOf } from "./session.ts";
 
 const IDLE_MS = 200;
 const VERIFY_LIMIT_MS = 700;
-/** A checkpoint before a switchover only saves time, so it is not awaited for ever. */
-const CHECKPOINT_LIMIT_MS = 120_000;
-const SHUTDOWN_LIMIT_MS = { switchover: 30_000, stop: 300_000, failover: 300 } as const;
+/** A checkpoint before a switchover only saves time, so it is awaited only while it advances. */
+const CHECKPOINT_STALL_MS = 120_000;
+/** Clients wait for a failover and for a promotion, so those times are fixed. */
+const SHUTDOWN_LIMITS = { switchover: { stallMs: 30_000 }, stop: { stallMs: 300_000 }, failover: 300 } as const;
+const RESTART_LIMIT_MS = 30_000;
 
 /** An SQL expression for the timeline of a server that is not in recovery. */
 export const TIMELINE = "('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int";
@@ -167,7 +170,7 @@ export class Primary {
       case "open":
         this.#listener.onOpen();
         // Before version 16, pg_rewind learns of the promotion only from a checkpoint.
-        if (Number(context.values["Version"]) < 16) void this.#checkpoint(TIMER_MAX_MS);
+        if (Number(context.values["Version"]) < 16) void this.#checkpoint();
         return null;
       case "resign":
         this.#listener.onResign(action.why);
@@ -183,7 +186,7 @@ export class Primary {
       const wanted = matchedOf(server.configured);
       // A standby that answers queries cannot have lower values than the last primary, so this is the only moment.
       const mustRestart = MATCHED_SETTINGS.some((name) => server.local.matched[name] > wanted[name]) || server.isPaused;
-      if (mustRestart && server.isRunning) await server.stop(SHUTDOWN_LIMIT_MS.switchover);
+      if (mustRestart && server.isRunning) await server.stop(RESTART_LIMIT_MS);
       if (!server.hasProcess && !this.isDemoted) await server.start(true);
       if (!server.isRunning || this.isDemoted) return;
       await directory.reserveTimeline(timeline);
@@ -245,24 +248,27 @@ export class Primary {
     }
   }
 
-  async #checkpoint(limitMs: number): Promise<void> {
+  async #checkpoint(watch?: StallWatch): Promise<void> {
     const session = this.#parts.server.session();
-    await session.query("checkpoint", limitMs).catch(() => null);
+    void watch?.exceeded.then(() => session.close());
+    await session.query("checkpoint", TIMER_MAX_MS).catch(() => null);
+    watch?.stop();
     session.close();
   }
 
   /** Leaves little for the shutdown to write, while clients are still served. */
   async prepareSwitchover(): Promise<void> {
-    if (this.#memory.phase === "open" && !this.isDemoted) await this.#checkpoint(CHECKPOINT_LIMIT_MS);
+    if (this.#memory.phase === "open" && !this.isDemoted)
+      await this.#checkpoint(this.#parts.server.watchCheckpoint(CHECKPOINT_STALL_MS));
   }
 
   /** Shuts the server down. The next primary is safe without that, but this copy would then need a rewind. */
-  demote(why: keyof typeof SHUTDOWN_LIMIT_MS): Promise<void> {
+  demote(why: keyof typeof SHUTDOWN_LIMITS): Promise<void> {
     this.#over.resolve(null);
     return (this.#demotion ??= this.#shutDown(why));
   }
 
-  async #shutDown(why: keyof typeof SHUTDOWN_LIMIT_MS): Promise<void> {
+  async #shutDown(why: keyof typeof SHUTDOWN_LIMITS): Promise<void> {
     const { server, directory, assignment } = this.#parts;
     const { phase, paces, generation } = this.#memory;
     if (phase === "taking" || phase === "taken" || !server.isRunning) return;
@@ -278,7 +284,7 @@ export class Primary {
     }
     // An archiver that hangs, or a standby that has just become silent, keeps the process after its last record.
     let wasDown = false;
-    await server.stop(SHUTDOWN_LIMIT_MS[why], async () => {
+    await server.stop(SHUTDOWN_LIMITS[why], async () => {
       if (wasDown) return true;
       wasDown = (await directory.control().catch(() => null))?.state === "shut down";
       return false;

@@ -1,11 +1,15 @@
 import { readFileSync, writeFileSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isVersion6 } from "../model/addresses.ts";
 import { describeExit } from "../monitor/resource-type.ts";
 import type { ResourceContext, RoleProcess } from "../monitor/resource-type.ts";
 import { monotonicMs, pollUntil, TIMER_MAX_MS, withinMs } from "../platform/clock.ts";
 import { readProcesses } from "../platform/process-table.ts";
+import { deviceNumber } from "../platform/progress.ts";
+import type { StallWatch } from "../platform/run.ts";
 import type { SystemUser } from "../platform/users.ts";
+import { watchCheckpoint } from "./checkpoint-watch.ts";
 import { ConfigurationFiles, configuredBy, matchedOf, namesOf } from "./configuration.ts";
 import type { Configured, Local } from "./configuration.ts";
 import type { Directory } from "./directory.ts";
@@ -29,6 +33,8 @@ export class Server {
   #configured: Configured;
   #local: Local;
   #process: RoleProcess | null = null;
+  /** The number of the device that has its data. */
+  #device = "";
   #isStopping = false;
   #listening: readonly string[] = [];
   /** Counts its starts. */
@@ -109,6 +115,7 @@ export class Server {
   async start(isForPromotion = false): Promise<void> {
     const directory = this.#directory;
     const [control, { size }] = await Promise.all([directory.control(), directory.space(), directory.prepareStart()]);
+    this.#device = deviceNumber((await stat(directory.data)).dev);
     if (this.isClosed) return;
     const addresses = this.#context.replication.assignment?.addresses ?? [];
     const matched = matchedOf(this.#configured, isForPromotion ? {} : control.matched);
@@ -158,13 +165,23 @@ export class Server {
     await pollUntil(isGone, { everyMs: 5, limitMs: RECEIVER_LIMIT_MS });
   }
 
+  /** A watch for the progress of a checkpoint. The caller stops it. */
+  watchCheckpoint(stallMs: number): StallWatch {
+    const checkpointer = this.#children().find((processId) => /^postgres: (.* )?checkpointer/.test(titleOf(processId)));
+    return watchCheckpoint(checkpointer, this.#device, stallMs);
+  }
+
   /**
    * A fast shutdown, which becomes an immediate one after the limit. That loses no commit, but the data may then need a
    * rewind.
    *
+   * @param limit a fixed time in milliseconds, or the time in which its last checkpoint must advance
    * @param isDone checked once a second: there is nothing to wait for, although it has not exited
    */
-  async stop(limitMs: number, isDone: () => Promise<boolean> = async () => false): Promise<void> {
+  async stop(
+    limit: number | { readonly stallMs: number },
+    isDone: () => Promise<boolean> = async () => false,
+  ): Promise<void> {
     const child = this.#process;
     if (child === null) return;
     this.#isStopping = true;
@@ -175,9 +192,14 @@ export class Server {
         withinLimitMs,
         false,
       );
-    for (let leftMs = limitMs; leftMs > 0; leftMs -= 1_000) {
-      if (await hasExited(Math.min(leftMs, 1_000))) return;
-      if (await isDone()) break;
+    const watch = typeof limit === "number" ? null : this.watchCheckpoint(limit.stallMs);
+    try {
+      for (let leftMs = typeof limit === "number" ? limit : Infinity; leftMs > 0; leftMs -= 1_000) {
+        if (await hasExited(Math.min(leftMs, 1_000))) return;
+        if (watch?.signal.aborted === true || (await isDone())) break;
+      }
+    } finally {
+      watch?.stop();
     }
     if (this.#process !== child) return;
     this.#signal("SIGQUIT");

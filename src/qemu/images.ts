@@ -137,7 +137,7 @@ export async function removeFiles({ directory, disks }: VmOrder<"remove">): Prom
   for (const disk of disks)
     if (disk.kind === "file")
       await inDirectory(dirname(disk.source), (at) => run(["rm", "-f", `${at}/${basename(disk.source)}`], LONG_MS));
-    else if (await diskExists(disk)) await removeImage(rbdDiskOf(disk), LONG_MS);
+    else if (await diskExists(disk)) await removeImage(rbdDiskOf(disk));
   if (directory === null || !(await exists(directory))) return;
   await inDirectory(directory, (at) => {
     const own = [savedStatePath(at), ...Object.values(STATE_FILES).map((name) => `${at}/${name}`)];

@@ -131,7 +131,13 @@ export const physicalDisk = defineResourceType<Disk>({
     if (disk.defender !== null) clearTimeout(disk.defender);
     disk.defender = null;
     if (!disk.isTaken) return null;
-    const left = await releaseVolume(disk.volume.disk, disk.claimant, disk.mounted?.number ?? null, context.log);
+    const left = await releaseVolume(
+      disk.volume.disk,
+      disk.claimant,
+      disk.mounted?.number ?? null,
+      context.log,
+      context.progress,
+    );
     if (left === null) context.noteRemainder(null);
     return left;
   },

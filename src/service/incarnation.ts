@@ -98,6 +98,7 @@ export interface IncarnationListener {
   onLeave(incarnation: Incarnation, cause: LeaveCause | "engine" | "lease", reason: string): void;
 }
 
+/** Counts from the last bytes of the reply, so a large database can cross a slow link. */
 const FETCH_TIMEOUT_MS = 30_000;
 
 /**

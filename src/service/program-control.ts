@@ -4,6 +4,7 @@ import { configurationTestsOf, reloadOf, unappliedSettingsOf } from "../model/pr
 import type { ConfigurationTest, ProgramOrder, Reload } from "../model/program-control.ts";
 import type { PropertyBag } from "../model/property-definition.ts";
 import { resolveReferences } from "../model/references.ts";
+import { CONFIGURATION_TEST_MAX_MS } from "../model/test-times.ts";
 import type { MonitorHost } from "../monitor/contract.ts";
 import { failureOf, runProgram, runTool, TOOL_PATH } from "../platform/run.ts";
 import { environmentOf, text, userOf } from "../resources/application-place.ts";
@@ -12,8 +13,7 @@ import { openResource } from "./admission/secret-values.ts";
 
 /** The owner's part of `role reload`, and of the test before a restart. */
 
-/** Both tests of PostgreSQL must fit into the time that a client waits for a command. */
-const TEST_LIMIT_MS = 5_000;
+const TEST_LIMIT = { stallMs: 5_000, totalMs: CONFIGURATION_TEST_MAX_MS, counts: "reads" } as const;
 const RELOAD_LIMIT_MS = 60_000;
 const PROBLEM_MAX = 600;
 
@@ -51,12 +51,13 @@ export async function controlProgram(
   }
 }
 
-async function runTest({ command, finding }: ConfigurationTest, values: PropertyBag): Promise<string | null> {
+/** Runs one test of a configuration. @returns what it has found; null = nothing */
+export async function runTest({ command, finding }: ConfigurationTest, values: PropertyBag): Promise<string | null> {
   const user = await userOf(values);
   const asUser =
     user === null ? [] : ["setpriv", `--reuid=${user.userId}`, `--regid=${user.groupId}`, "--init-groups", "--"];
   const [program = "", ...args] = [...asUser, ...command];
-  const result = await runProgram(program, args, TEST_LIMIT_MS, {
+  const result = await runProgram(program, args, TEST_LIMIT, {
     directory: text(values, "CurrentDirectory") || undefined,
     environment: {
       PATH: `${process.env["PATH"]}:${TOOL_PATH}`,

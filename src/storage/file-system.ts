@@ -200,6 +200,7 @@ export async function releaseVolume(
   claimant: Claimant,
   number: string | null,
   log: (text: string) => void,
+  onProgress?: () => void,
 ): Promise<string | null> {
   const driver = drivers[disk.driver];
   // The clients of a shared volume must not see the errors that follow.
@@ -207,7 +208,7 @@ export async function releaseVolume(
   await unblockVolume(disk, claimant, log);
   const device = await driver.deviceOf(disk);
   const known = number ?? (device === null ? null : numberOf(device));
-  const unmounted = known === null ? Promise.resolve(null) : unmountEverywhere(known, device, log);
+  const unmounted = known === null ? Promise.resolve(null) : unmountEverywhere(known, device, log, onProgress);
   // The loss of the disk may show only now, when the unmount writes to it.
   while ((await withinMs(unmounted, UNBLOCK_AGAIN_MS, undefined)) === undefined)
     await unblockVolume(disk, claimant, log);

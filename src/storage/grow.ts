@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import type { DiskSpec, FileSystem } from "../model/disks.ts";
 import { pollUntil, withinMs } from "../platform/clock.ts";
+import { sectorsWritten } from "../platform/progress.ts";
 import { runTool } from "../platform/run.ts";
 import { attributeOf, devicesWithId, findDevice, isMultipath } from "./devices.ts";
 import { drbdsetup } from "./drivers/drbd/device.ts";
@@ -11,7 +12,8 @@ import { namesOf } from "./drivers/drbd/status.ts";
 
 const LIMIT_MS = 20_000;
 const POLL_MS = 100;
-const GROW_LIMIT_MS = 110_000;
+/** The kernel does the work, so only the device shows its progress. */
+const GROW_STALL_MS = 110_000;
 
 /**
  * Has the kernel ask the disk for its size again.
@@ -66,7 +68,10 @@ export async function growFileSystem({ disk, fileSystem, mountPoint, zeroedUpToB
   const script = `cd "$1" && [ "$(mountpoint -d .)" = "$2" ] || { echo "it is not mounted" >&2; exit 1; }
     shift 2; exec "$@"`;
   const args = ["-c", script, "sh", mountPoint, number, ...command];
-  const { code, output, errors } = await runTool("sh", args, GROW_LIMIT_MS);
+  const { code, output, errors } = await runTool("sh", args, {
+    stallMs: GROW_STALL_MS,
+    figure: () => sectorsWritten(number),
+  });
   const isUnchanged = fileSystem === "ext4" ? errors.includes("Nothing to do") : !output.includes("blocks changed");
   return code === 0 ? { problem: null, isUnchanged } : { problem: errors };
 }

@@ -41,7 +41,9 @@ type Undo = () => Promise<unknown>;
 /** One run of a procedure: its commands, its calls to nodes, what it reports, and how it is undone. */
 export class Work {
   readonly dryRun: boolean;
-  /** Limits each wait for a state. */
+  /** The limit of each wait, if the client has set one. Otherwise a wait lasts for as long as its work advances. */
+  readonly timeoutMs: number | undefined;
+  /** The same with a default, for a wait in which nothing advances. */
   readonly limitMs: number;
   /** false = the client does not want to wait for a server to confirm a change. */
   readonly waits: boolean;
@@ -63,9 +65,10 @@ export class Work {
   #isIncomplete = false;
 
   constructor(facade: ServiceFacade, request: FastifyRequest) {
-    const { dryRun, timeoutMs = WAIT_DEFAULT_MS, wait } = request.query as Query;
+    const { dryRun, timeoutMs, wait } = request.query as Query;
     this.dryRun = dryRun === "true";
-    this.limitMs = Number(timeoutMs);
+    this.timeoutMs = timeoutMs === undefined ? undefined : Number(timeoutMs);
+    this.limitMs = this.timeoutMs ?? WAIT_DEFAULT_MS;
     this.waits = wait !== "false";
     this.facade = facade;
     this.request = request;

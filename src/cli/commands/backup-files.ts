@@ -1,5 +1,5 @@
 import type { Command as Program } from "commander";
-import { BACKUP_FILES_LIMIT_MS, BACKUP_FILES_PATH } from "../../model/backups/files.ts";
+import { BACKUP_LISTING_LIMIT_MS, BACKUP_FILES_PATH } from "../../model/backups/files.ts";
 import type { BackupFiles } from "../../model/backups/files.ts";
 import { roundedSize } from "../../model/sizes.ts";
 import { printable, printableLines, printableWord } from "../../model/untrusted.ts";
@@ -38,7 +38,10 @@ async function listFiles(role: string, path: string | undefined, options: FilesO
   const { backup, before, target, fromCluster, recursive } = options;
   const query = { role, path, backup, before, target, fromCluster, recursive: recursive && "true" };
   const client = await connect(options);
-  const answer = await client.get<BackupFiles>(`/v1${BACKUP_FILES_PATH}`, { query, timeoutMs: BACKUP_FILES_LIMIT_MS });
+  const answer = await client.get<BackupFiles>(`/v1${BACKUP_FILES_PATH}`, {
+    query,
+    timeoutMs: BACKUP_LISTING_LIMIT_MS,
+  });
   const { files, omitted, notes, isTruncated } = answer;
   print(
     options,

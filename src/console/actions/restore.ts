@@ -1,4 +1,5 @@
 import { queries } from "../../client/queries.ts";
+import { BACKUP_LISTING_LIMIT_MS } from "../../model/backups/files.ts";
 import type { BackupList, ListedBackup } from "../../model/backups/views.ts";
 import { withoutCoreRoles } from "../../model/core-roles.ts";
 import { MusterError } from "../../model/errors.ts";
@@ -23,14 +24,12 @@ const MODES = {
 type Mode = keyof typeof MODES;
 type Fields = Readonly<Record<string, Partial<Input>>>;
 
-/** Longer than a node waits for a target, so that its reason arrives. */
-const LIST_MS = 35_000;
 const DIRECTORY = optionName("directory", backupProcedures["backup restore"].fields.directory);
 const IMPLIED: Partial<Input> = { control: "hidden", preset: "yes", group: undefined };
 
 /** It runs restic for each target. @throws MusterError */
 export function readBackupList({ call }: Pick<Api, "call">): Promise<BackupList> {
-  return call<BackupList>("GET", queries["backup list"].path, { timeoutMs: LIST_MS });
+  return call<BackupList>("GET", queries["backup list"].path, { timeoutMs: BACKUP_LISTING_LIMIT_MS });
 }
 
 /** Who has made the backup; "" = this cluster, or it has adopted it. */

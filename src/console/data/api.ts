@@ -6,6 +6,7 @@ import { ErrorCatalogue, MusterError } from "../../model/errors.ts";
 import type { ErrorBody } from "../../model/errors.ts";
 import type { Done } from "../../model/explanations.ts";
 import { UPLOAD_TYPE } from "../../model/images.ts";
+import { testsBeforeMs } from "../../model/test-times.ts";
 import type { Api, CallOptions, Method } from "../actions/action.ts";
 
 /** The cluster's API, as a page asks it: the session's cookie goes along by itself. */
@@ -92,7 +93,7 @@ function command(one: Command, isDryRun = false): Promise<Done> {
   return call(method, path, {
     query: { ...query, dryRun: isDryRun ? "true" : undefined },
     body,
-    timeoutMs: COMMAND_MS,
+    timeoutMs: COMMAND_MS + testsBeforeMs(command.verb),
   });
 }
 

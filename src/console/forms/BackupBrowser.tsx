@@ -1,6 +1,6 @@
 import { File, Folder } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { BACKUP_FILES_LIMIT_MS, BACKUP_FILES_PATH } from "../../model/backups/files.ts";
+import { BACKUP_LISTING_LIMIT_MS, BACKUP_FILES_PATH } from "../../model/backups/files.ts";
 import type { BackupFile, BackupFiles } from "../../model/backups/files.ts";
 import { roundedSize } from "../../model/sizes.ts";
 import { printable } from "../../model/untrusted.ts";
@@ -47,7 +47,7 @@ type ListingProps = Props & { readonly folder: string | undefined; readonly open
 
 function Listing({ backup, folder, chosen, choose, open }: ListingProps) {
   const [filter, setFilter] = useState("");
-  const options = { query: { ...backup, path: folder }, timeoutMs: BACKUP_FILES_LIMIT_MS };
+  const options = { query: { ...backup, path: folder }, timeoutMs: BACKUP_LISTING_LIMIT_MS };
   const answer = useFresh(() => call<BackupFiles>("GET", BACKUP_FILES_PATH, options), "", {});
   if (answer.value === null) return <Waiting of={answer} />;
   const { files, roots, path, omitted, isTruncated } = answer.value;

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { Readable } from "node:stream";
 import { connect, createServer } from "node:tls";
 import type { Server, TLSSocket } from "node:tls";
 import { invalid, MusterError } from "../../model/errors.ts";
@@ -52,6 +53,7 @@ const CONNECT_MS = 1_500;
 const IDLE_MS = 10_000;
 /** An address that cannot be listened on is tried again. */
 const LISTEN_RETRY_MS = 5_000;
+const PIECE_BYTES = 65_536;
 const GRACE_MS = 100;
 /** Before a source that serves as many as it can is asked again. */
 const BUSY_MS = 150;
@@ -282,7 +284,7 @@ export class Transfer {
         channel.socket.setTimeout(IDLE_MS, () => channel.close("nothing moves"));
         // Written as it is, not joined with its header: it may be large.
         channel.socket.write(frameHeader(Frame.Reply, reply.length));
-        channel.socket.end(reply);
+        Readable.from(piecesOf(reply)).pipe(channel.socket);
         await new Promise((resolve) => channel.socket.once("close", resolve));
       }
     } catch (error) {
@@ -351,10 +353,12 @@ export class Transfer {
       };
       const fail = (error: MusterError): void => finish(() => reject(error));
       const cancel = (problem: string): void => fail(notReachable(problem));
-      const timer = setTimeout(
-        () => fail(new MusterError("MUSTER_TIMEOUT", { timeoutMs, tcp: "open" })),
-        Math.max(0, leftMs),
-      );
+      const onLate = (): void => fail(new MusterError("MUSTER_TIMEOUT", { timeoutMs, tcp: "open" }));
+      let timer = setTimeout(onLate, Math.max(0, leftMs));
+      socket.on("data", () => {
+        clearTimeout(timer);
+        if (!channel.isClosed) timer = setTimeout(onLate, timeoutMs);
+      });
       this.#fetches.add(cancel);
       channel.onClose = (problem) => fail(notReachable(problem));
       channel.onFrame = (type, body) => {
@@ -387,6 +391,11 @@ export class Transfer {
 
 const REFUSED_BUSY = "busy";
 const REFUSED_VERSION = "protocol version ";
+
+/** The idle limit of a TLS socket sees only writes that have completed. */
+function* piecesOf(bytes: Uint8Array): Generator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES);
+}
 
 function refuse(channel: Channel, problem: string): void {
   channel.send(frame(Frame.Failure, Buffer.from(problem.slice(0, FAILURE_CHARACTERS_MAX))));

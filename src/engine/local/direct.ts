@@ -164,6 +164,7 @@ export function fetchFrom(
             if (type === Frame.Reply) return finish(() => resolve(body));
             fail(type === Frame.Failure ? notReachable(body.toString(), "failure") : notReachable("not a reply"));
           };
+          socket.on("data", () => channel.isClosed || timer.refresh());
           channel.send(frame(Frame.Request, request));
         },
         (failure) => {

@@ -5,8 +5,8 @@ import type { ListedBackup } from "./views.ts";
 
 export const BACKUP_FILES_PATH = "/backup-files";
 export const BACKUP_FILES_MAX = 10_000;
-/** How long clients wait for the answer. It is longer than the limits of the node, so that its reason arrives. */
-export const BACKUP_FILES_LIMIT_MS = 660_000;
+/** How long clients wait for a list of backups or files. Only a bound: the node limits restic by its progress. */
+export const BACKUP_LISTING_LIMIT_MS = 86_400_000;
 
 export interface BackupFile {
   /** As `backup restore --path` takes it. It may contain control characters. */

@@ -2,6 +2,7 @@ import { open, rm, stat, statfs, truncate, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { IscsiDisk } from "../../model/iscsi.ts";
 import { writeSize } from "../../model/sizes.ts";
+import { deviceNumber, sectorsWritten } from "../../platform/progress.ts";
 import { runScript } from "../../platform/run.ts";
 
 /** The files of virtual disks. They are created and enlarged, and never shrunk or deleted. */
@@ -9,7 +10,7 @@ import { runScript } from "../../platform/run.ts";
 const MIB = 1_048_576;
 /** Stays free for the reservations, and for the write check of the role's disk. */
 const SPARE_BYTES = 4 * MIB;
-const ALLOCATE_LIMIT_MS = 120_000;
+const ALLOCATE_STALL_MS = 120_000;
 
 /** @returns null if there is no such file */
 export async function sizeOfFile(path: string): Promise<number | null> {
@@ -20,7 +21,11 @@ export async function sizeOfFile(path: string): Promise<number | null> {
 }
 
 /** Gives the file the size of the disk. If that fails, the file is as before. */
-export async function provideFile(path: string, { sizeBytes, isThin }: IscsiDisk): Promise<void> {
+export async function provideFile(
+  path: string,
+  { sizeBytes, isThin }: IscsiDisk,
+  onProgress?: () => void,
+): Promise<void> {
   const before = await sizeOfFile(path);
   if (before === sizeBytes) return;
   if (before !== null && before > sizeBytes)
@@ -32,7 +37,14 @@ export async function provideFile(path: string, { sizeBytes, isThin }: IscsiDisk
   try {
     await writeFile(path, "", { flag: "a", mode: 0o600 });
     const script = isThin ? 'truncate --size "$1" "$2"' : 'fallocate --length "$1" "$2"';
-    await runScript("its space cannot be allocated", script, [String(sizeBytes), path], ALLOCATE_LIMIT_MS);
+    const device = deviceNumber((await stat(path)).dev);
+    const limit = {
+      stallMs: ALLOCATE_STALL_MS,
+      counts: "reads",
+      figure: () => sectorsWritten(device),
+      onProgress,
+    } as const;
+    await runScript("its space cannot be allocated", script, [String(sizeBytes), path], limit);
   } catch (error) {
     await (before === null ? rm(path, { force: true }) : truncate(path, before));
     throw error;

@@ -162,7 +162,7 @@ function noteTrouble(
   context.signalEmbeddedFailure(troubles.settings ?? troubles.reservations);
 }
 
-function siteOf({ providers, values }: ResourceContext, owner: string): Site {
+function siteOf({ providers, values, progress }: ResourceContext, owner: string): Site {
   const online = providers.filter(({ isOnline }) => isOnline).map(({ resource }) => resource);
   const disks = online.filter(({ type }) => type === PHYSICAL_DISK);
   const mountPoint = disks.length === 1 ? text(disks[0]!.privateProperties, "MountPoint") : null;
@@ -174,5 +174,5 @@ function siteOf({ providers, values }: ResourceContext, owner: string): Site {
   const addresses = online.flatMap((resource) => clientAddressOf(resource) ?? []);
   if (addresses.length === 0) throw new Error("it depends on no address. See: muster resource depend --help");
   const portals = addresses.map((address) => portalOf(address, Number(values["Port"])));
-  return { owner, directory: iscsiDirectory(mountPoint), portals };
+  return { owner, directory: iscsiDirectory(mountPoint), portals, onProgress: progress };
 }

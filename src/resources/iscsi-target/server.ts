@@ -16,6 +16,8 @@ export interface Site {
   readonly directory: string;
   /** ADDRESS:PORT */
   readonly portals: readonly string[];
+  /** Called while the space of a virtual disk is being allocated. */
+  readonly onProgress?: () => void;
 }
 
 /** The targets and disks that could not be set up, with the reasons. */
@@ -106,10 +108,10 @@ export class Server {
       if (sizeBytes === null && (await reservations.exist()))
         throw new Error(`${file} is missing. Restore it, or remove the virtual disk and add it again`);
       // A disk that has been served is served again even if it cannot grow.
-      if (!(await reservations.exist())) await provideFile(file, disk);
+      if (!(await reservations.exist())) await provideFile(file, disk, this.#site.onProgress);
       await this.#createStore(disk, target, reservations);
     }
-    await provideFile(file, disk);
+    await provideFile(file, disk, this.#site.onProgress);
     await writeAttribute(`${store}/control`, `fd_dev_size=${disk.sizeBytes}`);
   }
 

@@ -11,7 +11,7 @@ import { taskKey } from "../../model/backups/records.ts";
 import type { BackupTarget } from "../../model/backups/records.ts";
 import type { BackupList, BackupStatus } from "../../model/backups/views.ts";
 import type { Command } from "../../model/inputs.ts";
-import { hangSignal } from "../../platform/clock.ts";
+import { timeoutSignal } from "../../platform/clock.ts";
 import type { Rpc } from "../peers/rpc.ts";
 import type { RepositoryAccess } from "./orders.ts";
 
@@ -20,19 +20,16 @@ import type { RepositoryAccess } from "./orders.ts";
 type Access = RepositoryAccess & { state(): ClusterState };
 
 interface Procedure {
-  readonly limitMs: number;
+  readonly timeoutMs: number | undefined;
   readonly dryRun?: boolean;
   internally?(command: Command): Promise<void>;
 }
-
-/** Below the time that clients wait for a query. */
-const LIST_LIMIT_MS = 28_000;
 
 /** The list that is being read, so that any number of readers start one restic for each target. */
 const pending = new Map<string, Promise<BackupList>>();
 
 /**
- * @param procedure it gets a fresh list, and waits for a slow one as long as its `--timeout` allows. If backups
+ * @param procedure it gets a fresh list, and waits for a slow one while restic advances, or for its `--timeout`. If backups
  *   have vanished or come back, it requests a cleanup, which reports that
  */
 export async function listBackups(
@@ -64,7 +61,7 @@ export function listAllBackups(service: Access): Promise<BackupList> {
 
 async function listTarget(access: Access, target: BackupTarget, procedure?: Procedure): Promise<BackupList> {
   const { openRepository } = await import("./orders.ts");
-  const limit = hangSignal(Math.max(procedure?.limitMs ?? 0, LIST_LIMIT_MS));
+  const limit = timeoutSignal(procedure?.timeoutMs);
   try {
     const before = fork(access.state());
     const listing = { target: target.name, catalogue: await openRepository(access, target, limit).catalogue(), before };
@@ -74,7 +71,7 @@ async function listTarget(access: Access, target: BackupTarget, procedure?: Proc
       await procedure.internally?.({ verb: "backup.compare", target: target.name }).catch(() => undefined);
     return { backups, problems: [] };
   } catch (error) {
-    const problem = limit.aborted ? "it does not answer in time" : (error as Error).message;
+    const problem = limit.aborted ? "listing it takes longer than --timeout allows" : (error as Error).message;
     return { backups: [], problems: [`Target '${target.name}' cannot be read on ${access.nodeName}: ${problem}.`] };
   }
 }

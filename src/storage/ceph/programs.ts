@@ -3,7 +3,7 @@ import { quoteWord } from "../../model/quote.ts";
 import type { RbdImage } from "../../model/rbd.ts";
 import { NO_STORAGE } from "../../model/storage-outage.ts";
 import { isInstalled, runTool, startTool } from "../../platform/run.ts";
-import type { RunOptions, ToolResult } from "../../platform/run.ts";
+import type { RunLimit, RunOptions, ToolResult } from "../../platform/run.ts";
 
 /** Runs Ceph's programs for an image or a file system, and turns their errors into clauses with the next step. */
 
@@ -17,6 +17,8 @@ export const KEY_PREFIX = "muster/";
 const PROGRAMS: readonly Program[] = ["rbd", "rados", "ceph"];
 /** The programs themselves wait 50 minutes for a monitor, and for ever for an OSD. */
 const LIMIT_MS = 45_000;
+/** For a list, which grows with the pool. Ceph also sends its maps to a client that waits, hence the total. */
+export const LISTING_LIMIT = { stallMs: LIMIT_MS, totalMs: 600_000, counts: "reads" } as const;
 
 /** The words that choose the cluster and the key. */
 export function identityOf({ user, configuration }: CephClient): string[] {
@@ -39,10 +41,10 @@ export function attempt(
   target: CephClient,
   program: Program,
   args: readonly string[],
-  limitMs = LIMIT_MS,
+  limit: RunLimit = LIMIT_MS,
   options: RunOptions = {},
 ): Promise<ToolResult> {
-  return runTool(program, [...identityOf(target), ...args], limitMs, options);
+  return runTool(program, [...identityOf(target), ...args], limit, options);
 }
 
 /** @returns the output @throws Error with the next step */
@@ -50,10 +52,10 @@ export async function run(
   target: CephTarget,
   program: Program,
   args: readonly string[],
-  limitMs = LIMIT_MS,
+  limit: RunLimit = LIMIT_MS,
   options: RunOptions = {},
 ): Promise<string> {
-  const result = await attempt(target, program, args, limitMs, options);
+  const result = await attempt(target, program, args, limit, options);
   if (result.code !== 0) throw failure(target, program, result);
   return result.output;
 }
@@ -61,7 +63,7 @@ export async function run(
 /** The data that the image's pool holds, and can still take, without their replicas. null = not known. */
 export async function spaceOfPool(image: RbdImage): Promise<{ usedBytes: number; freeBytes: number } | null> {
   type Usage = { pools: { name: string; stats: { stored: number; max_avail: number } }[] };
-  const { pools } = JSON.parse(await run(image, "ceph", ["df", "--format=json"])) as Usage;
+  const { pools } = JSON.parse(await run(image, "ceph", ["df", "--format=json"], LISTING_LIMIT)) as Usage;
   const stats = pools.find(({ name }) => name === image.pool)?.stats;
   return stats === undefined ? null : { usedBytes: stats.stored, freeBytes: stats.max_avail };
 }

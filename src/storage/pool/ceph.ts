@@ -1,21 +1,20 @@
+import type { JobControl } from "../../model/operations.ts";
 import type { CephUsage, PoolOrder } from "../../model/pool-orders.ts";
 import type { DiskSnapshotView } from "../../model/pools.ts";
 import { rbdImageOf } from "../../model/rbd.ts";
 import type { ImageName } from "../../model/rbd.ts";
-import { isRemoved, reportsRemovedImage, removeImage } from "../ceph/image-removal.ts";
-import { attempt, failure, requirePrograms, run, spaceOfPool } from "../ceph/programs.ts";
+import { attemptRemoval, isRemoved, removeImage, reportsRemovedImage } from "../ceph/image-removal.ts";
+import { attempt, failure, LISTING_LIMIT, requirePrograms, spaceOfPool } from "../ceph/programs.ts";
 import { watchersOf } from "../drivers/rbd/images.ts";
 
 /** What a pool of Ceph needs besides the images of drivers/rbd. Errors are clauses. */
-
-const REMOVE_LIMIT_MS = 800_000;
 
 /** As the order "cephUsage". */
 export async function cephUsage(name: ImageName): Promise<CephUsage> {
   requirePrograms();
   const image = rbdImageOf(name);
   type Listed = { image: string; size: number; snapshot?: string }[];
-  const listing = await attempt(image, "rbd", ["list", "--long", "--format=json", image.pool]);
+  const listing = await attempt(image, "rbd", ["list", "--long", "--format=json", image.pool], LISTING_LIMIT);
   // It has printed the other images. For a missing pool, it prints none.
   if (listing.code !== 0 && (listing.output === "" || !reportsRemovedImage(listing)))
     throw failure(image, "rbd", listing);
@@ -43,11 +42,17 @@ export async function cephSnapshots(name: ImageName): Promise<DiskSnapshotView[]
 }
 
 /** As the order "cephRemove". */
-export async function cephRemove({ snapshot, ...name }: PoolOrder<"cephRemove">): Promise<void> {
+export async function cephRemove(
+  { snapshot, ...name }: PoolOrder<"cephRemove">,
+  control?: Pick<JobControl, "progress">,
+): Promise<void> {
   const image = rbdImageOf(name);
-  const rbd = (...args: string[]) => run(image, "rbd", [...args, "--no-progress"], REMOVE_LIMIT_MS);
-  if (snapshot !== undefined) return void (await rbd("snap", "remove", `${image.path}@${snapshot}`));
+  if (snapshot !== undefined) {
+    const result = await attemptRemoval(image, ["snap", "remove", `${image.path}@${snapshot}`], control?.progress);
+    if (result.code !== 0) throw failure(image, "rbd", result);
+    return;
+  }
   const [watcher] = (await isRemoved(image)) ? [] : await watchersOf(image);
   if (watcher !== undefined) throw new Error(`the image is open in the client ${watcher}`);
-  await removeImage(image, REMOVE_LIMIT_MS);
+  await removeImage(image, control?.progress);
 }

@@ -8,7 +8,7 @@ import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
 import { printable } from "../../../model/untrusted.ts";
 import { utcText } from "../../../model/utc-text.ts";
-import { hangSignal } from "../../../platform/clock.ts";
+import { timeoutSignal } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { chooseBackup, openBackup, storedBackups } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
@@ -128,7 +128,8 @@ async function filesAt(work: Work, open: OpenBackup, trees: readonly Tree[], pat
 /** The path itself, and what is in it. restic is stopped as soon as there are too many entries. */
 async function read(work: Work, { reference }: OpenBackup, tree: Tree, path: string, isRecursive: boolean) {
   const { openRepository } = await import("../../../service/backups/orders.ts");
-  const [enough, limit] = [new AbortController(), hangSignal(work.limitMs)];
+  const enough = new AbortController();
+  const limit = timeoutSignal(work.timeoutMs);
   const repository = openRepository(work.facade, reference.target, AbortSignal.any([enough.signal, limit]));
   const top = `/${tree.part.name}`;
   const inside = top + path.slice(tree.shownAt.length);
@@ -145,7 +146,7 @@ async function read(work: Work, { reference }: OpenBackup, tree: Tree, path: str
   };
   await repository.list(tree.snapshot, add, inside, isRecursive).catch(({ message }: Error) => {
     if (enough.signal.aborted) return;
-    const why = limit.aborted ? "its target does not answer in time" : message;
+    const why = limit.aborted ? "it takes longer than --timeout allows" : message;
     throw failed(`The files of backup ${reference.id} cannot be listed: ${why}.`, "See: muster backup status");
   });
   return files;

@@ -62,7 +62,7 @@ export async function repairTarget(work: Work, input: InputOf<"backup target rep
 
 async function lostBackups(work: Work, target: BackupTarget): Promise<ListedBackup[]> {
   // The repair compares by itself, so the listing need not request that.
-  const { backups, problems } = await listBackups(work.facade, [target], { limitMs: work.limitMs });
+  const { backups, problems } = await listBackups(work.facade, [target], { timeoutMs: work.timeoutMs });
   if (problems.length === 0) return backups.filter(({ state }) => state === "missing" || state === "damaged");
   throw failed(
     problems.join(" "),
