@@ -310,7 +310,7 @@ function pythonCollection({ object, lists, reads, where, isPerRole, creates, del
 function pythonMethod(name: string, method: Method): string[] {
   const { command, fields, confirms, answers } = method;
   const given = fields.map((field) => (isOptional(method, field) ? `${field}=None` : field));
-  const own = ["self", ...given, ...(waits(method) ? ["timeout=60"] : [])];
+  const own = ["self", ...given, ...(waits(method) ? ["timeout=None"] : [])];
   const values = `{${fields.map((field) => `${python(field)}: ${field}`).join(", ")}}`;
   const waiting = confirms === undefined ? "_call" : "_confirm";
   const call = waits(method)

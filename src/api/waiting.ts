@@ -23,10 +23,11 @@ export function localReader(facade: ServiceFacade, request: FastifyRequest): Rea
 }
 
 /**
- * Waits until a command has had its effect, `limitMs` have passed, or the client has gone. It never throws: the command
- * was accepted, and an error status would have it audited and reported as refused.
+ * Waits until a command has had its effect, `waitMs` have passed ("auto": it no longer advances), or the client has
+ * gone. It never throws: the command was accepted, and an error status would have it audited and reported as refused.
  */
-export function effectOf(reader: Reader, pending: Pending, limitMs: number, reply: FastifyReply): Promise<Effect> {
+export function effectOf(reader: Reader, pending: Pending, waitMs: string, reply: FastifyReply): Promise<Effect> {
+  const limitMs = waitMs === "auto" ? undefined : Number(waitMs);
   const gone = new AbortController();
   reply.raw.once("close", () => gone.abort());
   return settle(reader, pending, { limitMs, signal: gone.signal }).then(

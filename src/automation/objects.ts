@@ -19,7 +19,6 @@ import type { Everything } from "./types.ts";
 
 /** Objects for scripts, made from their declaration on top of the typed client. */
 
-const WAIT_DEFAULT_S = 60;
 const WAIT_MAX_S = 24 * 3_600;
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -195,14 +194,15 @@ async function call(place: Place, method: Method, given: readonly unknown[]): Pr
   const found = namedCommands.get(command);
   const most = fields.length + ((found?.declaration.settles ?? confirms) === undefined ? 0 : 1);
   if (given.length > most) throw invalid(command, `it takes at most ${most} arguments`);
-  const waitS = given[fields.length] ?? WAIT_DEFAULT_S;
-  if (typeof waitS !== "number" || Number.isNaN(waitS)) throw invalid("timeout", "a number of seconds is required");
+  const waitS = given[fields.length] ?? undefined;
+  if (waitS !== undefined && (typeof waitS !== "number" || Number.isNaN(waitS)))
+    throw invalid("timeout", "a number of seconds is required");
   if (found?.declaration.settles !== undefined) {
     const logged = { ...found.named.sets, ...(await valuesOf(place, command, values)), verb: found.verb };
-    return runAndWait(place.client, logged as unknown as Command, waitS * 1_000);
+    return runAndWait(place.client, logged as unknown as Command, waitS && waitS * 1_000);
   }
   if (confirms === true) {
-    const limitMs = Math.round(Math.min(Math.max(waitS, 0), WAIT_MAX_S) * 1_000);
+    const limitMs = waitS && Math.round(Math.min(Math.max(waitS, 0), WAIT_MAX_S) * 1_000);
     const outcome = await runRequest(place.client, command, await valuesOf(place, command, values), limitMs);
     return (outcome as ProcedureOutcome).unconfirmed !== undefined;
   }
@@ -211,7 +211,7 @@ async function call(place: Place, method: Method, given: readonly unknown[]): Pr
 }
 
 /** @returns whether it is still pending */
-async function runAndWait(client: ClusterClient, command: Command, limitMs: number): Promise<boolean> {
+async function runAndWait(client: ClusterClient, command: Command, limitMs: number | undefined): Promise<boolean> {
   const expected = await expectedOf(client, command);
   const done = await client.command(command);
   try {

@@ -20,7 +20,11 @@ export interface ChangeOptions extends CommonOptions {
   readonly timeout?: string;
 }
 
-const WAIT_DEFAULT = "60s";
+const AUTO = "auto";
+/** For an answer, which shows no progress. */
+const ANSWER_DEFAULT_MS = 60_000;
+/** For steps in which a service or corosync starts, which takes minutes on a slow host. */
+export const NODES_WAIT_MS = 300_000;
 const WAIT_MAX_MS = 900_000;
 
 export const COMMON_OPTIONS = "Common options:";
@@ -54,7 +58,7 @@ export function asking(command: Program): Program {
 export function changing(command: Program): Program {
   return asking(command)
     .addOption(common("--dry-run", "show what would happen, change nothing"))
-    .addOption(common("--timeout <time>", "maximum time to wait: 30s, 5m").default(WAIT_DEFAULT))
+    .addOption(common("--timeout <time>", "maximum time to wait: 30s, 5m; auto = while it advances").default(AUTO))
     .hook("preAction", (given) => void timeoutMs(given.opts()));
 }
 
@@ -73,8 +77,14 @@ export function checkOption(): Option {
   return new Option("--check [level]", description).choices(["broken", "risk", "nagios"]).preset("broken");
 }
 
-/** @throws MusterError naming the option */
-export function timeoutMs({ timeout = WAIT_DEFAULT }: ChangeOptions, field = "--timeout"): number {
+/** The limit of a wait that shows no progress. @throws MusterError naming the option */
+export function timeoutMs(options: ChangeOptions, field?: string): number {
+  return givenTimeoutMs(options, field) ?? ANSWER_DEFAULT_MS;
+}
+
+/** The limit that the user has set; undefined = none. @throws MusterError naming the option */
+export function givenTimeoutMs({ timeout = AUTO }: ChangeOptions, field = "--timeout"): number | undefined {
+  if (timeout === AUTO) return undefined;
   const ms = readDuration(timeout);
   if (ms === null || ms <= 0 || ms > WAIT_MAX_MS)
     throw new MusterError("MUSTER_INVALID_ARGUMENT", {
@@ -168,4 +178,9 @@ export function argsAfterDashes(command: Program): readonly string[] | null {
   const args = (root as Program & { readonly rawArgs: readonly string[] }).rawArgs;
   const at = args.indexOf("--");
   return at < 0 || at === args.length - 1 ? null : args.slice(at + 1);
+}
+
+/** The limits of sending one command. */
+export function sendLimits(options: ChangeOptions): { readonly timeoutMs: number; readonly awaitsTests: boolean } {
+  return { timeoutMs: timeoutMs(options), awaitsTests: givenTimeoutMs(options) === undefined };
 }

@@ -28,12 +28,11 @@ import { MusterError } from "../model/errors.ts";
 import { same } from "../model/identifiers.ts";
 import { groupProperties } from "../model/properties.ts";
 import { changeText, pendingLines } from "../model/restart-pending.ts";
-import { monotonicMs } from "../platform/clock.ts";
-import { changing, printPlan, timeoutMs, waiting } from "./common.ts";
+import { changing, printPlan, sendLimits, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
 import { data, json, printNote } from "./output.ts";
-import { settle } from "./settle.ts";
+import { deadlineOf, settle } from "./settle.ts";
 
 /** The commands that are declared in src/model/commands, as commands of this program. */
 
@@ -199,9 +198,13 @@ export async function knownTypes(client: ClusterClient, wanted?: unknown): Promi
 export const REHEARSED_MAX = 64;
 
 /** @throws MusterError the refusal of any of the commands, before the first is sent */
-async function refuseTogether(client: ClusterClient, commands: readonly Command[], limitMs: number): Promise<void> {
+async function refuseTogether(
+  client: ClusterClient,
+  commands: readonly Command[],
+  options: ChangeOptions,
+): Promise<void> {
   // Each alone meets the checks of the service; together they can conflict, as two new objects with one name do.
-  for (const command of commands) await client.command(command, { dryRun: true, timeoutMs: limitMs });
+  for (const command of commands) await client.command(command, { dryRun: true, ...sendLimits(options) });
   const mayConflict = commands.every((command) => /\.(create|set)$/.test(command.verb));
   if (mayConflict)
     await client.whatIf(commands.slice(0, REHEARSED_MAX).map((command) => ({ what: "command", command })));
@@ -214,17 +217,16 @@ export async function runCommands(
   commands: readonly Command[],
   options: ChangeOptions,
 ): Promise<void> {
-  const limitMs = timeoutMs(options);
-  const untilMs = monotonicMs() + limitMs;
+  const untilMs = deadlineOf(options);
   if (options.dryRun === true) {
     const [first] = commands;
     const plan =
       commands.length === 1
-        ? (await client.command(first!, { dryRun: true, timeoutMs: limitMs })).plan!
+        ? (await client.command(first!, { dryRun: true, ...sendLimits(options) })).plan!
         : await client.whatIf(commands.map((command) => ({ what: "command", command })));
     return printPlan(options, plan);
   }
-  if (commands.length > 1) await refuseTogether(client, commands, limitMs);
+  if (commands.length > 1) await refuseTogether(client, commands, options);
   const failures: MusterError[] = [];
   const attempt = async <Value>(work: () => Promise<Value>): Promise<Value | null> => {
     try {
@@ -237,7 +239,7 @@ export async function runCommands(
   const sent: SentCommand[] = [];
   for (const command of commands) {
     let expected = await expectedOf(client, command);
-    const done = await attempt(() => client.command(command, { timeoutMs: limitMs }));
+    const done = await attempt(() => client.command(command, sendLimits(options)));
     if (done !== null && command.verb === "resource.create" && command.start === true) {
       const { wantedState } = await client.ask("role show", command.group);
       if (wantedState === "Online")
@@ -279,7 +281,7 @@ async function finish(
   one: NamedCommand,
   { command, done, pending }: SentCommand,
   options: ChangeOptions,
-  untilMs: number,
+  untilMs: number | undefined,
 ): Promise<unknown> {
   const { declaration, named } = one;
   const values = valuesOf(command);

@@ -1,9 +1,11 @@
 import { resolve } from "node:path";
 import { Option } from "commander";
 import type { Command as Program } from "commander";
+import { isUnderWay } from "../client/advance.ts";
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { Field } from "../model/commands/field.ts";
 import { cliName } from "../model/commands/nouns.ts";
+import { duration } from "../model/durations.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import { argumentsOf, enteredFields } from "../model/procedures/declaration.ts";
 import type { Procedure, ProcedureOutcome } from "../model/procedures/declaration.ts";
@@ -12,14 +14,14 @@ import { PROCEDURE_NAMES, procedures } from "../model/procedures/index.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
 import { quoteWord } from "../model/quote.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
-import { changing, planText, timeoutMs, waiting } from "./common.ts";
+import { changing, givenTimeoutMs, planText, waiting } from "./common.ts";
 import type { ChangeOptions } from "./common.ts";
 import { connect } from "./connect.ts";
 import { readInput } from "./files.ts";
 import { printWhenInterrupted } from "./interruption.ts";
 import { progressText } from "./operation-text.ts";
 import { data, json, printNote } from "./output.ts";
-import { settle } from "./settle.ts";
+import { deadlineOf, settle } from "./settle.ts";
 
 /** The procedures that are declared in src/model/procedures, as commands of this program. */
 
@@ -37,6 +39,7 @@ export interface Adaptation<Outcome = ProcedureOutcome> {
 }
 
 const PROGRESS_MS = 5_000;
+const QUIET_MAX_MS = 30_000;
 const PLACEHOLDERS: Readonly<Record<string, string>> = {
   text: "name",
   list: "names",
@@ -166,7 +169,7 @@ export async function runProcedure<Name extends ProcedureName>(
   { print, undo, needsClient }: Pick<Adaptation, "print"> & { undo?: string; needsClient?: boolean } = {},
 ): Promise<OutcomeOf<Name>> {
   const { dryRun = false, wait = true } = options;
-  const limitMs = timeoutMs(options);
+  const limitMs = givenTimeoutMs(options);
   const interrupted = dryRun
     ? "Nothing was changed."
     : `Stopped waiting. The cluster ${needsClient ? "soon gives up" : "continues"}. See: muster operation list`;
@@ -185,7 +188,7 @@ export async function runProcedure<Name extends ProcedureName>(
   const isReportedLate = isWaiting && undo !== undefined;
   if (message !== undefined && !isReportedLate) printNote(message);
   const report = options.json === true ? undefined : printNote;
-  const result = isWaiting ? await settle(client, { ...pending, undo }, monotonicMs() + limitMs, report) : "";
+  const result = isWaiting ? await settle(client, { ...pending, undo }, deadlineOf(options), report) : "";
   if (isWaiting) await print?.(outcome, options, client);
   if (result !== "") printNote(isReportedLate ? `${message!.slice(0, -1)}: ${result}.` : `${result}.`);
   for (const advice of next) printNote(advice);
@@ -193,18 +196,31 @@ export async function runProcedure<Name extends ProcedureName>(
   return outcome as OutcomeOf<Name>;
 }
 
-/** Prints the progress of the running procedures whose title names an object of this input. */
+/** Prints the progress of the running procedures, starts and stops that concern an object of this input. */
 async function printProgress(client: ClusterClient, input: object, answered: AbortSignal): Promise<void> {
   const names = Object.values(input).map((value) => `'${String(value)}'`.toLowerCase());
+  const isOwn = (text: string): boolean => names.some((name) => text.toLowerCase().includes(name));
   const printed = new Set<string>();
-  for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered))
+  const begunMs = monotonicMs();
+  let printedAtMs = begunMs;
+  const print = (line: string): void => {
+    if (answered.aborted || printed.has(line)) return;
+    printed.add(line);
+    printedAtMs = monotonicMs();
+    printNote(line);
+  };
+  for (await sleepMs(PROGRESS_MS, answered); !answered.aborted; await sleepMs(PROGRESS_MS, answered)) {
     for (const operation of await client.ask("operation list").catch(() => [])) {
       const { id, kind, status, title } = operation;
-      const isOwn = kind === "procedure" && names.some((name) => title.toLowerCase().includes(name));
-      const line = `Operation ${id} (${title}): ${progressText(operation)}`;
-      if (isOwn && status === "running" && !answered.aborted && !printed.has(line)) printNote(line);
-      if (isOwn) printed.add(line);
+      if (kind === "procedure" && status === "running" && isOwn(title))
+        print(`Operation ${id} (${title}): ${progressText(operation)}`);
     }
+    if (monotonicMs() - printedAtMs < QUIET_MAX_MS) continue;
+    const resources = await client.ask("resource list").catch(() => []);
+    const slow = resources.find((one) => isUnderWay(one) && isOwn(`'${one.name}' '${one.group}'`));
+    const what = slow === undefined ? "." : `, for '${slow.name}': ${slow.reason.text}`;
+    print(`Still waiting after ${duration(monotonicMs() - begunMs)}${what}`);
+  }
 }
 
 /** What goes to the standard output. */

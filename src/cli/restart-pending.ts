@@ -1,20 +1,21 @@
 import type { ClusterClient } from "../client/cluster-client.ts";
 import { quoteWord } from "../model/quote.ts";
 import type { PendingChange } from "../model/restart-pending.ts";
-import { monotonicMs } from "../platform/clock.ts";
+import { sendLimits } from "./common.ts";
+import type { ChangeOptions } from "./common.ts";
 import { printNote } from "./output.ts";
-import { settle } from "./settle.ts";
+import { deadlineOf, settle } from "./settle.ts";
 
 /**
  * Restarts the resources one after the other, each with its dependents, and waits until its role is online again.
  *
- * @param limitMs for each restart
+ * @param options its --timeout is for each restart
  * @throws MusterError as {@link settle}; the remaining resources are not touched then
  */
 export async function restartPending(
   client: ClusterClient,
   changes: readonly PendingChange[],
-  limitMs: number,
+  options: ChangeOptions,
 ): Promise<void> {
   const names = [...new Set(changes.map(({ resource }) => resource))];
   // A restart includes the dependents, which then need none of their own.
@@ -22,9 +23,9 @@ export async function restartPending(
     const { restartPending: left, group } = await client.ask("resource show", name);
     if (left === undefined) continue;
     printNote(`muster resource restart ${quoteWord(name)}`);
-    const { at } = await client.command({ verb: "resource.restart", resource: name }, { timeoutMs: limitMs });
+    const { at } = await client.command({ verb: "resource.restart", resource: name }, sendLimits(options));
     const sent = { settled: "online", node: null, before: [], at } as const;
-    const untilMs = monotonicMs() + limitMs;
+    const untilMs = deadlineOf(options);
     await settle(client, { ...sent, noun: "resource", name }, untilMs, printNote);
     printNote(`${await settle(client, { ...sent, noun: "role", name: group }, untilMs, printNote)}.`);
   }

@@ -9,8 +9,10 @@ import type { EventLevel } from "../model/event-levels.ts";
 import { EventCatalogue } from "../model/events.ts";
 import type { ClusterEvent } from "../model/events.ts";
 import { same } from "../model/identifiers.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
 import { quoteWord } from "../model/quote.ts";
 import type { GroupView } from "../model/views.ts";
+import { advanceCheck } from "./advance.ts";
 import {
   clusterStartOutcome,
   clusterStopOutcome,
@@ -42,14 +44,17 @@ export interface EventQuery {
 }
 
 export interface WaitOptions {
-  /** The state is read at least once, also with 0. */
-  readonly limitMs: number;
+  /** The state is read at least once, also with 0. Default: it waits for as long as the work advances. */
+  readonly limitMs?: number | undefined;
+  /** Without `limitMs`: the time in which the work must advance; default one minute. */
+  readonly stallMs?: number;
   /** Receives each failure and warning on the way, and the progress every ten seconds. */
   readonly report?: ((text: string) => void) | undefined;
   /** Acts as the end of the time limit. */
   readonly signal?: AbortSignal;
 }
 
+const STALL_MS = 60_000;
 const POLL_MS = 40;
 const MOUNTS_EVERY_MS = 200;
 const PROGRESS_EVERY_MS = 10_000;
@@ -86,9 +91,11 @@ export async function expectedOf(reader: Asker, command: Command): Promise<Omit<
  *   MUSTER_GROUP_PENDING with the progress so far
  */
 export async function settle(client: Reader, sent: Pending, options: WaitOptions): Promise<string> {
-  const { limitMs, report = () => undefined, signal } = options;
+  const { limitMs, stallMs = STALL_MS, report = () => undefined, signal } = options;
   const begunMs = performance.now();
   let progressMs = begunMs + PROGRESS_EVERY_MS;
+  let untilMs = begunMs + (limitMs ?? stallMs);
+  const advances = advanceCheck(client, sent);
   let isLate = false;
   const failures = options.report && new Failures(client, sent, report);
   for (;;) {
@@ -98,7 +105,7 @@ export async function settle(client: Reader, sent: Pending, options: WaitOptions
     await failures?.report(kind !== "pending");
     if (kind === "done") {
       if (sent.settled === "onHold") await sleepMs(HOLD_BEGINS_MS);
-      return sent.volume === undefined ? text : untilMounted(client, sent.volume, begunMs + limitMs, signal);
+      return sent.volume === undefined ? text : untilMounted(client, sent.volume, untilMs, signal);
     }
     if (kind === "failed")
       throw new MusterError(noun === "role" ? "MUSTER_GROUP_FAILED" : "MUSTER_RESOURCE_FAILED", { name, reason: text });
@@ -112,10 +119,12 @@ export async function settle(client: Reader, sent: Pending, options: WaitOptions
     }
     if (isProgressDue) {
       report(sentence(text));
+      if (limitMs === undefined && (await advances(text)))
+        untilMs = Math.min(performance.now() + stallMs, begunMs + OPERATION_STEP_LIMIT_MS);
       progressMs = performance.now() + PROGRESS_EVERY_MS;
     }
     // Read the state once more, with all details for the report.
-    isLate = performance.now() - begunMs >= limitMs || signal?.aborted === true;
+    isLate = performance.now() >= untilMs || signal?.aborted === true;
     if (!isLate) await sleepMs(POLL_MS);
   }
 }

@@ -54,15 +54,17 @@ class Connection:
         self._fingerprint = fingerprint
         self._authority = authority
 
-    def ask(self, question, about=None, timeout=TIMEOUT_S):
+    def ask(self, question, about=None, timeout=None):
         """The answer to a question of the command line, such as "role show"."""
         path = QUESTIONS.get(question)
         if path is None:
             raise error("MUSTER_INVALID_ARGUMENT", field=question, problem="there is no such question")
+        if timeout is None:
+            timeout = WORK_LIMIT_S if question == "backup list" else TIMEOUT_S
         return self.call("GET", path.format(_quote(about or "")), timeout=timeout)
 
     def run(self, command, fields, wait=None):
-        """Runs a command of the command line, such as "role move". wait: seconds for its effect."""
+        """Runs a command of the command line, such as "role move". wait: seconds for its effect, or "auto"."""
         if command not in COMMANDS:
             raise error("MUSTER_INVALID_ARGUMENT", field=command, problem="there is no such command")
         method, path, in_path, sets = COMMANDS[command]
@@ -71,6 +73,8 @@ class Connection:
             raise error("MUSTER_INVALID_ARGUMENT", field=missing[0], problem="it is missing")
         path = path.format(**{name: _quote(fields[name]) for name in in_path})
         body = {name: value for name, value in {**sets, **fields}.items() if name not in in_path}
+        if wait == "auto":
+            return self.call(method, f"{path}?waitMs=auto", body, WAIT_MAX_S + TIMEOUT_S)
         wait = None if wait is None else min(max(wait, 0), WAIT_MAX_S)
         if command in DIRECT:
             return self._run_direct(command, method, path, body, wait)

@@ -86,7 +86,14 @@ class Thing(_Closed):
 
     def _call(self, command, fields, timeout):
         """The node waits, by the rules of the command line. Returns whether it is still pending."""
-        problem = self._run(command, fields, timeout)["effect"]["error"]
+        try:
+            answer = self._run(command, fields, "auto" if timeout is None else timeout)
+        except MusterError as refused:
+            # Release 0.5.0 refuses "auto" before it changes anything.
+            if timeout is not None or not refused.message.startswith("waitMs"):
+                raise
+            answer = self._run(command, fields, 60)
+        problem = answer["effect"]["error"]
         if problem is not None and problem["code"] != "MUSTER_GROUP_PENDING":
             raise refusal(problem)
         return problem is not None

@@ -121,7 +121,12 @@ async function change(work: Work, request: Request, { message, undo }: Change): 
   const { plan } = await work.command({ ...request, group });
   if (work.dryRun) return work.outcome(name, { plan });
   const isApplied = (all: readonly IscsiTargetView[]): boolean => all.every(({ state }) => state !== "Pending");
-  const { value: after, unconfirmed } = await work.confirmation(group, ofRole, isApplied);
+  const { value: after, unconfirmed } = await work.confirmation(
+    group,
+    ofRole,
+    isApplied,
+    /disk-(add|grow)$/.test(request.verb),
+  );
   const notAsAsked = (what: string): MusterError =>
     new MusterError("MUSTER_NOT_AS_ASKED", { what, command: `muster why ${quoteWord(group)}` });
   const now = subjectOf(request, after);

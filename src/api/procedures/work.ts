@@ -1,19 +1,20 @@
 import { randomBytes } from "node:crypto";
 import type { FastifyRequest } from "fastify";
+import { isUnderWay } from "../../client/advance.ts";
 import { expectedOf, settle } from "../../client/settle.ts";
-import type { Reader } from "../../client/settle.ts";
-import { describeNodes, levelOf } from "../../core/index.ts";
+import type { Reader, WaitOptions } from "../../client/settle.ts";
+import { describeNodes, describeResource, levelOf } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Pending } from "../../model/commands/declaration.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
-import { PROCEDURE_OPERATIONS_LEVEL } from "../../model/operations.ts";
+import { OPERATION_STEP_LIMIT_MS, PROCEDURE_OPERATIONS_LEVEL } from "../../model/operations.ts";
 import type { ProcedurePlan } from "../../model/operations.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import { quoteWord } from "../../model/quote.ts";
 import type { DataOrderName } from "../../model/vm-requests.ts";
-import { monotonicMs, sleepMs } from "../../platform/clock.ts";
+import { monotonicMs, pollUntil, sleepMs } from "../../platform/clock.ts";
 import type { ServiceFacade } from "../../service/facade.ts";
 import type { JobInput, JobName, JobReply } from "../../service/peers/jobs.ts";
 import { isLongJob } from "../../service/peers/jobs.ts";
@@ -200,18 +201,39 @@ export class Work {
   }
 
   /** Sends a start, stop or move, and waits for its effect. @throws MusterError as `settle` of client/settle.ts */
-  async complete(command: Command, limitMs = this.limitMs): Promise<void> {
+  async complete(command: Command, limits: WaitOptions = this.limits): Promise<void> {
     const pending = await this.begin(command);
-    if (!this.dryRun) await settle(this.reader, pending, { limitMs });
+    if (!this.dryRun) await settle(this.reader, pending, limits);
+  }
+
+  /** The limits of `settle`. */
+  get limits(): WaitOptions {
+    return { limitMs: this.timeoutMs, stallMs: this.limitMs };
+  }
+
+  /** Waits for a state of these resources, for as long as one of them starts or stops. @returns false at the limit */
+  async until(isDone: () => boolean, resources: readonly string[]): Promise<boolean> {
+    const advances = (): boolean => resources.some((name) => isUnderWay(describeResource(this.state, name)));
+    const untilMs = monotonicMs() + OPERATION_STEP_LIMIT_MS;
+    while (!(await pollUntil(isDone, { everyMs: POLL_MS, limitMs: this.limitMs })))
+      if (this.timeoutMs !== undefined || !advances() || monotonicMs() > untilMs) return false;
+    return true;
   }
 
   /**
    * Waits until the server of a role has applied a change, unless the client does not want to wait.
    *
+   * @param limitsItself the server reports a failure when its work stalls, so only the client sets a limit
    * @returns the last value that was read, and the `unconfirmed` of the outcome if that is not applied
    */
-  async confirmation<Value>(role: string, read: () => Promise<Value>, isApplied: (value: Value) => boolean) {
-    const untilMs = monotonicMs() + (this.waits ? this.limitMs : 0);
+  async confirmation<Value>(
+    role: string,
+    read: () => Promise<Value>,
+    isApplied: (value: Value) => boolean,
+    limitsItself = false,
+  ) {
+    const limitMs = limitsItself ? (this.timeoutMs ?? OPERATION_STEP_LIMIT_MS) : this.limitMs;
+    const untilMs = monotonicMs() + (this.waits ? limitMs : 0);
     for (; ; await sleepMs(POLL_MS)) {
       const value = await read();
       if (this.dryRun || isApplied(value)) return { value };

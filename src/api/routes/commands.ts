@@ -103,7 +103,7 @@ export function commandRoutes(server: ApiServer, facade: ServiceFacade): void {
         if (created !== undefined && done.done)
           done = { ...done, ...(await locate(facade, reply, created, nameOfCreated(command))) };
         if (expected === null || !done.done) return withHeartbeat(facade, command, done);
-        return { ...done, effect: await effectOf(reader, { ...expected, at: done.at }, Number(query.waitMs), reply) };
+        return { ...done, effect: await effectOf(reader, { ...expected, at: done.at }, query.waitMs!, reply) };
       },
     });
   }

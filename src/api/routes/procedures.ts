@@ -57,7 +57,7 @@ export function procedureRoutes(server: ApiServer, facade: ServiceFacade): void 
         const outcome: ProcedureOutcome = await runProcedure(work, name, input as never);
         const { pending } = outcome;
         const { waitMs } = query;
-        const effect = pending && waitMs && { effect: await effectOf(work.reader, pending, Number(waitMs), reply) };
+        const effect = pending && waitMs && { effect: await effectOf(work.reader, pending, waitMs, reply) };
         const id = created !== undefined && !work.dryRun && (await locate(facade, reply, created, outcome.name));
         return { ...outcome, ...id, ...effect } as never;
       },
@@ -79,7 +79,7 @@ function querySchema({ fields, waits }: Procedure, inQuery: readonly string[]): 
   };
   const properties = {
     dryRun: FLAG,
-    timeoutMs: { ...NUMBER, description: "Limits each wait for a state. Default: five minutes." },
+    timeoutMs: { ...NUMBER, description: "Limits each wait for a state. Default: it lasts while the work advances." },
     ...(waits && { wait: { ...FLAG, description: "false = do not wait for a server to confirm the change." } }),
     ...(waits && { waitMs: ChangeQuerySchema.properties.waitMs }),
     ...Object.fromEntries(inQuery.map((name) => [name, asText(fields[name]!)])),

@@ -23,8 +23,9 @@ export const ChangeQuerySchema = Type.Object(
     force: Type.Optional(Flag),
     waitMs: Type.Optional(
       Type.String({
-        pattern: "^[0-9]{1,8}$",
-        description: "Wait up to this long for a start, stop, move or drain; the answer then has `effect`.",
+        pattern: "^([0-9]{1,8}|auto)$",
+        description:
+          "Wait up to this long for a start, stop, move or drain; auto = while it advances. The answer has `effect`.",
       }),
     ),
   },

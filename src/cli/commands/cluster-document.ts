@@ -117,7 +117,7 @@ async function apply(
   await carryOut(client, { ...changes, commands }, { ...options, limitMs });
   const { restartPending: pending = [] } =
     options.dryRun === true || commands.length === 0 ? changes : await changesOf(client, text, options);
-  if (options.restart === true && options.dryRun !== true) return restartPending(client, pending, limitMs);
+  if (options.restart === true && options.dryRun !== true) return restartPending(client, pending, options);
   for (const line of pendingLines(pending)) printNote(line);
   if (pending.length > 0 && options.restart !== true)
     printNote("To restart them all, repeat the command with --restart.");

@@ -3,7 +3,7 @@ import type { ClusterClient } from "../../client/cluster-client.ts";
 import { MusterError } from "../../model/errors.ts";
 import { KEY_PHASE_LABELS } from "../../model/keys.ts";
 import type { KeysView } from "../../model/keys.ts";
-import { printPlan, timeoutMs, until, waiting } from "../common.ts";
+import { givenTimeoutMs, NODES_WAIT_MS, printPlan, timeoutMs, until, waiting } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { json, printNote } from "../output.ts";
@@ -40,7 +40,11 @@ async function rotateKeys(options: ChangeOptions): Promise<void> {
     return printPlan(options, plan);
   }
   if (note !== null) printNote(note);
-  const view = await followRotation(client, options.wait === false ? null : limitMs, "See: muster status");
+  const view = await followRotation(
+    client,
+    options.wait === false ? null : (givenTimeoutMs(options) ?? NODES_WAIT_MS),
+    "See: muster status",
+  );
   if (options.json === true) json(view);
   if (view.phase !== "done") printNote("The rotation continues by itself. See: muster status");
   else if (view.behind.length > 0) printNote(`Down, and fetching them at the next start: ${view.behind.join(", ")}.`);

@@ -8,7 +8,7 @@ import type { DiskView } from "../../model/disks.ts";
 import { invalid } from "../../model/errors.ts";
 import { same } from "../../model/identifiers.ts";
 import type { OperationView } from "../../model/operations.ts";
-import { changing, timeoutMs, until } from "../common.ts";
+import { changing, givenTimeoutMs, NODES_WAIT_MS, until } from "../common.ts";
 import type { ChangeOptions } from "../common.ts";
 import { connect } from "../connect.ts";
 import { showHostPlan } from "../host-plan.ts";
@@ -50,7 +50,7 @@ export function nodeReplaceCommand(node: Program): void {
 }
 
 async function replace(word: string, options: ReplaceOptions): Promise<void> {
-  const limitMs = timeoutMs(options);
+  const limitMs = givenTimeoutMs(options) ?? NODES_WAIT_MS;
   const { with: host, network = [] } = options;
   if (host === undefined && options.copy !== undefined)
     throw invalid("--copy", "it needs --with. Without ssh, rebuild the copies later. See: muster disk replace --help");

@@ -9,7 +9,7 @@ import type { InputOf, OutcomeOf, ProcedureName } from "./index.ts";
 export interface ProcedureOptions {
   /** Nothing is changed; the outcome has the steps that would be taken. */
   readonly dryRun?: boolean | undefined;
-  /** Limits each wait of the procedure for a state; default five minutes. */
+  /** Limits each wait of the procedure for a state; default: it lasts while the work advances. */
   readonly timeoutMs?: number | undefined;
   /** false = do not wait for a server to confirm the change. */
   readonly wait?: boolean | undefined;

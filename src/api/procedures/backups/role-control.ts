@@ -13,7 +13,7 @@ import { failed } from "./nodes.ts";
 
 const POLL_MS = 100;
 /** A database recovers at its first start, and giving up would undo the restore. Resources have their own limits. */
-const SETTLE_LIMIT_MS = 3_600_000;
+const SETTLE_LIMITS = { stallMs: 3_600_000 };
 
 /** The primary's node if it is up, so that the role stays where it is. */
 export function memberFor(work: Work, name: string): string {
@@ -89,7 +89,7 @@ async function startStorage(work: Work, role: RoleDocument): Promise<void> {
   const storage = storageOf(role);
   for (const resource of storage)
     if (describeResource(work.state, resource).state !== "Online")
-      await work.complete({ verb: "resource.online", resource }, SETTLE_LIMIT_MS);
+      await work.complete({ verb: "resource.online", resource }, SETTLE_LIMITS);
   // The nodes mount a volume on CephFS only after its server is online.
   const isMounted = ({ server, disk, nodes }: VolumeView): boolean =>
     disk !== null || !storage.includes(server) || nodes.every(({ isPending }) => !isPending);
@@ -127,16 +127,19 @@ export function controlOfUsers(work: Work, name: string, role: RoleDocument) {
     async start(): Promise<void> {
       const errors: unknown[] = [];
       for (const user of users.toReversed())
-        await work.complete(user.start, SETTLE_LIMIT_MS).catch((error: unknown) => {
+        await work.complete(user.start, SETTLE_LIMITS).catch((error: unknown) => {
           if (!ailing.includes(user)) errors.push(error);
           else work.warn(`Role '${user.role}' does not run, as before. See: muster why ${quoteWord(user.role)}`);
         });
       if (errors.length > 0) throw errors[0];
     },
     async stop(): Promise<void> {
-      for (const user of usersOf(work, name, role)) await work.complete(user.stop, SETTLE_LIMIT_MS);
+      for (const user of usersOf(work, name, role)) await work.complete(user.stop, SETTLE_LIMITS);
       // An administrator's own stop may still be under way.
-      await pollUntil(isOff, { everyMs: POLL_MS, limitMs: work.limitMs });
+      await work.until(
+        isOff,
+        programs.map(([resource]) => resource),
+      );
       await startStorage(work, role);
       await requireStopped();
     },

@@ -1,6 +1,7 @@
 import { findPool } from "../../../core/index.ts";
 import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import type { FindingCode } from "../../../model/findings.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../../../model/operations.ts";
 import type { MemberActivity, PoolOrderName } from "../../../model/pool-orders.ts";
 import type { PoolMember, PoolRecord } from "../../../model/pools.ts";
 import { monotonicMs, PollLimit, sleepMs } from "../../../platform/clock.ts";
@@ -70,6 +71,7 @@ export async function untilDone(
       .find(({ code }) => code === findingCode)?.text;
   };
   const activities = new Activities(work);
+  const untilMs = monotonicMs() + OPERATION_STEP_LIMIT_MS;
   const seen = new Set<string>();
   for (let [limit, polls] = [new PollLimit(work.limitMs), 0]; !isDone(); await sleepMs(POLL_MS)) {
     work.throwIfCancelled();
@@ -79,6 +81,9 @@ export async function untilDone(
       seen.add(progress);
       limit = new PollLimit(work.limitMs);
     }
+    // A node reports an LVM that has stalled as a problem.
+    if (work.timeoutMs === undefined && activities.working.length > 0 && monotonicMs() < untilMs)
+      limit = new PollLimit(work.limitMs);
     polls = problem() === undefined ? 0 : polls + 1;
     if (!limit.isOver && polls * POLL_MS <= PROBLEM_LASTS_MS) continue;
     const cause =

@@ -5,15 +5,12 @@ import { featuresOf } from "../../../model/vm-plans.ts";
 import type { VmOrder } from "../../../model/vm-requests.ts";
 import { VM_RECORDS_LEVEL, vmValue } from "../../../model/vms.ts";
 import type { VmNetwork, VmSpec } from "../../../model/vms.ts";
-import { pollUntil } from "../../../platform/clock.ts";
 import type { Work } from "../work.ts";
 import { clusterDisksOf } from "./checks.ts";
 import { orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 
 /** Reaching the files of a VM. All of them throw MusterError. */
-
-const POLL_MS = 40;
 
 /** false during an upgrade from a release that has neither the newer properties nor the newer orders. */
 export function hasRecords(work: Work): boolean {
@@ -67,7 +64,7 @@ async function mount(work: Work, disk: string): Promise<void> {
   await work.internally({ verb: "resource.online", resource: disk });
   await work.refresh();
   const isSettled = (): boolean => ["Online", "Failed"].includes(describeResource(work.state, disk).state);
-  await pollUntil(isSettled, { everyMs: POLL_MS, limitMs: work.limitMs });
+  await work.until(isSettled, [disk]);
   const { state, reason } = describeResource(work.state, disk);
   if (state !== "Online")
     throw refused(`The disk '${disk}' could not be mounted. ${reason.text}`, `muster why ${quoteWord(disk)}`);
@@ -80,7 +77,7 @@ async function unmount(work: Work, { resource }: ValidVm, disk: string): Promise
   await work.internally({ verb: "resource.offline", resource: disk });
   await work.refresh();
   const isOffline = (): boolean => describeResource(work.state, disk).state === "Offline";
-  if (!(await pollUntil(isOffline, { everyMs: POLL_MS, limitMs: work.limitMs }))) throw new Error("it is not offline");
+  if (!(await work.until(isOffline, [disk]))) throw new Error("it is not offline");
 }
 
 /** Its owner, if it runs or has a cluster disk. Otherwise this node, unless the VM is kept off it. */

@@ -90,7 +90,7 @@ export async function prepareVolume(work: Work, pool: PoolRecord, extraBytes: nu
   const { at } = await work.command(add);
   work.keep();
   work.remains(`The volume '${name}' stays for the next guest.`);
-  await settle(work.reader, { ...startOfVolume(name), at }, { limitMs: work.limitMs });
+  await settle(work.reader, { ...startOfVolume(name), at }, work.limits);
   if (disk === null) await reserveForGuests(work, spec, extraBytes);
   return true;
 }
