@@ -7,6 +7,7 @@ import type { Server } from "node:net";
 import { MusterError } from "../model/errors.ts";
 import { quoteWord } from "../model/quote.ts";
 import { LEAN_NODE_OPTIONS } from "../platform/lean-process.ts";
+import { watchForStall } from "../platform/run.ts";
 
 /**
  * A program of Muster that runs on for a directory: started by systemd where its unit is, else as a process of its own.
@@ -30,7 +31,7 @@ export interface DaemonPlan {
 }
 
 const SYSTEMD_DIRECTORY = "/run/systemd/system";
-const START_LIMIT_MS = 60_000;
+const START_LIMIT = { stallMs: 60_000, totalMs: 900_000, counts: "ownReads" } as const;
 /** A service that systemd has just started needs a moment to announce itself. */
 const START_GRACE_MS = 10_000;
 const POLL_MS = 100;
@@ -80,12 +81,20 @@ export class Daemon {
     let child: ChildProcess | null = null;
     if (this.#isUnitInstalled()) this.#systemctl("start");
     else child = this.#spawn(args);
+    const watch = watchForStall(START_LIMIT);
+    const processId = child?.pid ?? this.#plan.processId();
+    if (processId !== null) watch.add(processId);
+    await this.#untilStarted(child, watch.signal).finally(watch.stop);
+  }
+
+  /** @param child null = systemd has started it */
+  async #untilStarted(child: ChildProcess | null, stalled: AbortSignal): Promise<void> {
     const log = child === null ? `journalctl -u ${this.#plan.unit}` : this.#plan.log;
     const startedMs = Date.now();
     while (!(await answers(this.#plan.socket))) {
-      if (Date.now() > startedMs + START_LIMIT_MS)
+      if (stalled.aborted)
         throw new MusterError("MUSTER_TIMEOUT", {
-          timeoutMs: START_LIMIT_MS,
+          timeoutMs: Date.now() - startedMs,
           next: `${this.#plan.name} is still starting, so do not repeat the command. Its log: ${log}`,
         });
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));

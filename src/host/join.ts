@@ -20,6 +20,8 @@ export interface JoinOptions {
   readonly onNotice: (text: string) => void;
 }
 
+/** The kernel accepts a connection, however busy the service is. */
+const CONNECT_LIMIT_MS = 1_500;
 const ASK_LIMIT_MS = 60_000;
 /** After these the cluster may have this machine for a node. */
 const MAY_BE_DONE: readonly string[] = [
@@ -30,6 +32,8 @@ const MAY_BE_DONE: readonly string[] = [
 ];
 /** The first address that accepts a connection is asked; one that does not answer must not take all the time. */
 const PROBE_LIMIT_MS = 5_000;
+/** For a second attempt at a node that accepts connections. It or this host may only be slow. */
+const SLOW_PROBE_LIMIT_MS = 30_000;
 
 /**
  * Makes this machine a node of the cluster that made the token: its nodes are asked one after the other until one
@@ -119,10 +123,11 @@ async function ready({
 /** @throws MusterError MUSTER_OTHER_CLUSTER, or MUSTER_NOT_REACHABLE naming all addresses */
 async function findCluster(token: JoinToken, notice: (text: string) => void): Promise<ApiClient> {
   let last: { readonly address: string; readonly error: MusterError } | null = null;
-  for (const address of token.addresses) {
+  const attempts = token.addresses.map((address) => ({ address, timeoutMs: PROBE_LIMIT_MS }));
+  for (const { address, timeoutMs } of attempts) {
     const client = new ApiClient({ url: `https://${address}`, token: null, trust: { fingerprint: token.authority } });
     try {
-      await client.get("/v1/ready", { timeoutMs: PROBE_LIMIT_MS });
+      await client.get("/v1/ready", { timeoutMs });
       return client;
     } catch (error) {
       const known = MusterError.from(error);
@@ -130,12 +135,21 @@ async function findCluster(token: JoinToken, notice: (text: string) => void): Pr
         throw new MusterError("MUSTER_OTHER_CLUSTER", { address, cluster: token.clusterName }, { cause: error });
       notice(`${address}: ${known.message}`);
       last = { address, error: known };
+      if (timeoutMs === PROBE_LIMIT_MS && (await acceptsConnections(address)))
+        attempts.push({ address, timeoutMs: SLOW_PROBE_LIMIT_MS });
     }
   }
   throw new MusterError("MUSTER_NOT_REACHABLE", {
     address: token.addresses.join(", "),
     ...(last === null ? { problem: "no answer" } : await diagnose(last.address, last.error)),
   });
+}
+
+async function acceptsConnections(address: string): Promise<boolean> {
+  const { hostname, port } = new URL(`https://${address}`);
+  return (
+    (await probeTcp({ host: hostname.replace(/^\[|\]$/g, ""), port: Number(port), limitMs: CONNECT_LIMIT_MS })) === null
+  );
 }
 
 /** Why a node did not answer, and what to check. A connection opens with small packets, and TLS needs large ones. */

@@ -1,6 +1,8 @@
 import { getDiffieHellman } from "node:crypto";
 import { MIGRATION_CANCELLED } from "../model/migrations.ts";
 import { monotonicMs, pollUntil, sleepMs } from "../platform/clock.ts";
+import { watchForStall } from "../platform/run.ts";
+import type { StallWatch } from "../platform/run.ts";
 import type { Qmp } from "./qmp.ts";
 
 /** The QMP side of a migration (docs/safety.md, "Live migration"). QEMU has no time limits of its own for it. */
@@ -16,6 +18,8 @@ const POLL_MS = 200;
 const STALL_MS = 10_000;
 /** The guest is paused while it switches, so that gets less time. MigrationDowntime is added. */
 const SWITCH_STALL_MS = 5_000;
+/** Bounds the pause while QEMU computes or waits for a processor, and its answers while the guest still runs. */
+const BUSY_MS = 30_000;
 const PASSES_MAX = 30;
 /** In multiples of the guest's memory. A pass over a large guest takes long. */
 const COPIES_MAX = 5;
@@ -39,6 +43,8 @@ export interface MigrationInfo {
 
 export interface Transfer {
   readonly uri: string;
+  /** The process id of QEMU. */
+  readonly processId?: number;
   readonly downtimeMs: number;
   /** 0 = unlimited. */
   readonly bandwidthMibPerS: number;
@@ -91,19 +97,20 @@ export async function configure(
   qmp: Qmp,
   tls: { readonly directory: string; readonly endpoint: "server" | "client" } | null,
 ): Promise<void> {
+  const execute = (command: string, args: object) => qmp.execute(command, args, { limitMs: BUSY_MS });
   // Without the return path, the source reports "completed" even if the target has nothing.
   const states = { events: true, "validate-uuid": true, "late-block-activate": true, "return-path": tls !== null };
   const capabilities = Object.entries(states).map(([capability, state]) => ({ capability, state }));
-  await qmp.execute("migrate-set-capabilities", { capabilities });
-  await qmp.execute("migrate-set-parameters", { "tls-creds": "" });
+  await execute("migrate-set-capabilities", { capabilities });
+  await execute("migrate-set-parameters", { "tls-creds": "" });
   if (tls === null) return;
   const id = "migration.key";
   // An earlier migration has left it, if there was one.
-  await qmp.execute("object-del", { id }).catch(() => undefined);
+  await execute("object-del", { id }).catch(() => undefined);
   const { directory: dir, endpoint } = tls;
   const username = endpoint === "client" ? KEY_NAME : undefined;
-  await qmp.execute("object-add", { "qom-type": "tls-creds-psk", id, dir, endpoint, username });
-  await qmp.execute("migrate-set-parameters", { "tls-creds": id });
+  await execute("object-add", { "qom-type": "tls-creds-psk", id, dir, endpoint, username });
+  await execute("migrate-set-parameters", { "tls-creds": id });
 }
 
 /** The URI of a target. */
@@ -129,12 +136,24 @@ export async function transfer(qmp: Qmp, options: Transfer): Promise<MigrationIn
   const bandwidth = (bandwidthMibPerS || UNLIMITED_MIB_PER_S) * MIB;
   await qmp.execute("migrate-set-parameters", { "downtime-limit": downtimeMs, "max-bandwidth": bandwidth });
   let changed = new AbortController();
-  let isSwitching = false;
+  let bytes = 0;
   const cancelled = Promise.withResolvers<never>();
+  const watchTransfer = (stallMs: number, totalMs: number): StallWatch => {
+    const started = watchForStall({ stallMs, totalMs, figure: () => bytes }, "the switch");
+    const stalled = new Error(`the target has accepted nothing for ${Math.round(stallMs / 1_000)} s`);
+    void started.exceeded.then((why) => cancelled.reject(why === "stall" ? stalled : started.signal.reason));
+    return started;
+  };
+  let watch = watchTransfer(STALL_MS, Infinity);
   const stopListening = qmp.onEvent((name) => {
     // The target could not continue such a guest, and would not know why it has stopped.
     if (GUEST_ENDS.includes(name)) cancelled.reject(new Error("the guest has stopped during the transfer"));
-    isSwitching ||= name === "STOP";
+    if (name === "STOP") {
+      watch.stop();
+      watch = watchTransfer(SWITCH_STALL_MS + downtimeMs, BUSY_MS + downtimeMs);
+      // The guest's processors stand still now, so whatever QEMU computes is the migration.
+      if (options.processId !== undefined) watch.add(options.processId);
+    }
     if (name === "MIGRATION") changed.abort();
   });
   const cancel = (): void => cancelled.reject(new Error(MIGRATION_CANCELLED));
@@ -143,34 +162,29 @@ export async function transfer(qmp: Qmp, options: Transfer): Promise<MigrationIn
   try {
     if (signal.aborted) throw new Error(MIGRATION_CANCELLED);
     await qmp.execute("migrate", { uri });
-    for (let last = { bytes: -1, atMs: 0 }; ;) {
+    for (;;) {
       changed = new AbortController();
       // QEMU does not answer while it sends the last part.
-      const asked = qmp.execute<MigrationInfo>("query-migrate", undefined, { limitMs: SWITCH_STALL_MS + downtimeMs });
+      const asked = qmp.execute<MigrationInfo>("query-migrate", undefined, { limitMs: BUSY_MS + downtimeMs });
       const info = await Promise.race([asked, cancelled.promise]);
       if (info.status === "completed") return await settled(qmp);
-      const bytes = info.ram?.transferred ?? 0;
-      if (bytes !== last.bytes) last = { bytes, atMs: monotonicMs() };
-      requireProgress(info, monotonicMs() - last.atMs, isSwitching ? SWITCH_STALL_MS + downtimeMs : STALL_MS);
+      bytes = info.ram?.transferred ?? 0;
+      requireProgress(info);
       if (info.ram !== undefined && bytes > 0) options.progress(1 - info.ram.remaining / info.ram.total);
       await Promise.race([sleepMs(POLL_MS, changed.signal), cancelled.promise]);
     }
   } finally {
+    watch.stop();
     stopListening();
     signal.removeEventListener("abort", cancel);
   }
 }
 
-/**
- * @param stalledMs since when no byte was sent
- * @throws Error, as a clause, if a migration that has not completed is to be given up
- */
-export function requireProgress(info: MigrationInfo, stalledMs: number, stallLimitMs: number): void {
+/** Checks a migration that has not completed. @throws Error, as a clause, if it is to be given up */
+export function requireProgress(info: MigrationInfo): void {
   const { status, ram } = info;
   if (status === "failed" || status === "cancelled")
     throw new Error(`the transfer has failed: ${info["error-desc"] ?? "the target has closed the connection"}`);
-  if (stalledMs > stallLimitMs)
-    throw new Error(`the target has accepted nothing for ${Math.round(stalledMs / 1_000)} s`);
   if (ram !== undefined && (ram["dirty-sync-count"] > PASSES_MAX || ram.transferred > COPIES_MAX * ram.total))
     throw new DoesNotConverge(info);
 }

@@ -135,6 +135,7 @@ export class Vm {
       await configure(qemu.qmp, { directory: qemu.setKey(key), endpoint: "client" });
       const info = await transfer(qemu.qmp, {
         uri: tcpUri(target.address, target.port),
+        processId: qemu.processId,
         downtimeMs: Number(vmValue(values, "MigrationDowntime")),
         bandwidthMibPerS: Number(vmValue(values, "MigrationBandwidth")),
         signal,

@@ -5,29 +5,11 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { ApiClient } from "../../../src/client/api-client.ts";
 import { joinBalancingCluster } from "../../../src/host/balanced-host.ts";
-import { Daemon } from "../../../src/host/daemon.ts";
 import { MusterError } from "../../../src/model/errors.ts";
 import { formatJoinToken } from "../../../src/security/join-token.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "muster-starting-"));
 after(() => rmSync(directory, { recursive: true, force: true }));
-
-test("a service that starts slowly is reported as still starting, with its log", async (context) => {
-  const daemon = new Daemon({
-    name: "The Cluster Service",
-    kind: "service",
-    unit: "muster.service",
-    unitDirectory: "/nonexistent",
-    directory,
-    socket: join(directory, "socket"),
-    log: join(directory, "service.log"),
-    lastRun: join(directory, "last-run"),
-    processId: () => null,
-  });
-  let nowMs = 0;
-  context.mock.method(Date, "now", () => (nowMs += 100_000));
-  await assert.rejects(daemon.start(["-e", "0"]), { code: "MUSTER_TIMEOUT", next: /still starting.*service\.log/ });
-});
 
 test("nlb join with the token of a failover cluster names the right command", async (context) => {
   context.mock.method(ApiClient.prototype, "send", () => Promise.reject(new MusterError("MUSTER_UNAUTHORIZED")));

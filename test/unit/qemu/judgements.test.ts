@@ -26,11 +26,10 @@ test("a processor model can run if every feature that it keeps or adds is there"
 test("a migration is given up when it fails, stalls or does not converge", () => {
   const ram = { transferred: 150, remaining: 10, total: 100, "dirty-sync-count": 3, mbps: 80 };
   const active = { status: "active", ram, "expected-downtime": 900 };
-  requireProgress(active, 999, 1_000);
-  assert.throws(() => requireProgress({ status: "setup" }, 2_000, 1_000), /accepted nothing for 2 s/);
-  assert.throws(() => requireProgress({ status: "failed", "error-desc": "reset" }, 0, 1_000), /failed: reset/);
+  requireProgress(active);
+  assert.throws(() => requireProgress({ status: "failed", "error-desc": "reset" }), /failed: reset/);
   for (const more of [{ transferred: 501 }, { "dirty-sync-count": 31 }])
-    assert.throws(() => requireProgress({ ...active, ram: { ...ram, ...more } }, 0, 1_000), DoesNotConverge);
+    assert.throws(() => requireProgress({ ...active, ram: { ...ram, ...more } }), DoesNotConverge);
 });
 
 test("a target with other hardware, disks or accelerator is refused", () => {
