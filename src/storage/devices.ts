@@ -2,6 +2,7 @@ import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync
 import { basename } from "node:path";
 import { POOL_DEVICE_PREFIX } from "../model/pools.ts";
 import { RBD_PREFIX } from "../model/rbd.ts";
+import { deviceNumber } from "../platform/progress.ts";
 
 /** The block devices of this machine, and what identifies each on every node. Reads sysfs, which needs no I/O. */
 
@@ -41,10 +42,7 @@ function entriesOf(name: string, directory: string): string[] {
 
 /** The kernel's own path of a block device. Without udev, those in /dev/mapper are device nodes instead of links. */
 export function kernelPathOf(path: string): string {
-  const { rdev } = statSync(path);
-  // makedev(3), for the 12 and 20 bits that the kernel uses.
-  const [major, minor] = [(rdev >>> 8) & 0xf_ff, (rdev & 0xff) | ((rdev >>> 12) & 0xf_ff_00)];
-  return `/dev/${basename(realpathSync(`/sys/dev/block/${major}:${minor}`))}`;
+  return `/dev/${basename(realpathSync(`/sys/dev/block/${deviceNumber(statSync(path).rdev)}`))}`;
 }
 
 /** Whether it is a dm-multipath device. */

@@ -4,7 +4,7 @@ import collections.abc
 import copy
 
 from . import connection as _connection
-from .errors import error, refusal
+from .errors import MusterError, error, refusal
 from .tables import DIRECT
 
 

@@ -60,7 +60,7 @@ export const configurationTestProperties = propertyTable([
     type: "string",
     default: "",
     description:
-      "Muster's own: a program that tests the configuration files within 5 s. If it fails, a restart or reload is " +
+      "Muster's own: a program that tests the configuration files. If it fails or stalls, a restart or reload is " +
       "refused. Empty = Muster's test of PostgreSQL, MariaDB or nginx.",
   },
 ]);

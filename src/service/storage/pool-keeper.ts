@@ -6,12 +6,12 @@ import type { MemberStep, MemberSurvey } from "../../model/pool-survey.ts";
 import { snapshotOfVolume } from "../../model/pools.ts";
 import type { MemberState } from "../../model/pools.ts";
 import { pathsOf } from "../../storage/pool/member.ts";
-import type { changeMember, surveyMember } from "../../storage/pool/member.ts";
 import type { Pass } from "../controllers/contract.ts";
+import type { LVM_TOOLS } from "./lvm-tools.ts";
 
 export interface PoolKeeperOptions {
   readonly poolName: string;
-  readonly tools: { readonly surveyMember: typeof surveyMember; readonly changeMember: typeof changeMember };
+  readonly tools: typeof LVM_TOOLS;
   /** Monotonic. */
   readonly nowMs: () => number;
   readonly start: Pass["start"];
@@ -26,7 +26,7 @@ const CLOSE_SURVEY_MS = 2_000;
 const RETRY_MS = 5_000;
 /** DRBD closes a volume a moment after the log has given it up, so the first failures are no problem. */
 const REPORTED_AFTER_FAILURES = 2;
-/** One LVM command takes a fraction of a second. */
+/** The time in which an LVM command must advance. Most take a fraction of a second. */
 const HUNG_MS = 30_000;
 /** The first survey reads all devices of a machine that is booting, and an activation checks the pool's metadata. */
 const START_HUNG_MS = 600_000;
@@ -40,7 +40,7 @@ export class PoolKeeper {
   /** A `pvmove` runs beside the other steps, because it can take hours. */
   #isMoving = false;
   /** The LVM command that is under way, or was last. */
-  #command = { beganAtMs: 0, limitMs: HUNG_MS };
+  #command = { advancedAtMs: 0, limitMs: HUNG_MS };
   #dueAtMs = 0;
   #planText = "";
   #survey: MemberSurvey | null = null;
@@ -50,6 +50,7 @@ export class PoolKeeper {
   #isHung = false;
   #steps = 0;
   #isWorking = false;
+  readonly #onProgress = (): void => void (this.#command.advancedAtMs = this.#options.nowMs());
 
   constructor(options: PoolKeeperOptions) {
     this.#options = options;
@@ -96,8 +97,8 @@ export class PoolKeeper {
 
   /** A command that waits for a dead device cannot be killed. No other is started beside it. */
   #watch(recorded: MemberState | undefined, nowMs: number): void {
-    const { beganAtMs, limitMs } = this.#command;
-    if (this.#isHung || nowMs < beganAtMs + limitMs) return;
+    const { advancedAtMs, limitMs } = this.#command;
+    if (this.#isHung || nowMs < advancedAtMs + limitMs) return;
     this.#isHung = true;
     const problem = `LVM has not answered for ${limitMs / 1_000} s. A device may hang. See: dmesg`;
     this.#options.log(problem);
@@ -106,14 +107,14 @@ export class PoolKeeper {
   }
 
   #beginCommand(isStart: boolean): void {
-    this.#command = { beganAtMs: this.#options.nowMs(), limitMs: isStart ? START_HUNG_MS : HUNG_MS };
+    this.#command = { advancedAtMs: this.#options.nowMs(), limitMs: isStart ? START_HUNG_MS : HUNG_MS };
   }
 
   /** Surveys the member, and takes one step or else reports. */
   async #advance(plan: MemberPlan, recorded: MemberState | undefined): Promise<void> {
     this.#beginCommand(this.#survey === null);
     const survey = await this.#options.tools
-      .surveyMember(plan.member, this.#survey === null ? [] : pathsOf(this.#survey))
+      .surveyMember(plan.member, this.#survey === null ? [] : pathsOf(this.#survey), this.#onProgress)
       .catch((error: Error) => error);
     if (survey instanceof Error)
       return this.#settle(plan, { ...(recorded ?? NOTHING), fault: "failed", problem: survey.message }, recorded, []);
@@ -150,7 +151,7 @@ export class PoolKeeper {
     const { poolName, log } = this.#options;
     const key = JSON.stringify(step);
     const error = await this.#options.tools
-      .changeMember(poolName, member.id, survey, step)
+      .changeMember(poolName, member.id, survey, step, step.kind === "move" ? undefined : this.#onProgress)
       .catch((thrown: Error) => thrown);
     const before = this.#failures.get(key);
     if (error === undefined && before === undefined) this.#steps++;

@@ -20,12 +20,12 @@ import { propertyOf } from "../../model/properties.ts";
 import { physicalDiskProperties } from "../../model/properties/physical-disk.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { growFileSystem } from "../../storage/grow.ts";
-import { changeMember, surveyMember } from "../../storage/pool/member.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
+import { LVM_TOOLS } from "./lvm-tools.ts";
 import { PoolKeeper } from "./pool-keeper.ts";
 
 /** What pools need of this machine. */
-export const POOL_TOOLS = { surveyMember, changeMember, growFileSystem };
+export const POOL_TOOLS = { ...LVM_TOOLS, growFileSystem };
 
 export interface PoolsOptions {
   readonly nodeName: string;
@@ -66,6 +66,8 @@ export class Pools implements Controller {
   readonly #keepers = new Map<string, PoolKeeper>();
   /** By the id of the disk. */
   readonly #failedGrowths = new Map<string, { readonly finding: NodeFinding; readonly retryAtMs: number }>();
+  /** How many file systems are growing. */
+  #growths = 0;
 
   constructor(options: PoolsOptions) {
     this.#options = options;
@@ -101,7 +103,8 @@ export class Pools implements Controller {
 
   /** null = this node does not keep that member. */
   activityOf(memberId: string): MemberActivity | null {
-    return this.#keepers.get(memberId)?.activity ?? null;
+    const activity = this.#keepers.get(memberId)?.activity ?? null;
+    return activity && { ...activity, isWorking: activity.isWorking || this.#growths > 0 };
   }
 
   /** Runs a change that is not a keeper's, and has the keeper report it. */
@@ -130,9 +133,11 @@ export class Pools implements Controller {
   async #grow({ send }: Pass, { resource, disk, entry: { sizeBytes } }: PooledDisk): Promise<void> {
     const { nodeName, tools, nowMs } = this.#options;
     const fileSystem = propertyOf(physicalDiskProperties, resource.privateProperties, "FileSystem") as FileSystem;
+    this.#growths++;
     const { problem } = await tools
       .growFileSystem({ disk, fileSystem, mountPoint: mountPointOf(resource), zeroedUpToBytes: sizeBytes })
       .catch(({ message }: Error) => ({ problem: message }));
+    this.#growths--;
     this.#failedGrowths.delete(disk.id);
     if (problem === null) return void (await send({ verb: "pool.note", disk: disk.id, grownBytes: sizeBytes }));
     const text = `Disk '${resource.name}' cannot grow on ${nodeName}: ${problem}.`;
