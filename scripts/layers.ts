@@ -397,6 +397,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   service: {
     uses: [
+      "backup",
       "model",
       "platform",
       "qemu",

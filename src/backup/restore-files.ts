@@ -165,7 +165,8 @@ export function extractPath(
       const command = script(PLACE, `${stage}/${own}/${tree}`, directory, suffix, ...newPath.split("/"));
       return (await run({ command }, signal)).slice(0, -1) || null;
     } finally {
-      const remove = `rm -rfv --one-file-system "$1" > /dev/null; rmdir --ignore-fail-on-non-empty "$2/${RESTORE_MARK}"`;
+      const remove = `rm -rfv --one-file-system "$1" > /dev/null
+        rmdir --ignore-fail-on-non-empty "$2/${RESTORE_MARK}"`;
       const command = script(remove, `${stage}/${own}`, directory);
       await whileAdvancing(CLEANUP_LIMIT, `the cleanup of ${directory}`, (watch) =>
         run({ command, onStart: watch.add }, watch.signal),

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { Option } from "commander";
 import type { Command as Program } from "commander";
-import { isUnderWay } from "../client/advance.ts";
+import { isInProgress } from "../client/advance.ts";
 import type { ClusterClient } from "../client/cluster-client.ts";
 import type { Field } from "../model/commands/field.ts";
 import { cliName } from "../model/commands/nouns.ts";
@@ -217,7 +217,7 @@ async function printProgress(client: ClusterClient, input: object, answered: Abo
     }
     if (monotonicMs() - printedAtMs < QUIET_MAX_MS) continue;
     const resources = await client.ask("resource list").catch(() => []);
-    const slow = resources.find((one) => isUnderWay(one) && isOwn(`'${one.name}' '${one.group}'`));
+    const slow = resources.find((one) => isInProgress(one) && isOwn(`'${one.name}' '${one.group}'`));
     const what = slow === undefined ? "." : `, for '${slow.name}': ${slow.reason.text}`;
     print(`Still waiting after ${duration(monotonicMs() - begunMs)}${what}`);
   }

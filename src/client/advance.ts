@@ -9,7 +9,7 @@ import type { Asker } from "./queries.ts";
 const TEXTS_MAX = 1_000;
 
 /** Whether a node starts or stops the resource. Its monitor gives that up, or calls it stuck, when it stalls. */
-export function isUnderWay({ state, type, conditions = [], reason, properties }: ResourceView): boolean {
+export function isInProgress({ state, type, conditions = [], reason, properties }: ResourceView): boolean {
   if (state === "OfflinePending") return !conditions.some(({ kind }) => kind === "stopStuck");
   // A primary waits for its replicas without a limit.
   return (
@@ -25,7 +25,7 @@ export function advanceCheck(client: Asker, { noun, name }: Pending): (text: str
       seen.add(text);
       return true;
     }
-    const busy = (await client.ask("resource list")).filter(isUnderWay);
+    const busy = (await client.ask("resource list")).filter(isInProgress);
     if (busy.length === 0 || (noun !== "role" && noun !== "resource")) return busy.length > 0;
     const role = await client.ask(
       "role show",

@@ -31,7 +31,7 @@ export interface DaemonPlan {
 }
 
 const SYSTEMD_DIRECTORY = "/run/systemd/system";
-const START_LIMIT = { stallMs: 60_000, totalMs: 900_000, counts: "ownReads" } as const;
+const START_LIMIT = { stallMs: 60_000, totalMs: 900_000, counts: "reads" } as const;
 /** A service that systemd has just started needs a moment to announce itself. */
 const START_GRACE_MS = 10_000;
 const POLL_MS = 100;

@@ -195,7 +195,9 @@ export function watchForStall(limit: ProgressLimit, subject = "it"): StallWatch 
   let since = { bytes: 0, computedMs: 0, idleMs: 0, figure: limit.figure?.() };
   let ranMs = 0;
   const timer = setInterval(() => {
-    if (since.idleMs > 0) meter.findDescendants();
+    // That search is costly, so it is left out while the work advances, and is rare in a long wait.
+    const idleSteps = Math.round(since.idleMs / stepMs);
+    if (idleSteps > 0 && (idleSteps < SAMPLES_MIN || idleSteps % SAMPLES_MIN === 0)) meter.findDescendants();
     const { bytes, computedMs, isRunnable } = meter.read();
     const figure = limit.figure?.();
     ranMs += stepMs;

@@ -4,7 +4,7 @@ import { watchForStall } from "../platform/run.ts";
 import type { StallWatch } from "../platform/run.ts";
 
 /**
- * A watch for a checkpoint, which also ends every clean shutdown. The checkpointer writes the dirty buffers, and then
+ * A watch for a checkpoint, such as that of a clean shutdown. The checkpointer writes the dirty buffers, and then
  * waits for the device. Other programs write to that too, so it counts only during such a wait.
  *
  * @param checkpointer its process id; undefined = there is none, and `stallMs` is all the time

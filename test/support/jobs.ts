@@ -1,5 +1,5 @@
 import type { JobControl } from "../../src/model/operations.ts";
-import type { RepositoryAccess } from "../../src/service/backups/orders.ts";
+import type { RepositoryAccess } from "../../src/service/backups/repository-access.ts";
 import { doJob } from "../../src/service/job-handlers.ts";
 import type { JobHost } from "../../src/service/job-handlers.ts";
 import type { NamedJob } from "../../src/service/peers/jobs.ts";

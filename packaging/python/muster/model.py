@@ -258,17 +258,17 @@ class Node(Thing):
         """Its adapters."""
         return Collection(self, NetInterface, "interface list", where="node")
 
-    def Pause(self, timeout=60):
+    def Pause(self, timeout=None):
         """Keep new roles off a node; its current roles stay. Waits up to `timeout` seconds, and
         returns True if it is still pending."""
         return self._call("node pause", {}, timeout)
 
-    def Drain(self, target=None, timeout=60):
+    def Drain(self, target=None, timeout=None):
         """Move all roles off a node, and pause it. `target`: the preferred target node. Waits up
         to `timeout` seconds, and returns True if it is still pending."""
         return self._call("node drain", {"target": target}, timeout)
 
-    def Resume(self, failback=None, timeout=60):
+    def Resume(self, failback=None, timeout=None):
         """Let a node host roles again. `failback`: whether the roles that were drained come
         back. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._call("node resume", {"failback": failback}, timeout)
@@ -356,17 +356,17 @@ class ResourceGroup(Thing):
             changes=("role set", "preferredOwners"),
         )
 
-    def Online(self, node=None, timeout=60):
+    def Online(self, node=None, timeout=None):
         """Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout`
         seconds, and returns True if it is still pending."""
         return self._call("role start", {"node": node}, timeout)
 
-    def Offline(self, timeout=60):
+    def Offline(self, timeout=None):
         """Take a role offline. Waits up to `timeout` seconds, and returns True if it is still
         pending."""
         return self._call("role stop", {}, timeout)
 
-    def Move(self, node=None, timeout=60):
+    def Move(self, node=None, timeout=None):
         """Move a role to another node. `node`: the target node; default: the best other node.
         Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._call("role move", {"node": node}, timeout)
@@ -468,12 +468,12 @@ class Resource(Thing):
             changes=("resource set", "possibleOwners"),
         )
 
-    def Online(self, timeout=60):
+    def Online(self, timeout=None):
         """Bring a resource online, with what it depends on. Waits up to `timeout` seconds, and
         returns True if it is still pending."""
         return self._call("resource start", {}, timeout)
 
-    def Offline(self, timeout=60):
+    def Offline(self, timeout=None):
         """Take a resource offline, with what depends on it. Waits up to `timeout` seconds, and
         returns True if it is still pending."""
         return self._call("resource stop", {}, timeout)
@@ -727,7 +727,7 @@ class FileServer(Thing):
         """Its resource."""
         return self._one(Resource, "resource")
 
-    def AddShare(self, share, write=None, read=None, comment=None, rootAccess=None, protocol=None, path=None, timeout=60):
+    def AddShare(self, share, write=None, read=None, comment=None, rootAccess=None, protocol=None, path=None, timeout=None):
         """Share a directory of a file server. `share`: the share. `write`: who may change files.
         SMB: users, @groups or everyone. NFS: addresses or subnets. `read`: who may only read.
         `comment`: shown to clients that list the shares. `rootAccess`: NFS: root on a client is
@@ -740,7 +740,7 @@ class FileServer(Thing):
             timeout,
         )
 
-    def SetShare(self, share, write=None, read=None, comment=None, rootAccess=None, timeout=60):
+    def SetShare(self, share, write=None, read=None, comment=None, rootAccess=None, timeout=None):
         """Change who may use a share. `share`: the share. `write`: who may change files. SMB:
         users, @groups or everyone. NFS: addresses or subnets. `read`: who may only read.
         `comment`: shown to clients that list the shares. `rootAccess`: NFS: root on a client is
@@ -752,12 +752,12 @@ class FileServer(Thing):
             timeout,
         )
 
-    def RemoveShare(self, share, timeout=60):
+    def RemoveShare(self, share, timeout=None):
         """Stop sharing a directory. Its files are kept. `share`: the share. Waits up to
         `timeout` seconds, and returns True if it is still pending."""
         return self._confirm("share remove", {"share": share}, timeout)
 
-    def AddUser(self, user, password, groups=None, timeout=60):
+    def AddUser(self, user, password, groups=None, timeout=None):
         """Add a local user to a file server. `user`: the user. `password`: only its NT hash is
         sent. `groups`: the user's groups; a new one is created. Waits up to `timeout` seconds,
         and returns True if it is still pending."""
@@ -767,7 +767,7 @@ class FileServer(Thing):
             timeout,
         )
 
-    def SetUser(self, user, password=None, groups=None, timeout=60):
+    def SetUser(self, user, password=None, groups=None, timeout=None):
         """Change the password or the groups of a file server's local user. `user`: the user.
         `password`: only its NT hash is sent. `groups`: the user's groups; a new one is created.
         Waits up to `timeout` seconds, and returns True if it is still pending."""
@@ -777,7 +777,7 @@ class FileServer(Thing):
             timeout,
         )
 
-    def RemoveUser(self, user, timeout=60):
+    def RemoveUser(self, user, timeout=None):
         """Remove a local user from a file server and its shares. The user's files are kept.
         `user`: the user. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm("share user remove", {"user": user}, timeout)
@@ -864,7 +864,7 @@ class IscsiTarget(Thing):
         """Its server."""
         return self._one(Resource, "resource")
 
-    def ChangeInitiators(self, addInitiators=None, removeInitiators=None, timeout=60):
+    def ChangeInitiators(self, addInitiators=None, removeInitiators=None, timeout=None):
         """Change who may log in to an iSCSI target. `addInitiators`: initiators that may log in
         from now on. `removeInitiators`: initiators that lose their sessions and reservations.
         Waits up to `timeout` seconds, and returns True if it is still pending."""
@@ -874,7 +874,7 @@ class IscsiTarget(Thing):
             timeout,
         )
 
-    def SetChap(self, chapUser=None, chapSecret=None, mutualUser=None, mutualSecret=None, timeout=60):
+    def SetChap(self, chapUser=None, chapSecret=None, mutualUser=None, mutualSecret=None, timeout=None):
         """Require CHAP, or turn it off. `chapUser`: initiators log in with this name and the
         CHAP secret; empty = no CHAP. `chapSecret`: 12 to 255 characters. `mutualUser`: the
         target answers with this name and its secret; empty = no. `mutualSecret`: 12 to 255
@@ -885,7 +885,7 @@ class IscsiTarget(Thing):
             timeout,
         )
 
-    def AddDisk(self, disk, size, thin=None, lun=None, timeout=60):
+    def AddDisk(self, disk, size, thin=None, lun=None, timeout=None):
         """Add a virtual disk to a target. If its file exists on the role's disk, its data is
         kept. `disk`: the virtual disk. `size`: such as 20G. `thin`: allocate its space only when
         it is written. `lun`: default: the lowest that is free. Waits up to `timeout` seconds,
@@ -896,12 +896,12 @@ class IscsiTarget(Thing):
             timeout,
         )
 
-    def GrowDisk(self, disk, size, timeout=60):
+    def GrowDisk(self, disk, size, timeout=None):
         """Enlarge a virtual disk while it is in use. `disk`: the virtual disk. `size`: such as
         20G. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm("iscsi disk grow", {"disk": disk, "size": size}, timeout)
 
-    def RemoveDisk(self, disk, timeout=60):
+    def RemoveDisk(self, disk, timeout=None):
         """Remove a virtual disk from its target. Its file is kept. `disk`: the virtual disk.
         Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._confirm("iscsi disk remove", {"disk": disk}, timeout)
@@ -957,17 +957,17 @@ class VirtualMachine(Thing):
         """Its resource, which has all its settings."""
         return self._one(Resource, "resource")
 
-    def Start(self, node=None, timeout=60):
+    def Start(self, node=None, timeout=None):
         """Bring a role online. `node`: the node; without it, its owner. Waits up to `timeout`
         seconds, and returns True if it is still pending."""
         return self._call("role start", {"node": node}, timeout)
 
-    def Stop(self, mode=None, timeout=60):
+    def Stop(self, mode=None, timeout=None):
         """Take a role offline. `mode`: how a virtual machine is stopped, instead of by its
         OfflineAction. Waits up to `timeout` seconds, and returns True if it is still pending."""
         return self._call("role stop", {"mode": mode}, timeout)
 
-    def Move(self, node=None, migration=None, timeout=60):
+    def Move(self, node=None, migration=None, timeout=None):
         """Move a role to another node. `node`: the target node; default: the best other node.
         `migration`: how a virtual machine moves; without it, live or else quick. Waits up to
         `timeout` seconds, and returns True if it is still pending."""

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { FastifyRequest } from "fastify";
-import { isUnderWay } from "../../client/advance.ts";
+import { isInProgress } from "../../client/advance.ts";
 import { expectedOf, settle } from "../../client/settle.ts";
 import type { Reader, WaitOptions } from "../../client/settle.ts";
 import { describeNodes, describeResource, levelOf } from "../../core/index.ts";
@@ -213,7 +213,7 @@ export class Work {
 
   /** Waits for a state of these resources, for as long as one of them starts or stops. @returns false at the limit */
   async until(isDone: () => boolean, resources: readonly string[]): Promise<boolean> {
-    const advances = (): boolean => resources.some((name) => isUnderWay(describeResource(this.state, name)));
+    const advances = (): boolean => resources.some((name) => isInProgress(describeResource(this.state, name)));
     const untilMs = monotonicMs() + OPERATION_STEP_LIMIT_MS;
     while (!(await pollUntil(isDone, { everyMs: POLL_MS, limitMs: this.limitMs })))
       if (this.timeoutMs !== undefined || !advances() || monotonicMs() > untilMs) return false;

@@ -13,7 +13,7 @@ import type { BackupList, BackupStatus } from "../../model/backups/views.ts";
 import type { Command } from "../../model/inputs.ts";
 import { timeoutSignal } from "../../platform/clock.ts";
 import type { Rpc } from "../peers/rpc.ts";
-import type { RepositoryAccess } from "./orders.ts";
+import type { RepositoryAccess } from "./repository-access.ts";
 
 /** Answers about backups that need more than the state. */
 
@@ -29,7 +29,7 @@ interface Procedure {
 const pending = new Map<string, Promise<BackupList>>();
 
 /**
- * @param procedure it gets a fresh list, and waits for a slow one while restic advances, or for its `--timeout`. If backups
+ * @param procedure it gets a fresh list, and waits while restic advances, or for its `--timeout`. If backups
  *   have vanished or come back, it requests a cleanup, which reports that
  */
 export async function listBackups(
@@ -60,7 +60,7 @@ export function listAllBackups(service: Access): Promise<BackupList> {
 }
 
 async function listTarget(access: Access, target: BackupTarget, procedure?: Procedure): Promise<BackupList> {
-  const { openRepository } = await import("./orders.ts");
+  const { openRepository } = await import("./repository-access.ts");
   const limit = timeoutSignal(procedure?.timeoutMs);
   try {
     const before = fork(access.state());

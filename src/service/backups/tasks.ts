@@ -25,8 +25,8 @@ import { pollUntil, sleepMs } from "../../platform/clock.ts";
 import { requirePools, snapshotOn } from "../storage/pool-jobs.ts";
 import type { Pools } from "../storage/pools.ts";
 import { backupOf } from "./configuration.ts";
-import { openRepository } from "./orders.ts";
-import type { RepositoryAccess } from "./orders.ts";
+import { openRepository } from "./repository-access.ts";
+import type { RepositoryAccess } from "./repository-access.ts";
 import { runUpkeep } from "./upkeep.ts";
 
 /** Carries out the tasks that this node has claimed. */

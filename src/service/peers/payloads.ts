@@ -76,6 +76,11 @@ export type Reply<Result> =
 
 export const SILENCE = { problem: "the node does not answer", isSilent: true } as const;
 
+/** The problem of a reply as a sentence that names its node, without a full stop. */
+export function problemOn(node: string, reply: { readonly problem: string; readonly isSilent?: true }): string {
+  return reply.isSilent ? `${node} does not answer` : `On ${node}, ${reply.problem}`;
+}
+
 /** The file system of a cluster disk, as its owner measures it. */
 export interface DiskSpace {
   readonly name: string;

@@ -34,7 +34,7 @@ export async function runJob<Name extends JobName>(
     const reply = await (hasJobs ? rpc.call(node, "job", request) : askAtLevel6(rpc, node, job, request));
     if (reply.problem !== undefined) {
       if (!hasStarted && !isLongJob(name)) return reply;
-      if (monotonicMs() - heardMs >= SILENCE_MS) return { ...reply, isSilent: true };
+      if (monotonicMs() - heardMs >= SILENCE_MS) return hasStarted ? SILENCE : reply;
       await sleepMs(RETRY_MS);
       continue;
     }

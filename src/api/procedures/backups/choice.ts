@@ -62,7 +62,7 @@ export function warnIfFinishedLater(work: Work, backup: ListedBackup, { beforeWa
 
 export async function openBackup(work: Work, stored: ListedBackup, choice: Choice = {}): Promise<OpenBackup> {
   const { id, role, roleNow, atWallMs } = stored;
-  const { openRepository } = await import("../../../service/backups/orders.ts");
+  const { openRepository } = await import("../../../service/backups/repository-access.ts");
   const target = findBackupTarget(work.state, stored.target);
   const repository = openRepository(work.facade, target, new AbortController().signal);
   const read = async () => {

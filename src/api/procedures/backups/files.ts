@@ -127,7 +127,7 @@ async function filesAt(work: Work, open: OpenBackup, trees: readonly Tree[], pat
 
 /** The path itself, and what is in it. restic is stopped as soon as there are too many entries. */
 async function read(work: Work, { reference }: OpenBackup, tree: Tree, path: string, isRecursive: boolean) {
-  const { openRepository } = await import("../../../service/backups/orders.ts");
+  const { openRepository } = await import("../../../service/backups/repository-access.ts");
   const enough = new AbortController();
   const limit = timeoutSignal(work.timeoutMs);
   const repository = openRepository(work.facade, reference.target, AbortSignal.any([enough.signal, limit]));

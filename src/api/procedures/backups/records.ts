@@ -35,7 +35,7 @@ export async function adoptBackups(work: Work, input: InputOf<"backup target ado
   await work.refresh();
   const [target, before] = [findBackupTarget(work.state, input.target), fork(work.state)];
   const { name } = target;
-  const { openRepository } = await import("../../../service/backups/orders.ts");
+  const { openRepository } = await import("../../../service/backups/repository-access.ts");
   const { withOwners } = await import("../../../service/backups/upkeep.ts");
   const repository = openRepository(work.facade, target, new AbortController().signal);
   const unreadable = ({ message }: Error): never => {

@@ -6,6 +6,7 @@ import type { MemberActivity, PoolOrderName } from "../../../model/pool-orders.t
 import type { PoolMember, PoolRecord } from "../../../model/pools.ts";
 import { monotonicMs, PollLimit, sleepMs } from "../../../platform/clock.ts";
 import type { JobInput, JobResult } from "../../../service/peers/jobs.ts";
+import { problemOn } from "../../../service/peers/payloads.ts";
 import type { Work } from "../work.ts";
 
 /** How the procedures of pools call nodes, and wait for them. All of these throw MusterError. */
@@ -27,7 +28,7 @@ export async function askNode<Name extends `pool.${PoolOrderName}`>(
 ): Promise<JobResult<Name>> {
   const reply = await work.on(node, name, input);
   if (reply.problem === undefined) return reply.result;
-  if (reply.isSilent) throw notNow(`On ${node}, ${reply.problem}.`, `See why: muster why ${node}`);
+  if (reply.isSilent) throw notNow(`${problemOn(node, reply)}.`, `See why: muster why ${node}`);
   throw invalid(field, `on ${node}, ${reply.problem}`);
 }
 

@@ -8,6 +8,7 @@ import type { VmView } from "../../../model/vm-requests.ts";
 import type { VmSpec } from "../../../model/vms.ts";
 import type { JobInput } from "../../../service/peers/jobs.ts";
 import type { Reply } from "../../../service/peers/payloads.ts";
+import { problemOn } from "../../../service/peers/payloads.ts";
 import type { Work } from "../work.ts";
 
 /** What all procedures of virtual machines share: finding one, and giving orders about it to a node. */
@@ -40,7 +41,7 @@ export async function orderOn<Name extends `vm.${HarmlessOrder}`>(
 export function resultOf<Result>(node: string, reply: Reply<Result>): Result {
   if (reply.problem === undefined) return reply.result;
   if (reply.problem === CANCELLED) throw new MusterError("MUSTER_CANCELLED", {});
-  throw refused(`On ${node}, ${reply.problem}`, reply.isSilent && `muster why ${quoteWord(node)}`);
+  throw refused(problemOn(node, reply), reply.isSilent && `muster why ${quoteWord(node)}`);
 }
 
 /** A locally administered address in QEMU's range that no virtual machine of the cluster has. */

@@ -311,3 +311,27 @@ test("fetches that are under way end when the node stops", { skip }, async () =>
     await refused;
   });
 });
+
+test("a reply may take longer than the timeout while it flows, but not when it stops", { skip }, async () => {
+  let passes = Infinity;
+  const link = createServer((near) => {
+    const far = connect(PORT, "127.8.0.2").on("error", String);
+    near
+      .on("error", String)
+      .on("close", () => far.destroy())
+      .pipe(far);
+    far.on("data", (chunk: Buffer) => {
+      near.write(chunk);
+      far.pause();
+      if (passes-- > 0) setTimeout(() => far.resume(), 4);
+    });
+  }).listen(PORT, "127.8.0.77");
+  await withPair(
+    async (one) => {
+      assert.equal(BIG.compare(await one.fetch(TWO, Buffer.from("big"), 1_500)), 0);
+      passes = 20;
+      await assert.rejects(one.fetch(TWO, Buffer.from("big"), 300), { code: "MUSTER_TIMEOUT" });
+    },
+    { book: { ...BOOK, 2: { name: "two", addresses: ["127.8.0.77"] } } },
+  ).finally(() => link.close());
+});

@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TestContext } from "node:test";
+import { runJob } from "../../../src/service/peers/run-job.ts";
+import { RpcHandlers } from "../../../src/service/rpc-handlers.ts";
+import { until } from "../../support/until.ts";
+import { newCluster, record } from "../engine/recorder.ts";
+
+/** Jobs and failed calls between two real engines, with the real handlers. */
+
+const TWO = { node: 2, incarnation: 1 };
+
+/** The RPCs of n1, which reach n2 at this functional level. */
+async function openPair(context: TestContext, level: number, subsystems: object = {}) {
+  const cluster = newCluster();
+  const methods: string[] = [];
+  const logged: string[] = [];
+  const tables = { cluster: { get: () => ({ level }) }, nodes: new Map([["2", { name: "n2" }]]) };
+  const node = { stateMachine: { state: { tables } }, replica: { status: { phase: "active", members: [TWO] } } };
+  const one = record({ ...cluster, self: { node: 1, incarnation: 1 } });
+  const incarnation = { node, subsystems, engine: one.engine } as never;
+  const handlersOf = (nodeName: string) =>
+    new RpcHandlers({
+      nodeName,
+      configuration: { nodes: [] },
+      incarnation: () => incarnation,
+      updateActivity: () => assert.fail("no such file"),
+      log: (line: string) => logged.push(line),
+    } as never);
+  const remote = handlersOf("n2");
+  const two = record({ ...cluster, self: TWO }, (_from, request) => {
+    methods.push(JSON.parse(Buffer.from(request).toString()).what);
+    return remote.answer(incarnation, request);
+  });
+  await one.start();
+  await two.start();
+  context.after(() => Promise.all([one.engine.stop(), two.engine.stop()]));
+  return { rpc: handlersOf("n1"), methods, logged, stopTwo: () => two.engine.stop() };
+}
+
+for (const [level, expected] of [
+  [7, ["job"]],
+  [6, ["machineQuery", "vmJob", "poolQuery", "poolChange", "backupJob", "rbdImage"]],
+] as const)
+  test(`jobs have the same results at level ${level}`, async (context) => {
+    const pools = { activityOf: () => ({ steps: 3 }), withSurvey: async () => assert.fail("the pool is full") };
+    const { rpc, methods } = await openPair(context, level, { pools });
+    assert.deepEqual(await runJob(rpc, "n2", "vm.sizes", { disks: [] }), { result: 0 });
+    assert.deepEqual(await runJob(rpc, "n2", "vm.remove", { directory: null, disks: [] }), { result: null });
+    assert.deepEqual(await runJob(rpc, "n2", "pool.activity", { member: "a" }), { result: { steps: 3 } });
+    assert.deepEqual(await runJob(rpc, "n2", "pool.snapshot", {} as never), { problem: "the pool is full" });
+    assert.deepEqual(await runJob(rpc, "n2", "backup.measure", { replacements: [], token: "a" }), { result: [] });
+    assert.ok((await runJob(rpc, "n2", "disk.image", { id: "odd", settings: {}, action: "inspect" })).result?.problem);
+    assert.deepEqual([...new Set(methods)], expected);
+  });
+
+test("a job outlasts its requests, and runs once", async (context) => {
+  const checkNow = context.mock.fn(async () => void (await until("a second request", () => methods.length > 1)));
+  const { rpc, methods }: Awaited<ReturnType<typeof openPair>> = await openPair(context, 7, {
+    readiness: { checkNow },
+  });
+  assert.deepEqual(await runJob(rpc, "n2", "node.checkReadiness", 0), { result: true });
+  assert.equal(checkNow.mock.callCount(), 1);
+});
+
+test("frequent short jobs do not fill the table", async (context) => {
+  const { rpc } = await openPair(context, 7);
+  for (let count = 0; count < 600; count++)
+    assert.deepEqual(await runJob(rpc, "n1", "vm.sizes", { disks: [] }), { result: 0 });
+});
+
+test("a node that answers with an error is not reported as silent", async (context) => {
+  const { rpc, logged, stopTwo } = await openPair(context, 7);
+  assert.deepEqual(await rpc.call("n2", "updateActivity"), { problem: "the request has failed: no such file" });
+  assert.equal(await rpc.ask("n2", "updateActivity"), null);
+  assert.deepEqual(logged, ["RPC 'updateActivity' to n2: the request has failed: no such file"]);
+  await stopTwo();
+  for (const node of ["n2", "n3"]) assert.equal((await runJob(rpc, node, "vm.support", {})).isSilent, true);
+});
