@@ -21,11 +21,14 @@ run() {
   log=$(mktemp)
   timeout --kill-after=5 0 sh -c "$1" < /dev/null > "$log" 2>&1 3<&- 4<&- &
   command=$!
-  timeout 0 sh -c 'read -r _ || sleep ${STALL_S}; kill -ALRM "$0"' "$command" <&"$2" > /dev/null 2>&1 &
+  {
+    read -r _ <&"$2" || for _ in $(seq ${STALL_S / 10}); do sleep 10; done
+    kill -ALRM "$command"
+  } > /dev/null 2>&1 &
   guard=$!
   wait "$command"
   code=$?
-  kill "$guard"
+  { kill "$guard"; wait "$guard"; } 2> /dev/null
   echo "$code $(tail -c 300 "$log" | tr '\\n' ' ')"
   rm -f "$log"
 }

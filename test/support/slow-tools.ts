@@ -67,7 +67,7 @@ export function fakeTools(context: TestContext, scripts: Readonly<Record<string,
     );
   context.after(() => {
     groups.forEach(killGroup);
-    fs.rmSync(directory, { recursive: true, force: true });
+    fs.rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
   });
   return directory;
 }

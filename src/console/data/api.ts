@@ -93,7 +93,7 @@ function command(one: Command, isDryRun = false): Promise<Done> {
   return call(method, path, {
     query: { ...query, dryRun: isDryRun ? "true" : undefined },
     body,
-    timeoutMs: COMMAND_MS + testsBeforeMs(command.verb),
+    timeoutMs: COMMAND_MS + testsBeforeMs(one.verb),
   });
 }
 

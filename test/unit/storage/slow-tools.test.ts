@@ -109,8 +109,10 @@ limited("the command of --before", 600_000, /--before has made no progress for 6
 });
 
 test("a hook that hangs after the service has died is stopped, and --after runs", LONG, async (context) => {
-  // The guard's wait is over as soon as the first command runs. That for the second lasts.
-  const directory = fakeTools(context, { sleep: 'cd "${0%/*}"; mkdir once 2> /dev/null || exec /bin/sleep 600' });
+  // The time of the first command passes at once, and that of the second never does.
+  const directory = fakeTools(context, {
+    sleep: "echo >> $0.calls; [ $(wc -l < $0.calls) -le 60 ] || exec /bin/sleep 600",
+  });
   const commands = { before: `touch ${directory}/before; exec /bin/sleep 600`, after: `touch ${directory}/after` };
   const spawned = context.mock.method(childProcess.ChildProcess.prototype, "emit");
   const stop = new AbortController();
