@@ -85,6 +85,7 @@ const LAB_PROGRAMS = [
   ...DOMAIN,
   "ansible-playbook",
   "fence_dummy",
+  "restic",
   "cc",
   "strace",
   "ssh",
