@@ -34,7 +34,7 @@ groups:
           summary: "No node of cluster {{ $labels.cluster }} is in a majority: no role runs."
           command: "muster why quorum"
       - alert: MusterRoleNotOnline
-        expr: "max by (cluster, role, group) (muster_group_wanted) == 1 unless max by (cluster, role, group) (muster_group_online) == 1"
+        expr: "max by (cluster, role) (muster_group_wanted) == 1 unless max by (cluster, role) (muster_group_online) == 1"
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -83,14 +83,14 @@ groups:
           summary: "The witness of cluster {{ $labels.cluster }} does not answer."
           command: "muster witness show"
       - alert: MusterLastFailover
-        expr: "max by (cluster, role, group) (muster_group_failovers) >= max by (cluster, role, group) (muster_group_failovers_allowed) > 0"
+        expr: "max by (cluster, role) (muster_group_failovers) >= max by (cluster, role) (muster_group_failovers_allowed) > 0"
         for: 0m
         labels: { severity: warning }
         annotations:
           summary: "Role {{ $labels.role }} of cluster {{ $labels.cluster }} has used up its failovers: the next failure leaves it failed."
           command: "muster role log '{{ $labels.role }}'"
       - alert: MusterRoleMovesOften
-        expr: "max by (cluster, role, group) (increase(muster_group_outages_total[1h])) > 3"
+        expr: "max by (cluster, role) (increase(muster_group_outages_total[1h])) > 3"
         for: 0m
         labels: { severity: warning }
         annotations:

@@ -214,11 +214,6 @@ function nodeFamilies({ nodes, isOnHold }: ViewFigures, own: Labels): string[] {
   ];
 }
 
-/** Every series names a role by `role`. Those that had `group` in release 0.4.0 keep it, for existing queries. */
-function roleLabels(role: string): Labels {
-  return { role, group: role };
-}
-
 function readinessFamilies({ readiness }: ViewFigures, { cluster = "" }: Labels): string[] {
   return [
     family(
@@ -233,7 +228,7 @@ function readinessFamilies({ readiness }: ViewFigures, { cluster = "" }: Labels)
       "1 for each member that could not start the role, or could not check that.",
       readiness.flatMap(({ node, problems }) =>
         [...new Set(problems.map(({ role }) => role))].map((group): Sample => [
-          { cluster, ...roleLabels(group), member: node },
+          { cluster, role: group, member: node },
           1,
         ]),
       ),
@@ -244,10 +239,10 @@ function readinessFamilies({ readiness }: ViewFigures, { cluster = "" }: Labels)
 function roleFamilies({ groups, resources, outagesOf }: ViewFigures, own: Labels): string[] {
   const { cluster = "" } = own;
   const each = (value: (group: GroupView) => number): Sample[] =>
-    groups.map((group) => [{ cluster, ...roleLabels(group.name) }, value(group)]);
+    groups.map((group) => [{ cluster, role: group.name }, value(group)]);
   // Each node counts what it has seen.
   const seen = (value: (outages: Outages) => number): Sample[] =>
-    groups.map(({ name }) => [{ ...own, ...roleLabels(name) }, value(outagesOf(name))]);
+    groups.map(({ name }) => [{ ...own, role: name }, value(outagesOf(name))]);
   return [
     family("muster_groups", "gauge", "Roles by state.", byState(own, Object.keys(GroupState), groups)),
     family(
@@ -267,7 +262,7 @@ function roleFamilies({ groups, resources, outagesOf }: ViewFigures, own: Labels
       "gauge",
       "1 for the member that owns the role, online or not.",
       groups.flatMap(({ name, ownerNode }): Sample[] =>
-        ownerNode === null ? [] : [[{ cluster, ...roleLabels(name), member: ownerNode }, 1]],
+        ownerNode === null ? [] : [[{ cluster, role: name, member: ownerNode }, 1]],
       ),
     ),
     family(

@@ -2,8 +2,6 @@ import type { Command as Program } from "commander";
 import { ClusterClient } from "../client/cluster-client.ts";
 import { commandsToStart, roleOf } from "../client/new-role.ts";
 import type { Command } from "../model/commands/index.ts";
-import { apiName } from "../model/commands/nouns.ts";
-import { namedCommands } from "../model/commands/syntax.ts";
 import { POSTGRESQL_ROOT } from "../model/database-templates.ts";
 import { MusterError, invalid } from "../model/errors.ts";
 import type { Hypothesis } from "../model/explanations.ts";
@@ -12,7 +10,6 @@ import type { ProcedureOutcome } from "../model/procedures/declaration.ts";
 import type { InputOf, OutcomeOf, ProcedureName } from "../model/procedures/index.ts";
 import type { ProcedureOptions } from "../model/procedures/request.ts";
 import { installedVersions } from "../platform/installed-versions.ts";
-import { resolveAliases } from "./aliases.ts";
 import { withClient } from "./connect.ts";
 import { run } from "./run.ts";
 
@@ -45,7 +42,7 @@ export async function parseHypotheses(args: readonly string[], rehearsing: Rehea
   const steps = splitSteps(args);
   const all: Hypothesis[] = [];
   for (const step of steps) {
-    const found = assumedEvents(step) ?? (await commandsOf(inTodaysOrder(step), rehearsing));
+    const found = assumedEvents(step) ?? (await commandsOf(step, rehearsing));
     if (found === null && steps.length === 1) return null;
     if (found === null) throw invalid("what-if", `'${step.join(" ")}' cannot be combined with other steps`);
     all.push(...found);
@@ -85,17 +82,6 @@ export function assumedEvents(args: readonly string[]): Hypothesis[] | null {
     if (noun.startsWith("node") && what === "up") return nodes.map((node) => ({ what: "nodeUp", node }));
   }
   return null;
-}
-
-/** Earlier releases also took "group web online", "group web move n2" and "set group web Priority=1". */
-export function inTodaysOrder(args: readonly string[]): readonly string[] {
-  const [first = "", second = "", third = "", ...rest] = args;
-  const to = third === "move" && rest.length === 1 && !rest[0]!.startsWith("-") ? ["--to"] : [];
-  const former = first === "set" ? [second, first, third, ...rest] : [first, third, second, ...to, ...rest];
-  const orders = [args, ...(first === "set" || third === "move" || rest.length === 0 ? [former] : [])];
-  return (
-    orders.map(resolveAliases).find(([noun = "", verb = ""]) => namedCommands.has(apiName(`${noun} ${verb}`))) ?? args
-  );
 }
 
 /** Aborts a command at the point where it would ask for its plan. */

@@ -1,9 +1,6 @@
 import type { Command } from "../model/commands/index.ts";
 import type { Asker } from "./queries.ts";
 
-/** From this functional level on, `resource.create` can start its resource. */
-const START_LEVEL = 6;
-
 /**
  * A person who adds a resource to a running role wants it to run. Scripts get the default of Windows, which is offline.
  *
@@ -12,11 +9,7 @@ const START_LEVEL = 6;
 export async function startingWithRole(asker: Asker, command: Command): Promise<Command> {
   if (command.verb !== "resource.create" || command.start !== undefined || command.force === true) return command;
   if (command.incomplete === true) return command;
-  const [{ properties }, role] = await Promise.all([
-    asker.ask("cluster show"),
-    // The command reports a wrong name.
-    asker.ask("role show", command.group).catch(() => null),
-  ]);
-  const starts = role?.state === "Online" && Number(properties["ClusterFunctionalLevel"]) >= START_LEVEL;
-  return starts ? { ...command, start: true } : command;
+  // The command reports a wrong name.
+  const role = await asker.ask("role show", command.group).catch(() => null);
+  return role?.state === "Online" ? { ...command, start: true } : command;
 }

@@ -86,7 +86,6 @@ export { holderText, resourceWithAddress } from "./networks/address-holders.ts";
 export { allInterfaces, interfaceId } from "./networks/networks.ts";
 export {
   addressesInNetwork,
-  FALLBACK_LEVEL,
   findNetworks,
   networkAt,
   replicationAddresses,

@@ -28,9 +28,6 @@ export interface CopiesLedger extends CopyList {
   readonly records?: Readonly<Record<string, CopyRecord>>;
 }
 
-/** Below this functional level, nodes send no {@link CopyReport}. */
-export const COPY_REPORTS_LEVEL = 6;
-
 /** Below this functional level, a report has no {@link CopyStart}. */
 export const COPY_STARTS_LEVEL = 7;
 

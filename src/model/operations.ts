@@ -30,8 +30,6 @@ export const OPERATION_OUTCOMES = ["succeeded", "failed", "cancelled"] as const;
 export type OperationOutcome = (typeof OPERATION_OUTCOMES)[number];
 export const OPERATION_STATUSES = ["running", ...OPERATION_OUTCOMES] as const;
 
-/** Below this functional level, procedures run without an operation. */
-export const PROCEDURE_OPERATIONS_LEVEL = 6;
 export const OPERATIONS_RUNNING_MAX = 512;
 /** Bounds one step of an operation, such as the copy of a whole disk. */
 export const OPERATION_STEP_LIMIT_MS = 86_400_000;

@@ -5,8 +5,6 @@ import { vmSpecOf } from "./vms.ts";
 
 /** Virtual machines that keep running on a node without a permit (docs/safety.md, "Isolated machines"). */
 
-/** The first functional level whose core waits for such machines. */
-export const RESILIENCY_LEVEL = 5;
 /** The longest period, in seconds. Longer settings count as this one. */
 export const RESILIENCY_PERIOD_MAX = 86_400;
 

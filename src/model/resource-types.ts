@@ -248,9 +248,6 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
   },
 ];
 
-/** From this functional level on, a resource can be incomplete. */
-export const INCOMPLETE_LEVEL = 6;
-
 /** The cluster itself reads the required properties of the other built-in types, such as the id of a disk. */
 const MAY_BE_INCOMPLETE = /^(Generic (Application|Script|Service)|IP(v6)? Address|Network Name|Scheduled Task)$/;
 

@@ -1,6 +1,5 @@
 /** How a node reaches what the cluster depends on. Predictions use it to find parts that fail together. */
 
-export const ROUTES_LEVEL = 6;
 /** Limits of one report. Further targets count as not known. */
 export const ROUTE_TARGETS_MAX = 256;
 export const ROUTES_PER_TARGET_MAX = 16;

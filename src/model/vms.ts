@@ -20,10 +20,6 @@ export const VIRTUAL_MACHINE = "Virtual Machine";
 export const VM_USER_IDS = { first: 2_100_000_000, count: 1_000_000 } as const;
 /** What running machines have on their node. */
 export const VMS_DIRECTORY = "/run/muster-machines";
-/** Below this functional level, no adapter is filtered. */
-export const FILTER_LEVEL = 6;
-/** Below this functional level, there are no empty drives, SATA, VLANs or {@link VM_FEATURES}, and no CreatedFiles. */
-export const VM_RECORDS_LEVEL = 6;
 export const ISCSI_PREFIX = "iscsi://";
 
 /** Slots on the guest's PCI bus that disks and network adapters may take. The others hold the fixed devices. */

@@ -17,8 +17,6 @@ export const VOLUMES_ROOT = "/ClusterStorage";
 export const COORDINATOR_ROOT = `${VOLUMES_ROOT}/.coordinator`;
 /** UDP, between all nodes. */
 export const VOLUME_PORT = 3346;
-/** From this functional level on, a volume can have a network of its own. */
-export const VOLUME_NETWORK_LEVEL = 6;
 export const VOLUMES_MAX = 64;
 
 interface EngineTraits {

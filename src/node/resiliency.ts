@@ -1,8 +1,7 @@
-import { levelOf, wantedPeriods } from "../core/index.ts";
+import { wantedPeriods } from "../core/index.ts";
 import type { ClusterState } from "../core/index.ts";
 import type { Member } from "../model/identifiers.ts";
 import type { Command } from "../model/inputs.ts";
-import { RESILIENCY_LEVEL } from "../model/resiliency.ts";
 import type { Periods } from "../model/resiliency.ts";
 import type { MonitorOrder } from "../monitor/contract.ts";
 
@@ -37,7 +36,6 @@ export class ResiliencyKeeper {
     const state = this.#options.state();
     const row = state?.tables.nodeRuntime.get(String(node));
     if (state === null || row?.incarnation !== incarnation || !row.inventoryKnown) return;
-    if (levelOf(state) < RESILIENCY_LEVEL) return;
     const wanted = wantedPeriods(state, node);
     const announced = state.tables.resiliency.get(String(node));
     const own = announced?.incarnation === incarnation ? announced.periods : {};

@@ -7,14 +7,13 @@ import {
   describeNodes,
 } from "../core/index.ts";
 import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
-import { backupRisks, describeUnfilteredVms, describeUnfitMounts, describeVms, levelOf } from "../core/index.ts";
+import { backupRisks, describeUnfilteredVms, describeUnfitMounts, describeVms } from "../core/index.ts";
 import type { RisksByKind } from "../core/index.ts";
 import { PORT_FIRST } from "../engine/corosync/configuration.ts";
 import { AVAILABLE_STORAGE } from "../model/disks.ts";
 import { invalid, MusterError } from "../model/errors.ts";
 import type { FenceTest } from "../model/fence-test.ts";
 import type { CheckResult, ValidationReport, ValidationRequest } from "../model/validation.ts";
-import { FILTER_LEVEL } from "../model/vms.ts";
 import { monotonicMs, sleepMs } from "../platform/clock.ts";
 import { Examiner } from "../validation/examiner.ts";
 import { attempt } from "../validation/gather.ts";
@@ -141,7 +140,6 @@ export class ClusterValidation {
       unfilteredMachines: describeUnfilteredVms(state),
       ...ofVms,
       unfitMounts: describeUnfitMounts(state),
-      canFilter: levelOf(state) >= FILTER_LEVEL,
       reservedDisks,
       hasNvmeDisks: describeDisks(state).some(({ driver }) => driver === "nvme"),
       volumeNetworks: describeVolumeNetworks(state),

@@ -1,4 +1,4 @@
-import { assumedEvents, inTodaysOrder, splitSteps } from "../../src/cli/hypotheses.ts";
+import { assumedEvents, splitSteps } from "../../src/cli/hypotheses.ts";
 import * as core from "../../src/core/index.ts";
 import type { ClusterState } from "../../src/core/index.ts";
 import { NO_TYPES, readCommands } from "../../src/model/commands/syntax.ts";
@@ -47,8 +47,7 @@ export function parseCommand(args: readonly string[], state: ClusterState): Comm
 export function parseHypotheses(args: readonly string[]): Hypothesis[] {
   return splitSteps(args).flatMap(
     (step) =>
-      assumedEvents(step) ??
-      readCommands(inTodaysOrder(step), NO_TYPES).map((command): Hypothesis => ({ what: "command", command })),
+      assumedEvents(step) ?? readCommands(step, NO_TYPES).map((command): Hypothesis => ({ what: "command", command })),
   );
 }
 

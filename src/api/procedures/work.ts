@@ -3,13 +3,13 @@ import type { FastifyRequest } from "fastify";
 import { isInProgress } from "../../client/advance.ts";
 import { expectedOf, settle } from "../../client/settle.ts";
 import type { Reader, WaitOptions } from "../../client/settle.ts";
-import { describeNodes, describeResource, levelOf } from "../../core/index.ts";
+import { describeNodes, describeResource } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { Pending } from "../../model/commands/declaration.ts";
 import { MusterError } from "../../model/errors.ts";
 import type { Done, Plan } from "../../model/explanations.ts";
 import type { Command } from "../../model/inputs.ts";
-import { OPERATION_STEP_LIMIT_MS, PROCEDURE_OPERATIONS_LEVEL } from "../../model/operations.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../../model/operations.ts";
 import type { ProcedurePlan } from "../../model/operations.ts";
 import type { ProcedureOutcome } from "../../model/procedures/declaration.ts";
 import { quoteWord } from "../../model/quote.ts";
@@ -106,18 +106,13 @@ export class Work {
     return { name, steps: this.#steps, warnings: [...this.#warnings], ...more, ...planned };
   }
 
-  /** false during an upgrade from a release that has neither these operations nor jobs. */
-  get hasOperations(): boolean {
-    return levelOf(this.state) >= PROCEDURE_OPERATIONS_LEVEL;
-  }
-
   /**
    * Makes this run an operation, which can be listed, awaited and possibly cancelled, and which `status` reports if
    * this node dies. Call it after the checks and before the first of several changes. Only the first call counts, and a
    * dry run records nothing.
    */
   async recordOperation(plan: ProcedurePlan): Promise<void> {
-    if (this.dryRun || this.#operation !== null || !this.hasOperations) return;
+    if (this.dryRun || this.#operation !== null) return;
     const operation = new ProcedureOperation(this.facade);
     await operation.begin(plan);
     this.#operation = operation;

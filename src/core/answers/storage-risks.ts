@@ -7,19 +7,11 @@ import { vmValue } from "../../model/vms.ts";
 import { passesCoordinator } from "../../model/volumes.ts";
 import { quote, quoted, quoteWhole } from "../context/text.ts";
 import type { DataPath } from "../networks/traffic.ts";
-import {
-  allowedNetworks,
-  FALLBACK_LEVEL,
-  linkNetworks,
-  pathOver,
-  replicationPath,
-  volumePathOf,
-} from "../networks/traffic.ts";
+import { allowedNetworks, linkNetworks, pathOver, replicationPath, volumePathOf } from "../networks/traffic.ts";
 import { whyNotMigrated } from "../roles/migration-obstacles.ts";
 import { steppedMembers } from "../state/cluster-properties.ts";
 import { replicatedDisks } from "../state/disk-copies.ts";
 import { roleOf } from "../state/instances.ts";
-import { levelOf } from "../state/level.ts";
 import { ClusterState } from "../state/state.ts";
 import { runningSpecOf } from "../state/vms.ts";
 import { sharedVolumes } from "../state/volumes.ts";
@@ -130,10 +122,6 @@ function singleNetworks(state: ClusterState): StorageRisk[] {
     const isBonded = path.first.every(({ id, interface: { adapter } }) => onlyCableOf(state, id, [adapter]) === null);
     if (more !== undefined || path.first.length < 2 || isBonded) return [];
     const problem = `${what} can use only ${quoted(used.map(({ name }) => name))}: one cut cable interrupts it.`;
-    if (levelOf(state) < FALLBACK_LEVEL) {
-      const text = `${problem} A second network needs functional level ${FALLBACK_LEVEL}.`;
-      return [{ group: resource.group, text, command: "muster cluster upgrade --dry-run" }];
-    }
     const [, other] = allowedNetworks(state, pathOver(state, path.addresses, linkNetworks(state)));
     const command =
       other === undefined || used.length > 1

@@ -6,7 +6,6 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { NetworkRole } from "../../model/states.ts";
 import { passesCoordinator } from "../../model/volumes.ts";
 import type { ReplicatedDisk } from "../state/disk-copies.ts";
-import { levelOf } from "../state/level.ts";
 import { foldName } from "../state/order.ts";
 import { requireText } from "../state/resolve.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -35,9 +34,6 @@ export interface DataPath {
   /** In order of preference. Each is one subnet, because a router would send those addresses to the first network. */
   readonly fallbacks: readonly { readonly network: NetworkRecord; readonly nodes: readonly Attachment[] }[];
 }
-
-/** Nodes of release 0.4.0 reroute nothing. */
-export const FALLBACK_LEVEL = 6;
 
 function addressesOf({ addresses }: NetworkInterfaceRecord): string[] {
   return addresses.map((address) => address.replace(/\/\d+$/, ""));
@@ -142,7 +138,7 @@ export function pathOver(
 ): DataPath {
   const first = attachmentsOf(state, addresses);
   const [used, interfaces] = [networksOf(state, first), allInterfaces(state)];
-  const others = levelOf(state) < FALLBACK_LEVEL ? [] : allowed.filter((network) => !used.includes(network));
+  const others = allowed.filter((network) => !used.includes(network));
   const fallbacks = others.map((network) => {
     const gateways = first.flatMap(({ id, address: stable }) => {
       const own = interfaces.filter((one) => one.node === id && one.network === network.id).flatMap(addressesOf);

@@ -8,10 +8,8 @@ import {
   describeResources,
   describeResourceTypes,
   describeVm,
-  FALLBACK_LEVEL,
   findNetworks,
   holderText,
-  levelOf,
   mailSettings,
   resourceOfDisk,
   resourceOfVolume,
@@ -35,10 +33,10 @@ import type { PropertyBag } from "../../model/property-definition.ts";
 import { withWholeLists } from "../../model/property-lists.ts";
 import { quoteWord } from "../../model/quote.ts";
 import { resolveReferences } from "../../model/references.ts";
-import { builtInResourceTypes, clientAddressOf, INCOMPLETE_LEVEL, uniqueValueOf } from "../../model/resource-types.ts";
+import { builtInResourceTypes, clientAddressOf, uniqueValueOf } from "../../model/resource-types.ts";
 import { HIDDEN, isSealed, SECRET_MARK } from "../../model/secrets.ts";
 import { ResourceStatus } from "../../model/states.ts";
-import { VOLUME_NETWORK_LEVEL, VOLUME_SERVER } from "../../model/volumes.ts";
+import { VOLUME_SERVER } from "../../model/volumes.ts";
 import type { Surroundings } from "../../monitor/resource-type.ts";
 import { checkAuthority } from "../../platform/authorities.ts";
 import { isLabHostWithSharedRoot } from "../../platform/lab-host.ts";
@@ -174,11 +172,8 @@ function checkSave(state: ClusterState, group: string): void {
 }
 
 function checkCreation(state: ClusterState, command: CommandOf<"resource.create">, surroundings: Surroundings): void {
-  const level = levelOf(state);
   if (!staysIncomplete(state, command))
     checkValues(state, command.type, {}, command.privateProperties ?? {}, surroundings, null);
-  else if (level < INCOMPLETE_LEVEL)
-    throw new MusterError("MUSTER_LEVEL_TOO_LOW", { what: "An incomplete resource", needed: INCOMPLETE_LEVEL, level });
 }
 
 function checkChange(state: ClusterState, command: CommandOf<"resource.set">, surroundings: Surroundings): void {
@@ -328,28 +323,15 @@ function checkValues(
   refuseSameAddress(state, type.name, before, values, self);
   if (type.name === ISCSI_TARGET_SERVER) refuseSameIdentity(state, values, self);
   if (isFileServer(type.name)) checkPasswords(values);
-  if (type.name === VOLUME_SERVER && (change["Network"] ?? "") !== "") checkNetworkOfVolume(state, change["Network"]);
+  if (type.name === VOLUME_SERVER && (change["Network"] ?? "") !== "")
+    checkVolumeNetwork(state, change["Network"], "Network");
   if (type.name === PHYSICAL_DISK && before["DiskDriver"] === "drbd") checkNetworksOfDisk(state, change);
 }
 
-/** A network that does not exist would stop the replication. So would a list, on a node of release 0.4.0. */
+/** A network that does not exist would stop the replication. */
 function checkNetworksOfDisk(state: ClusterState, change: PropertyBag): void {
   const list = diskSpecOf(change).settings["network"] ?? "";
-  if (list !== "" && findNetworks(state, list, "DiskSettings").length > 1 && levelOf(state) < FALLBACK_LEVEL)
-    throw invalid(
-      "DiskSettings",
-      `a list needs functional level ${FALLBACK_LEVEL}. When all nodes run this release: muster cluster upgrade`,
-    );
-}
-
-/** Nodes of release 0.4.0 send the traffic of every volume over the first link. */
-function checkNetworkOfVolume(state: ClusterState, network: unknown): void {
-  if (levelOf(state) < VOLUME_NETWORK_LEVEL)
-    throw invalid(
-      "Network",
-      `it needs functional level ${VOLUME_NETWORK_LEVEL}. When all nodes run this release: muster cluster upgrade`,
-    );
-  checkVolumeNetwork(state, network, "Network");
+  if (list !== "") findNetworks(state, list, "DiskSettings");
 }
 
 /** A server ignores what is not a hash, so the user could not log in. The error repeats no part of the value. */

@@ -3,7 +3,6 @@ import {
   agentTypeOf,
   asRunning,
   isCheckedOn,
-  levelOf,
   nodesStillChecking,
   pathsThatFollow,
   readinessDigestOf,
@@ -21,7 +20,7 @@ import {
   READINESS_TEXT_MAX,
 } from "../../model/readiness.ts";
 import type { ReadinessProblem, ReadinessReport } from "../../model/readiness.ts";
-import { isVm, VM_RECORDS_LEVEL } from "../../model/vms.ts";
+import { isVm } from "../../model/vms.ts";
 import type { Examined, Proposal } from "../../monitor/examine.ts";
 import { monotonicMs, sleepMs } from "../../platform/clock.ts";
 import { guestMountsOf } from "../../storage/file-servers.ts";
@@ -315,7 +314,7 @@ export class ReadinessWatch {
   #mounts(): Pick<ReadinessReport, "mounts"> {
     const state = this.#options.state();
     const paths = [...this.#wanted.values()].flatMap(({ record }) => unfencedPathsOf(state, record));
-    return paths.length === 0 || levelOf(state) < VM_RECORDS_LEVEL ? {} : { mounts: guestMountsOf(paths) };
+    return paths.length === 0 ? {} : { mounts: guestMountsOf(paths) };
   }
 
   #isShown({ checked, problems, bridges, mounts }: ReadinessReport): boolean {

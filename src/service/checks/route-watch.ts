@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { allInterfaces, configuredWitness, innerHostAt, levelOf, sharedStorage } from "../../core/index.ts";
+import { allInterfaces, configuredWitness, innerHostAt, sharedStorage } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
 import type { NodeId } from "../../model/identifiers.ts";
-import { ROUTE_TARGETS_MAX, ROUTES_LEVEL, WITNESS_TARGET } from "../../model/routes.ts";
+import { ROUTE_TARGETS_MAX, WITNESS_TARGET } from "../../model/routes.ts";
 import type { Route, RoutesReport } from "../../model/routes.ts";
 import { blockDevices } from "../../storage/devices.ts";
 import { allGuestAdapters, cablesBelow, routesToStorage, routesToWitness } from "../admission/route-discovery.ts";
@@ -43,7 +43,6 @@ export class RouteWatch implements Controller {
     const witness = configuredWitness(state)?.id;
     if (witness !== this.#witness) this.#found = null;
     this.#witness = witness;
-    if (levelOf(state) < ROUTES_LEVEL) return;
     const configuration = [witness, state.readinessDigest, state.tables.networkInterfaces.size].join();
     if (configuration !== this.#configuration || nowMs >= this.#readAtMs) {
       await this.#read(state, progress);

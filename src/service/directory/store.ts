@@ -12,11 +12,8 @@ import { clusterPaths, forgetInitialStore, readInitialStore, readMembers } from 
 import type { ClusterConfiguration } from "./cluster-files.ts";
 
 const STORE_KEY = "node.store";
-/** How epochs and indices make a generation (`model/identifiers.ts`); absent = as in the first release. */
-const NUMBERING_KEY = "log.numbering";
-const NUMBERING = "2";
-/** The first release had space for four times as many entries in an epoch: an epoch of then counts as four of now. */
-const OLD_EPOCHS = 4;
+/** After a downgrade, release 0.5.0 would renumber the epochs of a copy without this mark. */
+const NUMBERING = { "log.numbering": "2" };
 
 export interface OpenedStore {
   readonly database: Database;
@@ -68,34 +65,19 @@ async function useStore(
   const named = found.metadata[STORE_KEY];
   if (named !== undefined) {
     forgetInitialStore(directory, node);
-    const promised =
-      found.metadata[NUMBERING_KEY] === NUMBERING ? found.promised : await renumber(database, found.promised);
-    return { database, durable: { ...found, promised }, store: named };
+    return { database, durable: found, store: named };
   }
   const initial = found.damage === null ? readInitialStore(directory, node) : null;
   const store = initial ?? found.storeId;
   const rows = genesisRows({ clusterId, clusterName, nodes, level }, carriedCore);
   await new Promise<void>((resolve, reject) => {
-    database.write(
-      { replace: { upTo: 0, epoch: 0, rows }, metadata: { [STORE_KEY]: store, [NUMBERING_KEY]: NUMBERING } },
-      (error) => (error === null ? resolve() : reject(error)),
+    database.write({ replace: { upTo: 0, epoch: 0, rows }, metadata: { [STORE_KEY]: store, ...NUMBERING } }, (error) =>
+      error === null ? resolve() : reject(error),
     );
   });
   // The name is on the disk: a copy made after this one is another copy.
   forgetInitialStore(directory, node);
   return { database, durable: { ...found, rows, metadata: { ...found.metadata, [STORE_KEY]: store } }, store };
-}
-
-/** Later generations must be higher than those in the locks of roles that an earlier release started. */
-async function renumber(database: Database, before: number): Promise<number> {
-  // Also above the last entry that the newest epoch had space for.
-  const promised = OLD_EPOCHS * (before + 1) - 1;
-  await new Promise<void>((resolve, reject) => {
-    database.write({ promised, metadata: { [NUMBERING_KEY]: NUMBERING } }, (error) =>
-      error === null ? resolve() : reject(error),
-    );
-  });
-  return promised;
 }
 
 /**

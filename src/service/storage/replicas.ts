@@ -9,7 +9,7 @@ import {
   replicationAddresses,
 } from "../../core/index.ts";
 import type { ClusterState, ReplicatedDisk } from "../../core/index.ts";
-import { COPY_REPORTS_LEVEL, COPY_STARTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
+import { COPY_STARTS_LEVEL, deviceOfCopy } from "../../model/disk-ledger.ts";
 import type { CopyChange, CopyReport } from "../../model/disk-ledger.ts";
 import { finding } from "../../model/findings.ts";
 import type { NodeFinding } from "../../model/findings.ts";
@@ -79,7 +79,7 @@ export class Replicas {
       this.#keepers.set(keyOf(disk), { ...known, disk });
       const plan = this.#planOf(state, disk);
       known.keeper.tick(plan, nowMs);
-      if (levelOf(state) >= COPY_REPORTS_LEVEL) known.reporter.tick(plan.ledger, plan.own, nowMs);
+      known.reporter.tick(plan.ledger, plan.own, nowMs);
     }
   }
 

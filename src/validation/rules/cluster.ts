@@ -85,14 +85,14 @@ export const clusterChecks: Readonly<Record<string, Check>> = {
     why: "Without the filter, a guest can pose as a node, a role or another guest.",
     needs: "cluster",
     *judge({ cluster }) {
-      const { unfilteredMachines: unfilteredVms, acceptedRoles, canFilter } = cluster!;
+      const { unfilteredMachines: unfilteredVms, acceptedRoles } = cluster!;
       for (const { role, resource, adapters } of unfilteredVms) {
         const text =
           `The guest of '${role}' can use any MAC address and the cluster's IP addresses on ${adapters.join(", ")}. ` +
           "Only a guest that bridges or routes needs that.";
         const filter = `muster resource set ${quoteWord(resource)} UnfilteredNetworks=`;
         if (acceptedRoles.includes(role)) yield note(`Accepted with AcceptedRisk=1: ${text}`);
-        else yield warning({ subject: role, text, command: canFilter ? filter : "muster cluster upgrade" });
+        else yield warning({ subject: role, text, command: filter });
       }
     },
   },

@@ -130,8 +130,6 @@ export interface ClusterFacts {
   /** The machine types that the QEMU of each node deprecates. Empty without virtual machines. */
   readonly deprecations: readonly { readonly node: string; readonly types: Fact<readonly string[]> }[];
   readonly unfitMounts: readonly UnfitMount[];
-  /** False = the functional level is too low for filters. */
-  readonly canFilter: boolean;
   /** Cluster disks that are fenced by reservations. Only spare ones have a `test`. */
   readonly reservedDisks: readonly { readonly name: string; readonly test: Fact<FenceTest> | null }[];
   readonly hasNvmeDisks: boolean;

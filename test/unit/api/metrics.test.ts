@@ -239,21 +239,21 @@ describe("metrics of the cluster", () => {
     );
     assert.deepEqual(
       [
-        samples.get('muster_group_online{cluster="test",role="web",group="web"}'),
-        samples.get('muster_group_online{cluster="test",role="idle",group="idle"}'),
+        samples.get('muster_group_online{cluster="test",role="web"}'),
+        samples.get('muster_group_online{cluster="test",role="idle"}'),
         samples.get('muster_node_up{cluster="test",member="n3"}'),
       ],
       [1, 0, 1],
     );
     const owners = [...samples.keys()].filter((name) => name.startsWith("muster_group_owner{"));
     assert.ok(
-      owners.some((name) => /group="web",member="n[123]"/.test(name)),
+      owners.some((name) => /role="web",member="n[123]"/.test(name)),
       owners.join("\n"),
     );
-    assert.equal(samples.get('muster_group_wanted{cluster="test",role="idle",group="idle"}'), 0);
+    assert.equal(samples.get('muster_group_wanted{cluster="test",role="idle"}'), 0);
     const names = [...samples.keys()];
     assert.deepEqual(
-      names.filter((name) => name.includes("group=") && !name.includes("role=")),
+      names.filter((name) => name.includes("group=")),
       [],
     );
     assert.ok(names.some((name) => name.startsWith('muster_resource_online{cluster="test",role="web",resource=')));

@@ -269,15 +269,6 @@ test("replication with one network is a risk, and keeps its role behind a cut ca
   expectOutages(driver, "db", [[cable("node2", "eth0"), /Until the repair: it stays on node2/]]);
 });
 
-test("during an upgrade, the remedy for replication with one network is the new functional level", () => {
-  const atLevel5 = (value: string): string => JSON.stringify({ ...(JSON.parse(value) as object), level: 5 });
-  const rows = core.durableRows(replicated().state);
-  const state = core.loadState(
-    rows.map((row) => (row.table === "cluster" ? { ...row, value: atLevel5(row.value) } : row)),
-  );
-  assert.match(risksOf({ state }), /can use only 'Network 1'.* needs functional level 6/);
-});
-
 test("a tie goes to the side that can run the roles, and else to the one that runs them", () => {
   const driver = replicated();
   const ranks = (...unplugged: string[]): number[] =>

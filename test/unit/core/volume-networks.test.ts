@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as core from "../../../src/core/index.ts";
-import { checkCommand } from "../../../src/service/admission/command-check.ts";
 import { Driver } from "./driver.ts";
 
 /** Network 1 is the first link, on br0, and has a gateway. Network 2 is private. Only node1 is on Network 3. */
@@ -44,19 +43,6 @@ test("the network must exist and have all nodes, and CephFS has none", () => {
   driver.refused({ verb: "volume.add", cephfs: "tank", network: "Network 2" }, "MUSTER_INVALID_ARGUMENT");
   const { outcome } = driver.command({ verb: "volume.add", disk: "data", network: "Network 3" });
   assert.match(outcome!.error!.message, /node2 has no address in 'Network 3'/);
-});
-
-test("a network cannot be chosen while nodes of the previous release may be in the cluster", () => {
-  let { state } = cluster();
-  const check = (network?: string): void =>
-    checkCommand(state, { verb: "volume.add", disk: "data", network }, { isGated: true });
-  check("Network 2");
-  const atLevel5 = (value: string): string => JSON.stringify({ ...(JSON.parse(value) as object), level: 5 });
-  state = core.loadState(
-    core.durableRows(state).map((row) => (row.table === "cluster" ? { ...row, value: atLevel5(row.value) } : row)),
-  );
-  check();
-  assert.throws(() => check("Network 2"), /functional level 6/);
 });
 
 test("the clients and guests on the network of a volume are found", () => {

@@ -3,7 +3,6 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
-import { generationAt } from "../../../src/model/identifiers.ts";
 import { PROTOCOL_VERSION } from "../../../src/model/version.ts";
 import {
   clusterPaths,
@@ -53,23 +52,6 @@ describe("the first copy of a node's database", () => {
       code: "MUSTER_LEVEL_UNSUPPORTED",
       next: `Install a release that supports level ${level}, and start the node again.`,
     });
-  });
-
-  test("of an earlier release counts on above the generations that roles were started with then", async () => {
-    const opened = await openStore(directory, configuration, "n2");
-    await new Promise<void>((resolve, reject) =>
-      opened.database.write({ promised: 7, metadata: { "log.numbering": "" } }, (error) =>
-        error === null ? resolve() : reject(error),
-      ),
-    );
-    await opened.database.close();
-    const upgraded = await openStore(directory, configuration, "n2");
-    // An epoch had space for 2^24 entries in the first release.
-    assert.ok(generationAt(upgraded.durable.promised + 1, 0) > 7 * 2 ** 24 + 2 ** 24 - 1);
-    await upgraded.database.close();
-    const again = await openStore(directory, configuration, "n2");
-    assert.equal(again.durable.promised, upgraded.durable.promised, "once");
-    await again.database.close();
   });
 
   test("the files of a cluster come back as they were made", () => {

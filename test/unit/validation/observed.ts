@@ -61,7 +61,6 @@ export const CLUSTER: ClusterFacts = {
   machineTypes: [],
   deprecations: [],
   unfitMounts: [],
-  canFilter: true,
   reservedDisks: [],
   hasNvmeDisks: false,
   volumeNetworks: [],

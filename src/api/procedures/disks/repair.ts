@@ -1,6 +1,6 @@
 import { findDisk } from "../../../client/disk-choice.ts";
 import { settle } from "../../../client/settle.ts";
-import { levelOf, offlineProviders } from "../../../core/index.ts";
+import { offlineProviders } from "../../../core/index.ts";
 import type { Pending } from "../../../model/commands/declaration.ts";
 import { repairCommand } from "../../../model/disks.ts";
 import type { DiskView } from "../../../model/disks.ts";
@@ -8,7 +8,7 @@ import { invalid, MusterError, notNow } from "../../../model/errors.ts";
 import { EventCatalogue } from "../../../model/events.ts";
 import type { Plan } from "../../../model/explanations.ts";
 import type { Command } from "../../../model/inputs.ts";
-import { OPERATION_STEP_LIMIT_MS, PROCEDURE_OPERATIONS_LEVEL } from "../../../model/operations.ts";
+import { OPERATION_STEP_LIMIT_MS } from "../../../model/operations.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
 import type { InputOf } from "../../../model/procedures/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
@@ -25,10 +25,6 @@ const { ResourceOffline, ResourceOnline, ResourceWarning } = EventCatalogue;
 export async function repairDisk(work: Work, input: InputOf<"disk repair">): Promise<ProcedureOutcome> {
   const disk = await findDisk(work.reader, input.resource);
   const { name, role } = disk;
-  if (!work.hasOperations) {
-    const details = { what: "disk repair", needed: PROCEDURE_OPERATIONS_LEVEL, level: levelOf(work.state) };
-    throw new MusterError("MUSTER_LEVEL_TOO_LOW", details);
-  }
   if (input.force === true && disk.fileSystem !== "xfs") throw invalid("--force", "it is only for XFS");
   const stop: Command = { verb: "resource.offline", resource: name };
   const consent: Command = { verb: "disk.consent", resource: name, repair: input.force === true ? "force" : "safe" };

@@ -1,4 +1,4 @@
-import { describeResource, describeRunningVm, describeVm, levelOf } from "../../../core/index.ts";
+import { describeResource, describeRunningVm, describeVm } from "../../../core/index.ts";
 import { invalid } from "../../../model/errors.ts";
 import type { Command } from "../../../model/inputs.ts";
 import type { ProcedureOutcome } from "../../../model/procedures/declaration.ts";
@@ -12,7 +12,7 @@ import { withLiveChanges } from "../../../model/vm-live-changes.ts";
 import { commonMachineType, hardwareValues } from "../../../model/vm-plans.ts";
 import type { VmPlan } from "../../../model/vm-plans.ts";
 import type { NewImage } from "../../../model/vm-requests.ts";
-import { FILTER_LEVEL, networkLine, vmValue } from "../../../model/vms.ts";
+import { networkLine, vmValue } from "../../../model/vms.ts";
 import type { VmDisk, VmProperty, VmSpec } from "../../../model/vms.ts";
 import { hardwareDigest } from "../../../qemu/hardware-digest.ts";
 import type { Work } from "../work.ts";
@@ -20,7 +20,7 @@ import { checkNodes, checkNotShared, clusterDisksOf, sizesOf, supportOfNodes, wa
 import { filesRemain, imageStep, removalCommand } from "./create.ts";
 import { changeData } from "./data.ts";
 import { refuseDiskMove, refuseMoving, whileStopped } from "./disk-lock.ts";
-import { createdFilesOf, hasRecords, requireKnownHardware, unmountedDisksOf, withFiles } from "./files.ts";
+import { createdFilesOf, unmountedDisksOf, withFiles } from "./files.ts";
 import { findVm, newMac, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 import { reserveForChange } from "./pool.ts";
@@ -108,9 +108,8 @@ async function plan(work: Work, vm: ValidVm, { eject, ...input }: InputOf<"vm se
     if ((answer.result ?? 0) === 0) break;
     kept.push(images[0]!.disk.name);
   }
-  requireKnownHardware(work, spec);
   for (const text of risksOf(before, spec)) work.warn(text);
-  return { images, spec: { ...spec, disks: spec.disks.filter(({ kind }) => kind !== "empty" || hasRecords(work)) } };
+  return { images, spec };
 }
 
 /** What may keep the guest from booting after the change. */
@@ -144,7 +143,7 @@ async function storeChange(work: Work, vm: ValidVm, spec: VmSpec, { set, reset }
   const isAtOnce = isKnown && hardwareDigest(withLiveChanges(running, spec)) !== hardwareDigest(running);
   if (isAtOnce) refuseMoving(work, vm.name);
   if (!work.dryRun) await work.command(set);
-  const problem = isAtOnce && !work.dryRun && hasRecords(work) ? await untilFollowed(work, now) : null;
+  const problem = isAtOnce && !work.dryRun ? await untilFollowed(work, now) : null;
   if (problem === null) return work.keep();
   await work.command(reset);
   await untilUndone(work, now);
@@ -179,7 +178,6 @@ async function createImages(work: Work, vm: ValidVm, node: string, images: reado
 
 /** A disk that is removed from the VM is the user's from then on, who may put another file in its place. */
 function recordOfFiles(work: Work, vm: ValidVm, after: VmSpec, created: readonly VmDisk[]): PropertyBag {
-  if (!hasRecords(work)) return {};
   const before = createdFilesOf(work, vm);
   const removed = onlyIn(vm.hardware, after).map(({ source }) => source);
   const CreatedFiles = [...before.filter((one) => !removed.includes(one)), ...created.map(({ source }) => source)];
@@ -188,7 +186,6 @@ function recordOfFiles(work: Work, vm: ValidVm, after: VmSpec, created: readonly
 
 /** A new adapter can get the name of a removed one, but not its exemption from the filter. */
 function filterOfNewAdapters(work: Work, { hardware, resource }: ValidVm, after: VmSpec): PropertyBag {
-  if (levelOf(work.state) < FILTER_LEVEL) return {};
   const added = after.networks.filter(({ mac }) => !hardware.networks.some((old) => old.mac === mac));
   const names = vmValue(describeResource(work.state, resource).privateProperties, "UnfilteredNetworks");
   const kept = (names as readonly string[]).filter((name) => !added.some((network) => network.name === name));

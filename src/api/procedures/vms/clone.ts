@@ -15,7 +15,7 @@ import { clusterDisksOf } from "./checks.ts";
 import { build, directoryIn, imageStep, removalCommand } from "./create.ts";
 import { whileInPlace, whileStopped } from "./disk-lock.ts";
 import { changeSnapshot, orderFor, takesSnapshots } from "./disks.ts";
-import { examineDisks, requireRecords, withFiles } from "./files.ts";
+import { examineDisks, withFiles } from "./files.ts";
 import { findVm, newMac, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 import { poolOfPath, prepareForGuest, withPool } from "./pool.ts";
@@ -25,7 +25,6 @@ type Plan = ReturnType<typeof plan>;
 
 /** Copies a VM, which neither starts nor moves meanwhile. @throws MusterError, after removing what it had created */
 export async function cloneVm(work: Work, input: Input): Promise<ProcedureOutcome> {
-  requireRecords(work, "Cloning");
   const name = checkVmName(input.name);
   const vm = await findVm(work, input.group);
   const clone = plan(work, vm, input);
@@ -88,7 +87,7 @@ function plan(work: Work, vm: ValidVm, { name, group: _group, ...place }: Input)
 /** @param clone its `node` has the files of the original */
 async function copy(work: Work, vm: ValidVm, input: Input, clone: Plan & { node: string }): Promise<void> {
   const { spec, order, snapshot, pool, node } = clone;
-  if (!order.isRunning && (await examineDisks(work, node, { ...order, snapshot: "" }))?.isSaved === true)
+  if (!order.isRunning && (await examineDisks(work, node, { ...order, snapshot: "" })).isSaved)
     work.warn("Its saved memory is not copied, so the copy boots as after a power failure.");
   const images = await imagesOf(work, input, clone);
   const pooled = images.filter(({ disk }) => (disk.kind === "rbd") === (pool?.ceph !== undefined));

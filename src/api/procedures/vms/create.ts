@@ -20,7 +20,6 @@ import { checkVolumeName, volumePath } from "../../../model/volumes.ts";
 import type { Work } from "../work.ts";
 import { checkNodes, checkNotShared, checkSharedPaths, sizesOf, supportOfNodes, warnOfCapacity } from "./checks.ts";
 import { changeData } from "./data.ts";
-import { hasRecords, requireKnownHardware } from "./files.ts";
 import { newMac, orderOn, refused } from "./nodes.ts";
 import { prepareForGuest, withPool } from "./pool.ts";
 
@@ -50,7 +49,8 @@ export async function createVm(work: Work, given: InputOf<"vm create">): Promise
     machineType: commonMachineType(support, input.machineType),
     cpuModel: input.cpuModel ?? commonCpuModel(support),
     stateDirectory: directoryIn(parent, name),
-    ...(hasRecords(work) && { isSleepless: true, hasHotPlug: true }),
+    isSleepless: true,
+    hasHotPlug: true,
     newMac: () => newMac(work),
   });
   if (input.image !== undefined && (input.userData ?? input.sshKeys?.[0]) === undefined)
@@ -103,10 +103,9 @@ export function imageStep({ disk, content }: NewImage): string {
 export async function build(work: Work, plan: Blueprint, beforeResource?: () => Promise<void>): Promise<void> {
   const { name, spec, images, disks = [], preferredOwners, node = work.here } = plan;
   const { stateDirectory: directory } = spec;
-  requireKnownHardware(work, spec);
   const created = images.map(({ disk }) => disk);
   const CreatedFiles = [...created.map(({ source }) => source), ...(directory === null ? [] : [directory])];
-  const privateProperties = { ...plan.values, ...hardwareValues(spec), ...(hasRecords(work) && { CreatedFiles }) };
+  const privateProperties = { ...plan.values, ...hardwareValues(spec), CreatedFiles };
   const commands = newRole({
     name,
     properties: { GroupType: GroupType.VirtualMachine },

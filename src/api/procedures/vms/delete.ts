@@ -40,7 +40,7 @@ export async function deleteVm(work: Work, name: string, deleteFiles: boolean): 
   const recovery = `muster vm delete ${quoteWord(group)}${deleteFiles ? " --delete-files" : ""}`;
   await whileStopped(work, vm, { title: `Delete the virtual machine '${group}'`, recovery }, async () => {
     await work.rehearse([command], { examine: false });
-    const remove = async (node: string): Promise<DiskContents | null> => {
+    const remove = async (node: string): Promise<DiskContents> => {
       const contents = await examineDisks(work, node, { uuid: hardware.uuid, isRunning: false, disks, directory });
       await changeData(work, group, node, "remove", { directory, disks });
       return contents;

@@ -1,33 +1,13 @@
-import { describeResource, describeRole, levelOf } from "../../../core/index.ts";
+import { describeResource, describeRole } from "../../../core/index.ts";
 import { quoteWord } from "../../../model/quote.ts";
-import { hasVlans } from "../../../model/vlans.ts";
-import { featuresOf } from "../../../model/vm-plans.ts";
 import type { VmOrder } from "../../../model/vm-requests.ts";
-import { VM_RECORDS_LEVEL, vmValue } from "../../../model/vms.ts";
-import type { VmNetwork, VmSpec } from "../../../model/vms.ts";
+import { vmValue } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
 import { clusterDisksOf } from "./checks.ts";
 import { orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
 
 /** Reaching the files of a VM. All of them throw MusterError. */
-
-/** false during an upgrade from a release that has neither the newer properties nor the newer orders. */
-export function hasRecords(work: Work): boolean {
-  return levelOf(work.state) >= VM_RECORDS_LEVEL;
-}
-
-/** @param what the subject of a sentence @throws MusterError during such an upgrade */
-export function requireRecords(work: Work, what: string): void {
-  if (!hasRecords(work)) throw refused(`${what} needs the functional level of this release`, "muster cluster upgrade");
-}
-
-/** Nodes of the previous release could not run a machine with this hardware. */
-export function requireKnownHardware(work: Work, spec: VmSpec): void {
-  const isNew = (network: VmNetwork): boolean => network.model !== undefined || hasVlans(network);
-  if (featuresOf(spec).length > 0 || spec.disks.some(({ bus }) => bus !== undefined) || spec.networks.some(isNew))
-    requireRecords(work, "This hardware");
-}
 
 /** The sources of the disks, and the directory, that Muster has created for the VM. */
 export function createdFilesOf(work: Work, { resource }: ValidVm): readonly string[] {
@@ -88,7 +68,7 @@ function nodeWithFiles(work: Work, { name, resource, state }: ValidVm): string {
   return possibleOwners?.includes(work.here) === false ? (ownerNode ?? possibleOwners[0] ?? work.here) : work.here;
 }
 
-/** Checks all disks before the first is changed. @returns null during an upgrade */
+/** Checks all disks before the first is changed. */
 export async function examineDisks(work: Work, node: string, order: VmOrder<"examineDisks">) {
-  return hasRecords(work) ? orderOn(work, node, "vm.examineDisks", order) : null;
+  return orderOn(work, node, "vm.examineDisks", order);
 }

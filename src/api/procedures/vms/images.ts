@@ -14,7 +14,6 @@ import type { VmDisk } from "../../../model/vms.ts";
 import { activeVolumes, listImages } from "../../image-list.ts";
 import type { Work } from "../work.ts";
 import { changeData } from "./data.ts";
-import { requireRecords } from "./files.ts";
 import { orderOn, refused } from "./nodes.ts";
 import { poolOfPath, prepareVolume } from "./pool.ts";
 
@@ -29,7 +28,6 @@ function fileAt(source: string): VmDisk {
 
 /** Downloads an image, or receives its upload. */
 export async function addImage(work: Work, input: InputOf<"image add">): Promise<ProcedureOutcome> {
-  requireRecords(work, "The library of images");
   const { source, upload, name = imageNameFor(source) } = input;
   if (upload === undefined && !(isUrl(source) && URL.canParse(source)))
     throw invalid("source", "give a URL that begins with http:// or https://, or upload the file");

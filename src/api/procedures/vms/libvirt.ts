@@ -7,7 +7,6 @@ import { printable } from "../../../model/untrusted.ts";
 import { checkVmName, commonCpuModel, commonMachineType } from "../../../model/vm-plans.ts";
 import type { ImportedFile, ImportLossKind } from "../../../model/vm-requests.ts";
 import { STATE_FILES, stateFilesOf, variablesNameOf } from "../../../model/vms.ts";
-import type { VmSpec } from "../../../model/vms.ts";
 import { volumePath, volumesNamedIn } from "../../../model/volumes.ts";
 import { writeDomain } from "../../../qemu/libvirt-export.ts";
 import { bridgeOfNetwork } from "../../../qemu/libvirt-host.ts";
@@ -18,7 +17,6 @@ import type { ImportLoss } from "../../../qemu/libvirt-losses.ts";
 import type { Work } from "../work.ts";
 import { supportOfNodes } from "./checks.ts";
 import { build, directoryIn } from "./create.ts";
-import { hasRecords, requireRecords } from "./files.ts";
 import { findVm, newMac, orderOn } from "./nodes.ts";
 
 /** A daemon that runs remembers a managed save that was renamed. It refuses a domain with one, or with snapshots. */
@@ -33,9 +31,7 @@ const UNDEFINE = "virsh undefine --managed-save --snapshots-metadata --keep-nvra
 export async function importVm(work: Work, input: InputOf<"vm import">): Promise<ProcedureOutcome> {
   await work.refresh();
   const imported = readWithBridges(work, input);
-  const { name: domain, changes, bootOrder } = imported;
-  const read = hasRecords(work) ? imported.spec : forEarlierNodes(imported.spec);
-  if (bootOrder.length > 0) requireRecords(work, "Its boot order");
+  const { name: domain, spec: read, changes, bootOrder } = imported;
   const name = checkVmName(input.name ?? domain);
   const leave = (node: string, dryRun: boolean) => orderOn(work, node, "vm.leaveLibvirt", { domain, dryRun });
   await Promise.all(work.nodes.map((node) => leave(node, true)));
@@ -84,11 +80,6 @@ function readWithBridges(work: Work, { xml, networks = [] }: InputOf<"vm import"
   const imported = readDomain(xml, { uuid: randomUUID(), newMac: () => newMac(work), bridgeFor });
   if (unused.size > 0) throw invalid("network", `the domain has no adapter on '${[...unused].join("', '")}'`);
   return imported;
-}
-
-/** Without what no guest needs, and nodes of the previous release do not know. */
-function forEarlierNodes({ hasHotPlug: _hotPlug, isSleepless: _sleepless, ...spec }: VmSpec): VmSpec {
-  return { ...spec, disks: spec.disks.filter(({ kind }) => kind !== "empty") };
 }
 
 async function setBootOrder(work: Work, name: string, BootOrder: readonly string[]): Promise<void> {

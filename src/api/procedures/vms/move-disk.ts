@@ -21,7 +21,7 @@ import { checkNodes, checkNotShared, checkSharedPaths, clusterDisksOf, warnOfCap
 import { changeData, whyNotOwn } from "./data.ts";
 import { refuseDiskMove, whileInPlace, whileStopped } from "./disk-lock.ts";
 import { chooseDisk, orderFor, takesSnapshots } from "./disks.ts";
-import { createdFilesOf, requireRecords, withFiles } from "./files.ts";
+import { createdFilesOf, withFiles } from "./files.ts";
 import { refuseSaved, switchDisk } from "./move-stopped-disk.ts";
 import { findVm, orderOn, refused } from "./nodes.ts";
 import type { ValidVm } from "./nodes.ts";
@@ -40,7 +40,6 @@ const POLL_MS = 100;
 
 /** @throws MusterError */
 export async function moveDisk(work: Work, input: Input): Promise<ProcedureOutcome> {
-  requireRecords(work, "Moving a disk");
   const vm = await findVm(work, input.group);
   const from = chooseDisk(vm, input.disk);
   const to = targetOf(work, vm, from, input);

@@ -12,7 +12,7 @@ import type { ValidVm } from "./nodes.ts";
 
 /** A saved guest is restored with the disks that it was saved with. */
 export async function refuseSaved(work: Work, { name }: ValidVm, node: string, order: VmOrder<"examineDisks">) {
-  if ((await examineDisks(work, node, order))?.isSaved === true)
+  if ((await examineDisks(work, node, order)).isSaved)
     throw refused(`'${name}' is saved. Its disks move while it runs or is off`, `muster vm start ${quoteWord(name)}`);
 }
 
