@@ -1,6 +1,6 @@
 /**
  * The layers: each folder of `src/`, what it may import, and what it contains. `npm run lint`
- * checks it, and the table in docs/architecture.md is made from it. Each layer imports only layers that are
+ * checks it, and the table in docs/reference/layers.md is made from it. Each layer imports only layers that are
  * listed before it.
  */
 export interface Layer {

@@ -7,7 +7,7 @@ import type { FailoverQuery } from "./waterfall.ts";
 
 /**
  * A node's record of its inputs and decisions, so that a decision of last night can be explained today
- * (docs/architecture.md "History"). Each node keeps its own; it is not part of the Cluster Database and protects
+ * (docs/design/core.md). Each node keeps its own; it is not part of the Cluster Database and protects
  * nothing.
  */
 

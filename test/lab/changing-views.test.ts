@@ -11,7 +11,7 @@ import { watchStability } from "./support/stability.ts";
 /** A new view comes soon, and costs no healthy node its roles. `ROUNDS=30` cuts more pairs. */
 
 const ROUNDS = Number(process.env["ROUNDS"] ?? 20);
-/** docs/architecture.md, "Partial connectivity". */
+/** docs/design/consensus.md, "Partial connectivity". */
 const PROMISED_MS = 15_000;
 
 async function cutPairs(context: TestContext, scene: Scene): Promise<void> {

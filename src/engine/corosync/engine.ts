@@ -68,7 +68,7 @@ const LINK_INTERVAL_MS = 2_000;
 const OWN_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
- * The engine for many machines (docs/architecture.md). Members are the processes of one closed process group of
+ * The engine for many machines (docs/design/consensus.md). Members are the processes of one closed process group of
  * corosync that have identified themselves; without corosync the only member is this one. corosync itself is the
  * daemon's (daemon.ts) or systemd's: this engine connects whenever there is one.
  *
