@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { attempt, retryIfAllowed } from "./testing/attempts.ts";
 import type { AttemptOptions, Result } from "./testing/attempts.ts";
 import { endedSeconds } from "./testing/leftovers.ts";
-import { install } from "./testing/packages.ts";
+import { installInBackground } from "./testing/packages.ts";
 import { CI_SUITES } from "./testing/sample.ts";
 import { QUICK, SUITES } from "./testing/suites.ts";
 import type { Suite } from "./testing/suites.ts";
@@ -19,6 +19,7 @@ import { lineOf, summarize, TABLE_HEADING } from "./testing/summary.ts";
 
 /** One more than two cores, because the tests of the service mostly wait. */
 const POOL_SIZE = Math.max(3, availableParallelism());
+const COMPUTING_AT_ONCE = 2;
 
 const args = process.argv.slice(2);
 const [isSample, isAll] = [args.includes("--ci"), args.includes("--all")];
@@ -47,9 +48,10 @@ const options: AttemptOptions = {
 const suites = choose();
 if (!isQuiet) options.print(`${suites.map(({ name, covers }) => `${name.padEnd(30)}${covers}\n`).join("")}\n`);
 if (isAll && names.length === 0) options.print("This runs everything, and takes more than two hours on two cores.\n");
-install([...new Set(suites.flatMap((suite) => suite.needs ?? []))]);
-const installedSeconds = process.uptime();
-endedSeconds(); // what the installation took is no suite's
+const installed = installInBackground([...new Set(suites.flatMap((suite) => suite.needs ?? []))]).then(() => {
+  endedSeconds(); // what the installation took is no suite's
+  return process.uptime();
+});
 if (isQuiet) options.print(`${TABLE_HEADING}\n`);
 const mustAllRun = isSample || isAll || (process.env["CI"] ?? "") !== "";
 const { text, hasPassed } = summarize(await runAll(), mustAllRun, !isQuiet);
@@ -57,7 +59,7 @@ options.print(text);
 if (isQuick) options.print("This ran a part of the generated cases and seeds. To run all: npm run test:ci\n");
 options.print(
   `${interrupted.signal.aborted ? "Interrupted after " : ""}${process.uptime().toFixed(0)} s in all, ` +
-    `${installedSeconds.toFixed(0)} s of them to install packages\n`,
+    `packages were installed after ${(await installed).toFixed(0)} s\n`,
 );
 process.exitCode = hasPassed && !interrupted.signal.aborted ? 0 : 1;
 
@@ -74,36 +76,34 @@ function choose(): readonly Suite[] {
 
 /** Suites that mostly wait leave processor time to those that only compute. Second attempts run last, alone. */
 async function runAll(): Promise<readonly Result[]> {
-  const computing = run(suites.filter(({ isComputing }) => isComputing === true));
-  const others = suites.filter(({ isComputing, isAlone }) => isComputing !== true && isAlone !== true);
-  const isLast = ({ name, isBesideLab }: Suite): boolean => name === "lab" || isBesideLab === true;
-  const isOfQuick = (suite: Suite): boolean => QUICK.some(({ name }) => name === suite.name);
-  const quick = await runQuick(others.filter(isOfQuick));
-  const between = others.filter((suite) => !isOfQuick(suite) && !isLast(suite));
-  const middle = await Promise.all([
-    run(between.filter(({ isSecondLane }) => isSecondLane !== true)),
-    run(between.filter(({ isSecondLane }) => isSecondLane === true)),
-  ]);
-  const last = await Promise.all([
-    run(others.filter(({ name }) => name === "lab")),
-    run(others.filter(({ isBesideLab }) => isBesideLab === true)),
-  ]);
-  const all = [...quick, ...middle.flat(), ...last.flat(), ...(await computing)];
-  all.push(...(await run(suites.filter(({ isAlone }) => isAlone === true))));
+  const built = await run(suites.filter(({ name }) => name === "build"));
+  const computing = run(
+    suites.filter(({ isComputing }) => isComputing === true),
+    COMPUTING_AT_ONCE,
+  );
+  await installed;
+  const others = suites.filter(({ name, isComputing, isAlone }) => name !== "build" && !isComputing && !isAlone);
+  const pool = run(
+    others.filter(({ isPooled }) => isPooled === true),
+    POOL_SIZE,
+  );
+  // The pool takes both cores, which only the few clusters of `npm test` can bear.
+  if (!isQuick) await pool;
+  const lanes = Map.groupBy(
+    others.filter(({ isPooled }) => isPooled !== true),
+    laneOf,
+  );
+  const waited = await Promise.all([...lanes.values()].map((lane) => run(lane)));
+  const all = [...built, ...(await pool), ...waited.flat()];
+  if (!isSample) await computing;
+  all.push(...(await run(suites.filter(({ isAlone }) => isAlone === true))), ...(await computing));
   for (const [place, result] of all.entries()) all[place] = await retryIfAllowed(result, options);
   return all;
 }
 
-/** After the build, the pool runs beside the suites with real clusters. Longer runs keep the two apart. */
-async function runQuick(quick: readonly Suite[]): Promise<readonly Result[]> {
-  const built = await run(quick.filter(({ name }) => name === "build"));
-  const pool = run(
-    quick.filter(({ isPooled }) => isPooled === true),
-    POOL_SIZE,
-  );
-  if (!isQuick) await pool;
-  const clusters = await run(quick.filter(({ name, isPooled }) => name !== "build" && isPooled !== true));
-  return [...built, ...(await pool), ...clusters];
+/** Beyond CI's sample, the suites of workloads also run clusters on emulated machines. */
+function laneOf({ lane }: Suite): string {
+  return lane === undefined ? "processes" : isSample ? lane : "hosts";
 }
 
 /** Runs the suites in their order, `width` at a time. */
@@ -112,6 +112,7 @@ async function run(lane: readonly Suite[], width = 1): Promise<readonly Result[]
   const waiting = lane.values();
   const work = async (): Promise<void> => {
     for (const suite of waiting) {
+      if (suite.needs !== undefined) await installed;
       if (interrupted.signal.aborted) return;
       const result = await attempt(suite, options);
       if (isQuiet) options.print(`${lineOf(result)}\n`);

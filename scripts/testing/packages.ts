@@ -1,4 +1,5 @@
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { chmodSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -85,6 +86,10 @@ const PACKAGES: Readonly<Record<string, string>> = {
 };
 
 const INSTALL_LIMIT_MS = 900_000;
+/** A machine of CI is thrown away, so dpkg need not sync each file there. */
+const WITHOUT_SYNC = (process.env["CI"] ?? "") === "" ? [] : ["--option", "Dpkg::Options::=--force-unsafe-io"];
+
+if (import.meta.main) install(process.argv.slice(2));
 
 export function isThere(program: string): boolean {
   const directories = [...(process.env["PATH"] ?? "").split(":"), "/usr/sbin", "/sbin"];
@@ -102,11 +107,17 @@ export function install(programs: readonly string[]): void {
   const packages = missing.flatMap((program) => (PACKAGES[program] ?? program).split(" "));
   process.stderr.write(`Installing ${packages.join(", ")}\n`);
   withoutServices(() => {
-    const args = ["install", "--yes", "--no-install-recommends", ...packages];
+    const args = ["install", "--yes", "--no-install-recommends", ...WITHOUT_SYNC, ...packages];
     if (apt(args, "ignore") === 0) return;
     apt(["update"], "inherit");
     apt(args, "inherit");
   });
+}
+
+/** Does what {@link install} does in another process, so that work which needs no package can begin. */
+export async function installInBackground(programs: readonly string[]): Promise<void> {
+  if (programs.every(isThere)) return;
+  await once(spawn(process.execPath, [import.meta.filename, ...programs], { stdio: "inherit" }), "exit");
 }
 
 function apt(args: readonly string[], errors: "ignore" | "inherit"): number | null {

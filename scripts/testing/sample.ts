@@ -30,6 +30,7 @@ interface Sample {
   readonly command?: readonly string[];
   /** Replaces the programs that the whole suite needs, so that CI installs less. */
   readonly needs?: readonly string[];
+  readonly isAlone?: boolean;
 }
 
 /** null = CI leaves the suite out. */
@@ -80,7 +81,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   containers: null,
   PowerShell: { files: ["module"] },
   console: { files: ["documentation", "errands", "pages"] },
-  packaging: { files: ["bundle", "exports", "notify"], needs: [] },
+  packaging: { files: ["bundle", "exports", "notify"], needs: [], isAlone: false },
   updating: { files: ["restarts", "tasks"], needs: UPDATING },
   "end to end": {
     files: ["audit", "commands", "database", "failures", "mixed-builds", "reader", "restore", "secrets"],
@@ -134,15 +135,13 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
 export const CI_SUITES: readonly Suite[] = SUITES.flatMap((suite) => {
   const sample = QUICK.includes(suite) ? undefined : SAMPLES[suite.name];
   if (sample === null) return [];
-  // The sample is short enough for one lane, where suites disturb each other less.
-  return [sample === undefined ? inFirstLane(suite) : sampled(inFirstLane(suite), sample)];
+  return [sample === undefined ? suite : sampled(suite, sample)];
 });
 
-function inFirstLane(suite: Suite): Suite {
-  return suite.isSecondLane === true ? { ...suite, isSecondLane: false } : suite;
-}
-
-function sampled(suite: Suite, { files, seeds, command = suite.command, needs = suite.needs ?? [] }: Sample): Suite {
+function sampled(
+  suite: Suite,
+  { files, seeds, command = suite.command, needs = suite.needs, isAlone = suite.isAlone }: Sample,
+): Suite {
   const isChosen = (word: string): boolean =>
     files === undefined || !word.endsWith(".test.ts") || files.some((name) => word.endsWith(`/${name}.test.ts`));
   const chosen = files?.join(", ") ?? (seeds === undefined ? "a sample" : `${seeds} seeds`);
@@ -151,5 +150,6 @@ function sampled(suite: Suite, { files, seeds, command = suite.command, needs = 
     covers: `${suite.covers} (here: ${chosen})`,
     command: command.map((word, at) => (command[at - 1] === "--seeds" ? String(seeds ?? word) : word)).filter(isChosen),
     needs,
+    isAlone,
   };
 }

@@ -19,12 +19,13 @@ export interface Suite {
   readonly isComputing?: true;
   /** It does not race the clock, so it runs at the same time as other suites with this mark. */
   readonly isPooled?: true;
-  /** It runs beside the lab, whose hosts mostly wait: it is short, needs no network, and leaves dist/ alone. */
-  readonly isBesideLab?: true;
-  /** It is long and often waits, so it runs beside the suites between the quick ones and the lab. */
-  readonly isSecondLane?: boolean;
-  /** It judges times, so it runs after all others. */
-  readonly isAlone?: true;
+  /**
+   * Suites that mostly wait run in lanes, side by side. "hosts": labs in which corosync may spin at real-time priority,
+   * and emulated machines, which that would starve. "workloads": other labs. Default: "processes".
+   */
+  readonly lane?: "hosts" | "workloads";
+  /** It judges times or rebuilds dist/, so it runs after the lanes. */
+  readonly isAlone?: boolean;
   /** It starts Muster as it is installed: from dist/. */
   readonly isBuilt?: true;
 }
@@ -152,6 +153,7 @@ function simulations(cluster: number, lease: number, nlb: number, replicas: numb
 }
 
 const UNIT = { processorSecondsMax: 600, isBuilt: true, isPooled: true } as const;
+const PURE = { processorSecondsMax: 600, isComputing: true } as const;
 
 /** `npm test`. The pooled suites start in this order, so the long ones come first. */
 export const QUICK: readonly Suite[] = [
@@ -182,12 +184,12 @@ export const QUICK: readonly Suite[] = [
     command: oneProcess("test/unit/{api,client,console,providers}/*.test.ts"),
     ...UNIT,
   },
-  { name: "types", covers: "the compiler", command: ["npm", "run", "--silent", "check"], isPooled: true },
+  { name: "types", covers: "the compiler", command: ["npm", "run", "--silent", "check"], ...PURE },
   {
     name: "lint",
     covers: "oxlint, the direction of imports, purity, banned words",
     command: ["npm", "run", "--silent", "lint"],
-    isPooled: true,
+    ...PURE,
   },
   {
     name: "unit: decisions",
@@ -196,7 +198,8 @@ export const QUICK: readonly Suite[] = [
       "test/unit/{quorum,core,log,lease,nlb,model,postgresql}/*.test.ts",
       "test/{conformance,matrix,recorded,soak}/*.test.ts",
     ),
-    ...UNIT,
+    ...PURE,
+    isBuilt: true,
   },
   {
     name: "unit: own process",
@@ -216,14 +219,14 @@ export const QUICK: readonly Suite[] = [
     name: "docs",
     covers: "the reference follows the code; links and paths exist",
     command: ["node", "scripts/generate-docs.ts", "--check"],
-    isPooled: true,
+    ...PURE,
   },
   {
     name: "stories",
     covers: "inputs and golden logs of the core",
     command: nodeTest(2, "test/stories/*.test.ts"),
     processorSecondsMax: 120,
-    isPooled: true,
+    isComputing: true,
   },
   {
     name: "scenarios",
@@ -363,26 +366,24 @@ export const SUITES: readonly Suite[] = [
     covers: "durability, damage, full disks",
     command: nodeTest(1, "test/unit/database/*.test.ts"),
     needs: ["strace"],
-    isBesideLab: true,
   },
   {
     name: "engine",
     covers: "the embedded engine with real processes",
     command: nodeTest(1, "test/unit/engine/*.test.ts"),
-    isBesideLab: true,
   },
   {
     name: "object store",
     covers: "the cloud witness with a real S3-compatible server",
     command: nodeTest(1, "test/unit/witness/cloud.test.ts"),
     needs: ["ceph-mon", "ceph-osd", "radosgw", "openssl"],
-    isBesideLab: true,
   },
   {
     name: "corosync",
     covers: "the engine for many machines with real corosync",
     command: nodeTest(1, "test/unit/engine/corosync/*.test.ts"),
     needs: ["corosync", "ip", "nft", "openssl"],
+    lane: "hosts",
   },
   {
     name: "network",
@@ -402,6 +403,7 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(2, "test/nlb/*.test.ts"),
     needs: [...WIRE, "curl"],
     isBuilt: true,
+    lane: "workloads",
   },
   {
     name: "monitor",
@@ -419,13 +421,13 @@ export const SUITES: readonly Suite[] = [
     covers: "the tab key in real shells, and the manual pages",
     command: nodeTest(1, "test/shells/*.test.ts"),
     needs: ["bash", "zsh", "fish", "script", "man", "mandoc"],
-    isBesideLab: true,
   },
   {
     name: "metrics",
     covers: "a real Prometheus reads the nodes, and judges the alert rules and the dashboard of the package",
     command: nodeTest(1, "test/prometheus/*.test.ts"),
     needs: [...HOST_PROGRAMS, "curl", "prometheus", "promtool"],
+    lane: "workloads",
   },
   {
     name: "containers",
@@ -433,6 +435,7 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(1, "test/containers/*.test.ts"),
     needs: [...HOST_PROGRAMS, "systemctl", "dbus-daemon", "mkfs.ext4", "podman", "busybox", "docker-registry"],
     isBuilt: true,
+    lane: "workloads",
   },
   {
     name: "PowerShell",
@@ -446,14 +449,12 @@ export const SUITES: readonly Suite[] = [
     covers: "names with a real name server",
     command: nodeTest(1, "test/unit/resources/network-name*.test.ts"),
     needs: ["named", "nsupdate", "ip"],
-    isBesideLab: true,
   },
   {
     name: "management tools",
     covers: "CIM-XML and WS-Management with tools that others wrote",
     command: nodeTest(2, "test/tools/*.test.ts"),
     needs: ["wbemcli", "wslenum", "xmllint", "uuidgen", "curl", "openssl", ...PYTHON_MODULES],
-    isBesideLab: true,
   },
   {
     name: "console",
@@ -468,6 +469,7 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(1, "test/packaging/*.test.ts"),
     needs: ["mmdebstrap", "ip", "apt-ftparchive", "gpg", "gpg-agent", "nginx"],
     isBuilt: true,
+    isAlone: true,
   },
   {
     name: "updating",
@@ -495,6 +497,7 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(1, "test/postgresql/*.test.ts"),
     needs: [...REPLICATED_PROGRAMS, "pgbackrest"],
     isBuilt: true,
+    lane: "workloads",
   },
   {
     name: "backups",
@@ -509,6 +512,7 @@ export const SUITES: readonly Suite[] = [
       ),
     ],
     isBuilt: true,
+    lane: "workloads",
   },
   {
     name: "machines",
@@ -519,7 +523,7 @@ export const SUITES: readonly Suite[] = [
       ..."mmdebstrap systemctl busybox ssh sshd restic nbdcopy libvirtd virsh swtpm_setup fence_virsh".split(" "),
     ],
     isBuilt: true,
-    isSecondLane: true,
+    lane: "hosts",
   },
   {
     name: "storage",
@@ -537,7 +541,7 @@ export const SUITES: readonly Suite[] = [
       "ceph-fuse",
     ],
     isBuilt: true,
-    isSecondLane: true,
+    lane: "workloads",
   },
   {
     name: "matrix",
@@ -553,5 +557,6 @@ export const SUITES: readonly Suite[] = [
     command: nodeTest(2, "test/lab/*.test.ts"),
     needs: [...HOST_PROGRAMS, ...LAB_PROGRAMS, ...WHOLE_PROGRAMS],
     isBuilt: true,
+    lane: "hosts",
   },
 ];
