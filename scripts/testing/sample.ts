@@ -1,7 +1,6 @@
 import { chosenCases } from "../../test/ocf/support/cases.ts";
 import {
   BACKUP_PROGRAMS,
-  DOMAIN,
   FILE_SERVER_PROGRAMS,
   HOST_PROGRAMS,
   QUICK,
@@ -35,13 +34,14 @@ interface Sample {
 
 /** null = CI leaves the suite out. */
 export const SAMPLES: Readonly<Record<string, Sample | null>> = {
-  simulation: { seeds: 150 },
+  "simulation of the lease": { seeds: 500 },
+  simulation: { seeds: 60 },
   "simulation of the log": { seeds: 200 },
-  "simulation of disks": { seeds: 150 },
-  "simulation of volumes": { seeds: 100 },
+  "simulation of disks": { seeds: 80 },
+  "simulation of volumes": { seeds: 50 },
+  "simulation of updates": { seeds: 15 },
+  "simulation of machines": { seeds: 40 },
   "simulation of pools": { seeds: 40 },
-  "simulation of updates": { seeds: 30 },
-  "simulation of machines": { seeds: 60 },
   "simulation of load balancing": { seeds: 1_000 },
   "simulation of replicas": { seeds: 500 },
   // A model's result depends only on its own file. CI checks those that keep two owners apart.
@@ -79,13 +79,22 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   backups: { files: ["damage", "omissions", "exchange", "restores", "model", "files"], needs: BACKUP_PROGRAMS },
   metrics: null,
   containers: null,
-  PowerShell: { files: ["module"] },
-  console: { files: ["documentation", "errands", "pages"] },
+  PowerShell: null,
+  console: { files: ["pages"], needs: ["chromium", ...HOST_PROGRAMS] },
   packaging: { files: ["bundle", "exports", "notify"], needs: [], isAlone: false },
   updating: { files: ["restarts", "tasks"], needs: UPDATING },
   "end to end": {
-    files: ["audit", "commands", "database", "failures", "mixed-builds", "reader", "restore", "secrets"],
+    files: ["database", "failures", "mixed-builds", "reader", "restore", "secrets"],
     needs: [],
+  },
+  matrix: {
+    command: [
+      "node",
+      "--disable-warning=ExperimentalWarning",
+      "test/matrix/main.ts",
+      "ceph/owner/power-off",
+      "ceph/coordinator/pause",
+    ],
   },
   lab: {
     files: [
@@ -93,7 +102,6 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "checkers",
       "cluster-disks",
       "databases",
-      "domain",
       "file-servers",
       "freezing",
       "interrupted-join",
@@ -101,7 +109,6 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "known-copies",
       "host-pause",
       "network-faults",
-      "next-morning",
       "node-faults",
       "ports",
       "register-state",
@@ -110,9 +117,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "standby",
       "support-bundle",
       "unasked",
-      "updating",
       "upgrade",
-      "validation",
       "virtual-nodes",
     ],
     needs: [
@@ -123,9 +128,6 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "mkfs.xfs",
       "pg_createcluster",
       "python3",
-      "sshd",
-      "ssh",
-      ...DOMAIN,
       ...FILE_SERVER_PROGRAMS,
     ],
   },
