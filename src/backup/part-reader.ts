@@ -1,4 +1,5 @@
 import type { BackupPart, BackupReference } from "../model/backups/contents.ts";
+import { JobFailure } from "../model/job-failure.ts";
 import type { JobControl } from "../model/operations.ts";
 import { roundedSize } from "../model/sizes.ts";
 import { totalsOf, whyNotWhole } from "./part-size.ts";
@@ -27,7 +28,8 @@ const RESERVE_BYTES = 32 * 1024 ** 2;
 async function requireFree(directory: string, shownAs: string, neededBytes: number, signal: AbortSignal) {
   const { freeBytes = Infinity } = (await spaceAt(directory, signal)) ?? {};
   if (neededBytes + Math.min(neededBytes, RESERVE_BYTES) <= freeBytes) return;
-  throw new Error(
+  throw new JobFailure(
+    "noSpace",
     `${shownAs} needs ${roundedSize(neededBytes)} beside the present data, and only ${roundedSize(freeBytes)} ` +
       "are free. Grow its disk or volume, or delete what you no longer need",
   );
@@ -58,7 +60,7 @@ export async function openParts(
     written.set(part, Math.min(bytes, parts[part]!.sizeBytes));
     control.progress([...written.values()].reduce((sum, one) => sum + one, 0) / totalBytes);
   };
-  const damaged = (problem: string): Error => new Error(`backup ${id} is damaged: ${problem}`);
+  const damaged = (problem: string): Error => new JobFailure("damaged", `backup ${id} is damaged: ${problem}`);
   const spaceOf = async ({ kind, sizeBytes, usedBytes = sizeBytes }: BackupPart): Promise<number> =>
     kind === "files" && !(await repository.restoresHoles()) ? sizeBytes : Math.min(sizeBytes, usedBytes);
   const notes: string[] = [];

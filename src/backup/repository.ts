@@ -6,6 +6,7 @@ import type { CatalogueEntry, ResticSnapshot } from "../model/backups/catalogue.
 import { MANIFEST_FILE, MANIFEST_FORMAT } from "../model/backups/contents.ts";
 import type { BackupManifest } from "../model/backups/contents.ts";
 import type { BackupTarget } from "../model/backups/records.ts";
+import { JobFailure } from "../model/job-failure.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { bytesOfProcess } from "../platform/progress.ts";
 import { watchForStall } from "../platform/run.ts";
@@ -216,7 +217,8 @@ export class Repository {
   /** @param entry of a complete backup */
   async manifest(entry: CatalogueEntry): Promise<BackupManifest> {
     const manifest = await this.manifestIfSound(entry);
-    if (manifest === null) throw new Error(`backup ${entry.id} is damaged: its manifest cannot be read`);
+    if (manifest === null)
+      throw new JobFailure("damaged", `backup ${entry.id} is damaged: its manifest cannot be read`);
     if (manifest.format !== MANIFEST_FORMAT)
       throw new Error(`backup ${entry.id} was made by a newer release of Muster`);
     return manifest;

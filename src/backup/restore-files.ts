@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { BackupOrder } from "../model/backups/contents.ts";
 import { RESTORE_MARK } from "../model/backups/replacements.ts";
 import type { Replacement, RestoreStep } from "../model/backups/replacements.ts";
+import { JobFailure } from "../model/job-failure.ts";
 import { OPERATION_STEP_LIMIT_MS } from "../model/operations.ts";
 import { hangSignal } from "../platform/clock.ts";
 import { whileAdvancing } from "../platform/run.ts";
@@ -102,7 +103,7 @@ export async function replaceFiles(
       staying.map((path) => path.split("/")[0]!),
       signal,
     );
-    if (name !== "") throw new Error(`${directory}/${name} exists already`);
+    if (name !== "") throw new JobFailure("exists", `${directory}/${name} exists already`);
     return;
   }
   await Pins.with(signal, async (pins) => {

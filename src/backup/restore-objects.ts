@@ -1,6 +1,7 @@
 import { basename, dirname, join } from "node:path";
 import { RESTORE_MARK } from "../model/backups/replacements.ts";
 import type { Replacement, RestoreStep } from "../model/backups/replacements.ts";
+import { JobFailure } from "../model/job-failure.ts";
 import { rbdDiskOf } from "../model/vms.ts";
 import type { VmDisk } from "../model/vms.ts";
 import { findUser } from "../platform/users.ts";
@@ -10,6 +11,7 @@ import { runRbd } from "../qemu/images.ts";
 import { Pins } from "../qemu/pins.ts";
 import { removeImage } from "../storage/ceph/image-removal.ts";
 import { identityOf } from "../storage/ceph/programs.ts";
+import type { ProgramFailure } from "./programs.ts";
 import { requirePrograms, run, script } from "./programs.ts";
 import type { Restoring } from "./restoring.ts";
 
@@ -27,8 +29,11 @@ const EXCHANGE = `if [ -e "$new" ] || { ! $has_new && [ ! -e "$former" ]; }; the
     if $has_new; then mv -T "$new" "$live"; fi; sync .
   fi`;
 
+/** The exit code of a check that finds the place taken. */
+const EXISTS_CODE = 17;
+
 const SCRIPTS: Readonly<Record<Exclude<RestoreStep, "stage">, string>> = {
-  check: `[ ! -e "$live" ] || { echo "$shown exists already" >&2; exit 1; }`,
+  check: `[ ! -e "$live" ] || { echo "$shown exists already" >&2; exit ${EXISTS_CODE}; }`,
   commit: `! $has_new || [ -e "$new" ] || { echo "the new data of $shown are gone" >&2; exit 1; }; ${EXCHANGE}`,
   resume: EXCHANGE,
   // Without former data, only the mark of `commit` shows that the name has the new ones.
@@ -60,14 +65,16 @@ async function replacePath(
     // A guest's own directory is created. One above it may be a mount that is missing.
     const above = dirname(dirname(path));
     if (step === "stage" && (await pins.find({ path: above, isDirectory: true })) === null)
-      throw new Error(`there is no directory ${above}`);
+      throw new JobFailure("noDirectory", `there is no directory ${above}`);
     const directory = await pins.find({ path: dirname(path), isDirectory: true, create: step === "stage" });
     if (directory === null && create !== null && (step === "commit" || step === "resume"))
-      throw new Error(`there is no directory ${dirname(path)}`);
+      throw new JobFailure("noDirectory", `there is no directory ${dirname(path)}`);
     if (directory === null) return;
     const text = `${NAMES}; ${SCRIPTS[step === "stage" ? "discard" : step]}`;
     const args = [directory.path, basename(path), former, staged, incoming, String(create !== null)];
-    await run({ command: script(text, ...args) }, signal);
+    await run({ command: script(text, ...args) }, signal).catch((error: ProgramFailure) => {
+      throw error.code === EXISTS_CODE ? new JobFailure("exists", error.message) : error;
+    });
     if (step === "stage") await create!(`${directory.path}/${staged}`, pins);
   });
 }
@@ -136,7 +143,7 @@ async function replaceImage(step: RestoreStep, part: number | null, disk: VmDisk
   const removed = step === "finish" ? [staged, former] : step === "stage" || step === "discard" ? [staged] : [];
   for (const one of removed.filter((other) => present.has(other)))
     await removeImage({ ...image, name: one, path: `${pool}/${one}` });
-  if (step === "check" && present.has(name)) throw new Error(`the image ${image.path} exists already`);
+  if (step === "check" && present.has(name)) throw new JobFailure("exists", `the image ${image.path} exists already`);
   const importer = ["rbd", ...identityOf(image), "import", "--no-progress", "-", `${pool}/${staged}`] as const;
   if (part !== null) await restoring.reader?.dump(part, { command: importer });
   const isPending = part === null ? !present.has(former) : present.has(incoming);

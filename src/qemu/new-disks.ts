@@ -1,5 +1,6 @@
 import { mkdir, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
+import { JobFailure } from "../model/job-failure.ts";
 import type { JobControl } from "../model/operations.ts";
 import { writeSize } from "../model/sizes.ts";
 import { CANCELLED } from "../model/vm-requests.ts";
@@ -61,7 +62,7 @@ export async function createFiles(
 function createIn(path: string, create: (path: string) => Promise<unknown>): Promise<unknown> {
   return withPins(async (pins) => {
     const parent = await pins.find({ path: dirname(path), isDirectory: true });
-    if (parent === null) throw new Error(`there is no directory ${dirname(path)}`);
+    if (parent === null) throw new JobFailure("noDirectory", `there is no directory ${dirname(path)}`);
     return create(`${parent.path}/${basename(path)}`);
   });
 }

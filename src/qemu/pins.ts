@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
+import { JobFailure } from "../model/job-failure.ts";
 import { programPath } from "../platform/programs.ts";
 import type { PathRequest } from "./safe-path.ts";
 
@@ -85,7 +86,7 @@ export class Pins {
   /** Creates the directory unless it exists. Names inside it can still be links. @returns {@link Pinned.path} */
   async directory(path: string): Promise<string> {
     const found = await this.find({ path, isDirectory: true, create: true });
-    if (found === null) throw new Error(`there is no directory ${path}`);
+    if (found === null) throw new JobFailure("noDirectory", `there is no directory ${path}`);
     return found.path;
   }
 

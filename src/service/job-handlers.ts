@@ -1,5 +1,6 @@
 import { extract, replace } from "../backup/restore.ts";
 import { measureSetAside } from "../backup/set-aside.ts";
+import { JobFailure } from "../model/job-failure.ts";
 import type { JobControl } from "../model/operations.ts";
 import { whileAdvancing } from "../platform/run.ts";
 import { qemuCapabilities } from "../qemu/capabilities.ts";
@@ -118,6 +119,6 @@ export async function doJob<Name extends JobName>(
     if (name.startsWith("pool.")) poolsOf(host);
     return { result: ((await handlers[name](input, control, host)) ?? null) as JobResult<Name> };
   } catch (error) {
-    return { problem: (error as Error).message };
+    return { problem: (error as Error).message, ...(error instanceof JobFailure && { kind: error.kind }) };
   }
 }

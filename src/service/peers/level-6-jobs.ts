@@ -31,7 +31,8 @@ export async function askAtLevel6(
   const order = { name: verb!, order: input };
   if (feature !== "pool" && isLongJob(name)) {
     const start = request.start === undefined ? undefined : order;
-    return rpc.call(node, feature === "vm" ? "vmJob" : "backupJob", { ...request, start });
+    const polled = await rpc.call(node, feature === "vm" ? "vmJob" : "backupJob", { ...request, start });
+    return polled.result?.kind === "done" ? done(withKind(polled.result.result)) : polled;
   }
   const reply = await rpc.call(
     node,
@@ -39,6 +40,13 @@ export async function askAtLevel6(
     order,
   );
   return done(reply.problem === undefined ? reply.result : reply);
+}
+
+/** Release 0.5.0 sends no kind of failure, but its wording can no longer change. */
+function withKind(reply: JobReply): JobReply {
+  if (reply.problem === undefined) return reply;
+  if (reply.problem.endsWith(" exists already")) return { kind: "exists", ...reply };
+  return reply.problem.startsWith("there is no directory ") ? { kind: "noDirectory", ...reply } : reply;
 }
 
 /** The handlers of those RPCs. @param answer handles the RPC `job` */

@@ -1,5 +1,6 @@
 import type { OutputLine } from "../../model/history.ts";
 import type { GroupId, ResourceId } from "../../model/identifiers.ts";
+import type { FailureKind } from "../../model/job-failure.ts";
 import type { ResourceTypeRecord } from "../../model/objects.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import type { UsageView } from "../../model/usage.ts";
@@ -70,6 +71,7 @@ export type Reply<Result> =
   | {
       readonly result?: undefined;
       readonly problem: string;
+      readonly kind?: FailureKind;
       /** No answer has arrived, so it is not known what the node has done. */
       readonly isSilent?: true;
     };

@@ -5,6 +5,7 @@ import type { SnapshotOptions, Stored } from "../../../src/backup/repository.ts"
 import { imageNameOf, savedDisksOf } from "../../../src/model/backups/contents.ts";
 import type { BackupOrder, GuestSource } from "../../../src/model/backups/contents.ts";
 import { asidePlaceOf, placeOf } from "../../../src/model/backups/former-data.ts";
+import { JobFailure } from "../../../src/model/job-failure.ts";
 import type { VmOrder } from "../../../src/model/vm-requests.ts";
 import type { Level6Order } from "../../../src/service/peers/rpc.ts";
 import { DISK_BYTES } from "./storage.ts";
@@ -95,7 +96,7 @@ export async function replace(_repository: unknown, order: BackupOrder<"replace"
   const { step, backup, token, staged = "new", undoes = staged } = order;
   for (const one of order.replacements) {
     const [live, former, incoming] = [placeOf(one), asidePlaceOf(one, token), asidePlaceOf(one, undoes)];
-    if (step === "check" && disks.has(live)) throw new Error(`${live} exists already`);
+    if (step === "check" && disks.has(live)) throw new JobFailure("exists", `${live} exists already`);
     if (step === "stage" && backup !== undefined && one.part !== null)
       disks.set(incoming, Number(snapshots.get(backup.snapshots![one.part]!)!.content));
     const isPending = one.part === null ? !disks.has(former) : disks.has(incoming);

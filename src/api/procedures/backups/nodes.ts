@@ -1,5 +1,6 @@
 import type { BackupOrderName } from "../../../model/backups/contents.ts";
 import { MusterError } from "../../../model/errors.ts";
+import type { FailureKind } from "../../../model/job-failure.ts";
 import type { JobInput, JobResult } from "../../../service/peers/jobs.ts";
 import type { Work } from "../work.ts";
 
@@ -20,5 +21,11 @@ export async function orderOn<Name extends `backup.${BackupOrderName}`>(
   const reply = await work.on(node, name, input);
   if (reply.problem === undefined) return reply.result;
   work.throwIfCancelled();
-  throw failed(`On ${node}, ${reply.problem}.`);
+  const { code, details } = failed(`On ${node}, ${reply.problem}.`);
+  throw new MusterError(code, { ...details, ...(reply.kind && { kind: reply.kind }) });
+}
+
+/** Whether {@link orderOn} has thrown the error for this kind of failure. */
+export function isFailure(error: unknown, kind: FailureKind): boolean {
+  return error instanceof MusterError && error.details["kind"] === kind;
 }

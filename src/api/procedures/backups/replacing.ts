@@ -16,7 +16,7 @@ import { roundedSize } from "../../../model/sizes.ts";
 import { utcText } from "../../../model/utc-text.ts";
 import { vmSpecOf } from "../../../model/vms.ts";
 import type { Work } from "../work.ts";
-import { failed, orderOn } from "./nodes.ts";
+import { failed, isFailure, orderOn } from "./nodes.ts";
 
 /**
  * Replaces the data of a role step by step, for every kind of restore. Each step is in the log before a node takes it,
@@ -89,7 +89,7 @@ export class Replacer {
   async requireAbsent(replacements: readonly Replacement[], next: string): Promise<void> {
     if (replacements.length === 0) return;
     await this.#take("check", replacements).catch((error: MusterError) => {
-      throw error.message.includes("exists already") ? failed(error.message, next) : error;
+      throw isFailure(error, "exists") ? failed(error.message, next) : error;
     });
   }
 
@@ -199,9 +199,9 @@ export class Replacer {
   #withAdvice(error: MusterError): MusterError {
     const [{ message }, { role, backup }] = [error, this.#options];
     const name = quoteWord(role.name);
-    if (backup !== undefined && message.includes("is damaged")) return adviseOnDamage(error, backup);
+    if (backup !== undefined && isFailure(error, "damaged")) return adviseOnDamage(error, backup);
     const hasKept = formerDataOf(this.#work.state, role.id).some(({ phase }) => phase === "kept");
-    if (!hasKept || !message.includes("beside the present data")) return error;
+    if (!hasKept || !isFailure(error, "noSpace")) return error;
     return failed(message, `An earlier restore has kept data there. To delete them: muster backup discard ${name}`);
   }
 }

@@ -24,7 +24,7 @@ import { requireWhole, restoreCommand } from "./choice.ts";
 import type { OpenBackup } from "./choice.ts";
 import { placed, prepareGuestPlace } from "./destinations.ts";
 import type { Places } from "./destinations.ts";
-import { failed } from "./nodes.ts";
+import { failed, isFailure } from "./nodes.ts";
 import { describeReplacements, keepsFormerData, newRestoreId, Replacer, requireOwnPlaces } from "./replacing.ts";
 import { mountStorage, nodeWithStorage } from "./role-control.ts";
 import { applyRole, documentOf } from "./role-documents.ts";
@@ -77,7 +77,7 @@ export async function restoreAsNew(work: Work, backup: OpenBackup, how: NewResto
     : `If no other cluster uses it, replace it: ${replacing}`;
   if (!how.mayReplace) await replacer.requireAbsent(replacements, advice);
   await replacer.stage().catch((error: MusterError) => {
-    throw error.message.includes("is no directory") ? failed(error.message, `Create it, or ${OTHER_PLACE}.`) : error;
+    throw isFailure(error, "noDirectory") ? failed(error.message, `Create it, or ${OTHER_PLACE}.`) : error;
   });
   if (work.state.groupIdNamed(name) !== role.id) throw failed(`'${name}' was renamed or deleted during the restore.`);
   if (!how.mayReplace) await replacer.requireAbsent(replacements, advice);

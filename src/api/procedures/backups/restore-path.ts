@@ -11,7 +11,7 @@ import { utcText } from "../../../model/utc-text.ts";
 import type { Work } from "../work.ts";
 import { chooseBackup, openBackup } from "./choice.ts";
 import { refuseUnusedPlaces } from "./destinations.ts";
-import { failed, orderOn } from "./nodes.ts";
+import { failed, isFailure, orderOn } from "./nodes.ts";
 import { requireRecords } from "./records.ts";
 import { adviseOnDamage } from "./replacing.ts";
 
@@ -64,7 +64,7 @@ export async function restorePath(
   const paths = { path: path.slice((source ?? tree).shownAt!.length + 1), newPath: wanted.slice(shownAt.length + 1) };
   const order = { backup: reference, part: manifest.parts.indexOf(tree), directory, ...paths };
   const result = await orderOn(work, node, "backup.extract", order).catch((error: MusterError) => {
-    throw error.message.includes("is damaged") ? adviseOnDamage(error, reference) : error;
+    throw isFailure(error, "damaged") ? adviseOnDamage(error, reference) : error;
   });
   if (result === null)
     throw failed(
