@@ -14,7 +14,7 @@ const LIMIT_MS = 280;
 /** A script that repeats a step for longer than the limit. */
 export const slowly = (step: string): string => `for i in $(seq 30); do ${step}; sleep 0.02; done`;
 export const MOVES_DATA = slowly("head -c 8192 /dev/zero > /dev/null");
-export const WAITS = "sleep 0.7";
+export const WAITS = "sleep 1.3";
 export const HANGS = "exec sleep 600";
 
 /** Speeds timers up, so that `limitMs` pass in a fraction of a second. */
