@@ -41,7 +41,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
   "simulation of volumes": { seeds: 50 },
   "simulation of updates": { seeds: 15 },
   "simulation of machines": { seeds: 40 },
-  "simulation of pools": { seeds: 40 },
+  "simulation of pools": { seeds: 25 },
   "simulation of load balancing": { seeds: 1_000 },
   "simulation of replicas": { seeds: 500 },
   // A model's result depends only on its own file. CI checks those that keep two owners apart.

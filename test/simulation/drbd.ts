@@ -25,6 +25,8 @@ export class DrbdSide {
   /** Of a Primary without a disk: the data that it last used. DRBD connects it to no others. */
   exposed: number | null = null;
   isBroken = false;
+  /** The node that its connection was configured for. */
+  peerNode: number | null = null;
   /** Whether its device is new, and has no metadata yet. */
   isBlank = false;
   /** Its driver has not handed the device to a file system yet. Only tracked for the start of a chosen copy. */
@@ -106,6 +108,7 @@ export class Drbd {
   }
 
   connect(side: DrbdSide): void {
+    side.peerNode = this.peerOf(side).node;
     side.status!.connection = "WFConnection";
   }
 

@@ -109,6 +109,9 @@ export class ReplicatedDisk {
       if (side === undefined) return;
       const own = copyOn(this.#copies, `n${self}`)!;
       if (own !== keeper.own) Object.assign(keeper, { own, hasFailed: false, hadDisk: false });
+      // As `CopyKeeper` does before any step: what DRBD shows of a former peer must not count for the new one.
+      const hasFormerPeer = side.peerNode !== this.drbd.peerOf(side).node;
+      if (hasFormerPeer && side.status !== null && side.status.connection !== "StandAlone") this.drbd.disconnect(side);
       const { nowMs } = this.#world.scheduler;
       if (keeper.hadDisk && !side.hasDisk) Object.assign(keeper, { hasFailed: true, attachAtMs: nowMs + RETRY_MS });
       keeper.hadDisk = side.hasDisk;

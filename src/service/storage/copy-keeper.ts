@@ -97,6 +97,7 @@ export class CopyKeeper {
     this.#awaitsConfirmation = plan.ledger.fresh.some(({ copy, isUnconfirmed }) => copy === plan.own && isUnconfirmed);
     const wanted = JSON.stringify([
       plan.own,
+      plan.peer,
       plan.endpoints,
       attributeOf(`drbd${names.minor}`, "size"),
       plan.pool?.rebuildRate,
@@ -217,7 +218,8 @@ export class CopyKeeper {
   }
 
   /** An observation counts only if its devices and nodes match the log. */
-  async #compare({ own, endpoints, pool }: CopyPlan, wanted: string): Promise<void> {
+  async #compare(plan: CopyPlan, wanted: string): Promise<void> {
+    const { own, pool } = plan;
     const { names } = this.#options;
     const problem = await whyNoDrbd();
     if (problem !== null) throw new Error(problem);
@@ -230,8 +232,7 @@ export class CopyKeeper {
         ? ["check-resize", names.minor]
         : ["disk-options", names.minor, ...rateOptions(pool.rebuildRate)];
     if (now?.backing != null) await drbdsetup(...(isRight ? update : ["detach", names.minor]));
-    const isOther = typeof endpoints !== "string" && JSON.stringify(now?.endpoints) !== JSON.stringify(endpoints);
-    if (now?.endpoints != null && isOther) await this.#disconnect();
+    if (now?.endpoints != null && mayHaveFormerPeer(plan, now.endpoints)) await this.#disconnect();
     this.#comparedWith = wanted;
     if (!isRight) [this.#last, this.#holdsCopy] = [null, false];
   }
@@ -264,6 +265,15 @@ export class CopyKeeper {
         this.#last = this.#last && { ...this.#last, connection: "WFConnection" };
     }
   }
+}
+
+/**
+ * Whether a connection must be closed, because the state of a former peer would count for its replacement. If an
+ * address is not known, the connection stays only while the peer is not being replaced.
+ */
+export function mayHaveFormerPeer({ endpoints, peer, ledger }: CopyPlan, present: object): boolean {
+  if (typeof endpoints === "string") return ledger.fresh.some(({ copy }) => copy === peer);
+  return JSON.stringify(present) !== JSON.stringify(endpoints);
 }
 
 function connectionOf({ secret, ledger, own }: CopyPlan): string {
