@@ -50,6 +50,7 @@ test("the command runs every simulator and counts the seeds", LONG, () => {
     volumes: one,
     updates: one,
     machines: one,
+    pools: one,
     lease: one,
     nlb: one,
     replicas: one,
