@@ -194,6 +194,7 @@ function copyPlatform(): void {
   copy(join(packaging, "debian", "muster"), "usr/bin/muster", 0o755);
   for (const unit of ["muster.service", "muster-nlb.service", "muster-witness.service"])
     copy(join(packaging, unit), `lib/systemd/system/${unit}`, 0o644);
+  copy(join(packaging, "system-slice.conf"), "lib/systemd/system/system.slice.d/10-muster.conf", 0o644);
   copy(join(packaging, "debian", "needrestart.conf"), NEEDRESTART, 0o644);
   for (const [shell, path] of Object.entries(COMPLETIONS))
     write(path, completionScripts[shell as keyof typeof completionScripts]);

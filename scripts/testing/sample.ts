@@ -112,6 +112,7 @@ export const SAMPLES: Readonly<Record<string, Sample | null>> = {
       "node-faults",
       "ports",
       "register-state",
+      "role-scope",
       "sabotage",
       "shutdown",
       "standby",

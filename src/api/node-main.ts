@@ -16,6 +16,7 @@ import { beginRun, finishRun } from "../platform/last-run.ts";
 import { LineWriter } from "../platform/line-writer.ts";
 import { peerUser } from "../platform/peer-user.ts";
 import { preferThisProcess } from "../platform/priority.ts";
+import { keepRoleScope } from "../platform/role-scope.ts";
 import { rawStack } from "../platform/stacks.ts";
 import { indicationOf } from "../providers/indication.ts";
 import { keptCertificate } from "../service/admission/secret-values.ts";
@@ -62,6 +63,7 @@ export async function runNode(options: NodeProcessOptions): Promise<void> {
   preferThisProcess();
   returnFreeMemory();
   collectWhenCalm();
+  await keepRoleScope((text) => console.error(`muster: ${options.node}: ${text}`));
   const node = new NodeProcess(options);
   try {
     await node.start();

@@ -55,7 +55,7 @@ export class Hooks {
     const { before, after } = this.#commands;
     if (before === "" && after === "") return;
     signal.throwIfAborted();
-    const [program, ...args] = outlasting(inBackground(["sh", "-c", SCRIPT, "sh", before, after]));
+    const [program, ...args] = outlasting(inBackground(["sh", "-c", SCRIPT, "sh", before, after]), "background");
     const env = { PATH: TOOL_PATH, ...this.#environment };
     const child = spawn(program!, args, {
       cwd: "/",

@@ -1,16 +1,17 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { spawn } from "node:child_process";
 import type { StdioOptions } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Writable } from "node:stream";
 import { installAdvice } from "../model/metapackages.ts";
 import { sleepMs } from "../platform/clock.ts";
-import { inBackground } from "../platform/priority.ts";
+import { amongRoles } from "../platform/priority.ts";
 import { isInstalled, killGroup, TOOL_PATH } from "../platform/run.ts";
 import { findUser } from "../platform/users.ts";
 
 /**
- * Runs the programs of backups. They yield to the roles, and stop when this process dies. Their data never pass through
- * this process, and only they touch the storage of roles, which can hang. Errors are clauses.
+ * Runs the programs of backups. They run among the roles, and stop when this process dies. Their data never pass
+ * through this process, and only they touch the storage of roles, which can hang. Errors are clauses.
  */
 
 /** restic removes its lock after SIGINT. */
@@ -72,13 +73,21 @@ export function script(text: string, ...args: readonly string[]): Program["comma
   return ["bash", "-euc", text, "bash", ...args];
 }
 
+const background = new AsyncLocalStorage<true>();
+
+/** Runs work whose programs yield to the roles. Those of other work, such as a restore, have the share of a role. */
+export function asBackgroundWork<Result>(work: () => Result): Result {
+  return background.run(true, work);
+}
+
 async function wrapped({ command, user }: Program): Promise<string[]> {
   requirePrograms(command[0]);
   const found = user === undefined ? null : await findUser(user);
   if (user !== undefined && found === null) throw new Error(`there is no user '${user}'`);
   const ids = found === null ? [] : [`--reuid=${found.userId}`, `--regid=${found.groupId}`, "--init-groups"];
   // The kernel kills it before a role if memory runs out.
-  return inBackground(["choom", "-n", "900", "--", "setpriv", ...ids, "--pdeathsig=INT", "--", ...command]);
+  const whole = ["choom", "-n", "900", "--", "setpriv", ...ids, "--pdeathsig=INT", "--", ...command];
+  return amongRoles(whole, background.getStore() === true);
 }
 
 function start(program: Program, [first, ...args]: readonly string[], stdio: StdioOptions, signal: AbortSignal) {

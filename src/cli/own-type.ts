@@ -3,6 +3,7 @@ import type { FieldsOf } from "../model/commands/index.ts";
 import { isPair, namedCommands } from "../model/commands/syntax.ts";
 import { invalid } from "../model/errors.ts";
 import type { ResourceTypeRecord } from "../model/objects.ts";
+import { withLimits } from "../model/resource-types.ts";
 import { commandsFor } from "./declared.ts";
 import { reasonOf } from "./files.ts";
 
@@ -34,7 +35,7 @@ export function valuesFor(
   const other = args.find((word) => !isPair(word));
   if (other !== undefined) throw invalid(other, "write properties as NAME=VALUE; it needs no name");
   const fields = { role: "trial", type: record.name };
-  const types = { privateProperties: () => record.privateProperties, typeOf: () => record.name };
+  const types = { privateProperties: () => withLimits(record).privateProperties, typeOf: () => record.name };
   const [read] = commandsFor(create, ["trial", ...args], fields, types) as unknown as FieldsOf<"resource create">[];
   return read!;
 }

@@ -9,6 +9,7 @@ export const CONDITION_LABELS = {
   diskAlmostFull: "Disk almost full",
   fileSystemDamaged: "Damaged",
   stopStuck: "Stuck",
+  limitReached: "At limit",
   degraded: "Degraded",
 } as const;
 

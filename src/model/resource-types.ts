@@ -13,7 +13,7 @@ import { configurationTestProperties, healthCheckProperties } from "./properties
 import { networkNameProperties } from "./properties/network-name.ts";
 import { physicalDiskProperties } from "./properties/physical-disk.ts";
 import { portProperties } from "./properties/port.ts";
-import { programLimitProperties } from "./properties/program-limits.ts";
+import { withProgramLimits } from "./properties/program-limits.ts";
 import { programPlaceProperties, STOP_SIGNALS } from "./properties/program-place.ts";
 import { scheduledTaskProperties } from "./properties/scheduled-task.ts";
 import { virtualMachineProperties } from "./properties/virtual-machine.ts";
@@ -42,13 +42,11 @@ export interface BuiltInResourceType extends ResourceTypeRecord {
   readonly reportsProblems?: true;
   /** Its part in a role whose servers replicate their own data. */
   readonly replication?: ReplicationPart;
+  /** It has no limits: it starts no programs, or those of storage that roles wait for, which run beside the service. */
+  readonly isInfrastructure?: true;
 }
 
-/**
- * The types every cluster has (Windows: resource types, private properties). The code that runs them is in
- * `resources/`.
- */
-export const builtInResourceTypes: readonly BuiltInResourceType[] = [
+const declaredTypes: readonly BuiltInResourceType[] = [
   {
     name: FILE_SERVER,
     description: "SMB and NFS shares at the role's address, by Samba and nfs-ganesha.",
@@ -107,7 +105,6 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
         description: "Muster's own: the signal that 'muster role reload' sends. PostgreSQL gets SIGHUP without it.",
       },
       ...configurationTestProperties,
-      ...programLimitProperties,
     ],
     protection: "process",
   },
@@ -143,6 +140,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     privateProperties: ipAddressProperties,
     protection: "gatedNetwork",
     clientAddress: "Address",
+    isInfrastructure: true,
   },
   {
     name: "IPv6 Address",
@@ -151,6 +149,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     privateProperties: ipv6AddressProperties,
     protection: "gatedNetwork",
     clientAddress: "Address",
+    isInfrastructure: true,
   },
   {
     name: ISCSI_TARGET_SERVER,
@@ -160,6 +159,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     privateProperties: iscsiTargetProperties,
     protection: "process",
     reportsProblems: true,
+    isInfrastructure: true,
   },
   {
     name: "Network Name",
@@ -170,6 +170,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     protection: "gatedNetwork",
     // In DNS all names of a cluster have one owner, the cluster: two roles would take the name from each other.
     unique: [["DnsName", "Name"], ["DnsZone"]],
+    isInfrastructure: true,
   },
   {
     name: PHYSICAL_DISK,
@@ -180,6 +181,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     protection: "diskReservation",
     unique: [["DiskId"]],
     reportsProblems: true,
+    isInfrastructure: true,
   },
   {
     name: POSTGRESQL_PRIMARY,
@@ -189,6 +191,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     // The promotion of a complete copy keeps the old primary from acknowledging a commit.
     protection: "gatedNetwork",
     replication: "primary",
+    isInfrastructure: true,
   },
   {
     name: POSTGRESQL_SERVER,
@@ -206,6 +209,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     privateProperties: [],
     protection: "gatedNetwork",
     replication: "switchover",
+    isInfrastructure: true,
   },
   {
     name: SCALE_OUT_FILE_SERVER,
@@ -237,6 +241,7 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     properties: { LooksAlivePollInterval: 1_000 },
     privateProperties: volumeAccessProperties,
     protection: "process",
+    isInfrastructure: true,
   },
   {
     name: VOLUME_SERVER,
@@ -245,8 +250,22 @@ export const builtInResourceTypes: readonly BuiltInResourceType[] = [
     privateProperties: volumeServerProperties,
     protection: "process",
     unique: [["Volume"]],
+    isInfrastructure: true,
   },
 ];
+
+/** The type with the properties for limits. Every type has them without declaring them, unless it is infrastructure. */
+export function withLimits<Type extends Pick<BuiltInResourceType, "privateProperties" | "isInfrastructure">>(
+  type: Type,
+): Type {
+  return type.isInfrastructure ? type : { ...type, privateProperties: withProgramLimits(type.privateProperties) };
+}
+
+/**
+ * The types every cluster has (Windows: resource types, private properties). The code that runs them is in
+ * `resources/`.
+ */
+export const builtInResourceTypes: readonly BuiltInResourceType[] = declaredTypes.map(withLimits);
 
 /** The cluster itself reads the required properties of the other built-in types, such as the id of a disk. */
 const MAY_BE_INCOMPLETE = /^(Generic (Application|Script|Service)|IP(v6)? Address|Network Name|Scheduled Task)$/;

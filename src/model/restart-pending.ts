@@ -1,6 +1,7 @@
 import { AgentProperty } from "./agents.ts";
 import { STOPS_OTHER_COPIES } from "./properties/generic-service.ts";
 import { healthCheckProperties } from "./properties/health-checks.ts";
+import { programLimitProperties } from "./properties/program-limits.ts";
 import type { PropertyDefinition } from "./property-definition.ts";
 import { quoteWord } from "./quote.ts";
 
@@ -46,7 +47,12 @@ const READ_WHILE_RUNNING: ReadonlySet<string> = new Set([
 ]);
 
 /** A task reads all its other values for each run. */
-const READ_AT_START_OF_TASK: readonly string[] = ["Schedule", "TimeZone", "User"];
+const READ_AT_START_OF_TASK: readonly string[] = [
+  "Schedule",
+  "TimeZone",
+  "User",
+  ...programLimitProperties.map(({ name }) => name),
+];
 
 /** Whether a new value of a private property takes effect only at the next start of the resource. */
 export function needsRestart(type: string, { name, stored, live }: PropertyDefinition): boolean {

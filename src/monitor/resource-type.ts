@@ -9,6 +9,7 @@ import type { PropertyBag, PropertyValue, PropertyTable } from "../model/propert
 import { resolveReferences } from "../model/references.ts";
 import type { ReplicaChange } from "../model/replica-ledger.ts";
 import type { ReplicaAssignment, ReplicaFigures, ReplicaReport } from "../model/replicas.ts";
+import { withLimits } from "../model/resource-types.ts";
 import { ProtectionClasses } from "../model/states.ts";
 import type { ProtectionClass } from "../model/states.ts";
 import type { StorageVerdict } from "../model/storage-outage.ts";
@@ -89,11 +90,13 @@ export interface SpawnOptions {
   /** Run it as this user, with the user's groups. Only root can do that. Default: as the service. */
   readonly user?: SystemUser | null;
   /**
-   * Limits for the program and its descendants. The role's log lists those that this machine cannot enforce. Default:
-   * none.
+   * Limits for the program and its descendants alone, in a control group of their own. The role's log lists those that
+   * this machine cannot enforce. Default: it shares the limits of the resource with its other programs.
    */
   readonly limits?: ProgramLimits;
-  /** It does none of the resource's work, and is not frozen with it. */
+  /** It checks or stops the resource. It is outside the resource's limits, so it also runs when they are reached. */
+  readonly isControl?: boolean;
+  /** It does none of the resource's work, and is neither frozen nor limited with it. */
   readonly neverFreezes?: boolean;
 }
 
@@ -391,6 +394,8 @@ export interface ResourceTypeDefinition<State = unknown> {
   isAliveLimitMs?(values: PrivateValues): number;
   /** Where and as whom ScoreCommand runs. Default: as the service. */
   placeOfPrograms?(context: ResourceContext, state: State): SpawnOptions;
+  /** The control groups of its processes that `spawn` did not start. The monitor reports the limits that they reach. */
+  controlGroups?(state: State): readonly string[];
   /** Makes what one start needs; must not start anything. Its result is handed to all others. */
   open?(context: ResourceContext): MaybePromise<State>;
   /** Returns when the resource serves. Bounded by PendingTimeout without {@link ResourceContext.progress}. */
@@ -422,6 +427,8 @@ export interface ResourceType extends ResourceTypeDefinition {
   readonly properties: PropertyBag;
   readonly privateProperties: PropertyTable;
   readonly lockHolder: "monitor" | "processes";
+  /** The trait of a built-in type. */
+  readonly isInfrastructure?: true;
 }
 
 const brand = Symbol.for("muster.resourceType");
@@ -430,6 +437,7 @@ const entryPoints = [
   "whyNotHere",
   "isAliveLimitMs",
   "placeOfPrograms",
+  "controlGroups",
   "open",
   "online",
   "changed",
@@ -498,10 +506,11 @@ export function privateValuesOf(
   surroundings: Surroundings = { isGated: false },
   address: string | null = null,
 ): PrivateValues {
-  validateProperties(type.privateProperties, bag, `a resource of type ${type.name}`);
-  requireProperties(type.privateProperties, bag, type.name);
+  const { privateProperties } = withLimits(type);
+  validateProperties(privateProperties, bag, `a resource of type ${type.name}`);
+  requireProperties(privateProperties, bag, type.name);
   const values: Record<string, PropertyValue> = {};
-  for (const definition of type.privateProperties) values[definition.name] = bag[definition.name] ?? definition.default;
+  for (const definition of privateProperties) values[definition.name] = bag[definition.name] ?? definition.default;
   const resolved = resolveReferences(type.name, values, address);
   type.validate?.(resolved, surroundings);
   return resolved;

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { sleepMs } from "./clock.ts";
+import { Weight, guardedRoleScope, roleScopeDirectory } from "./role-slice.ts";
 
 /** Limits for all processes of a control group together; absent = unlimited. */
 export interface GroupLimits {
@@ -50,10 +51,9 @@ const controls: { readonly [Limit in keyof GroupLimits]-?: Control } = {
 /** The unit whose group systemd leaves to us (`Delegate=`), and where its own processes then are. */
 const OWN_UNIT = "muster.service";
 const OWN_PROCESSES = "service";
-/** Groups share the processor before priorities count. An ordinary one has 100. */
-const OWN_WEIGHT = 1_000;
 /** No hierarchy of version 1 has it, so it stands for version 2. */
 const NO_CONTROLLER = "unified";
+const OOM_SCORE = "/proc/self/oom_score_adj";
 const MOVES_MAX = 20;
 const REMOVE_TRIES = 50;
 const REMOVE_PAUSE_MS = 20;
@@ -66,17 +66,23 @@ export class ControlGroup {
   readonly refused: ReadonlyMap<keyof GroupLimits, string>;
   readonly #counters: ReadonlyMap<keyof GroupLimits, Counter>;
 
-  /** Makes the group below that of this process. */
+  /** Makes the group in the scope of the roles, or else below the group of this process. */
   constructor(name: string, limits: GroupLimits) {
     const directories = new Set<string>();
     const refused = new Map<keyof GroupLimits, string>();
     const counters = new Map<keyof GroupLimits, Counter>();
+    const scope = guardedRoleScope();
+    if (scope !== null) {
+      // Also without a controller, because the group is what puts its processes into the scope.
+      mkdirSync(join(scope, name), { recursive: true });
+      directories.add(join(scope, name));
+    }
     for (const limit of Object.keys(controls) as (keyof GroupLimits)[]) {
       const value = limits[limit];
       if (value === undefined) continue;
       const { controller, files, write, events } = controls[limit];
       try {
-        const { parent, version } = parentFor(controller);
+        const { parent, version } = scope === null ? parentFor(controller) : { parent: scope, version: 2 as const };
         if (version === 2) handOn(parent, controller);
         const directory = join(parent, name);
         mkdirSync(directory, { recursive: true });
@@ -112,9 +118,9 @@ export class ControlGroup {
 /** Removes groups that an earlier process made and did not remove. */
 export async function removeGroups(isOne: (name: string) => boolean): Promise<void> {
   const controllers = [...Object.values(controls).map(({ controller }) => controller), NO_CONTROLLER];
-  const parents = new Set(controllers.flatMap(knownParent));
+  const parents = new Set([...controllers.flatMap(knownParent), roleScopeDirectory() ?? []].flat());
   const directories = [...parents].flatMap((parent) =>
-    readdirSync(parent)
+    groupsIn(parent)
       .filter(isOne)
       .map((name) => join(parent, name)),
   );
@@ -142,11 +148,33 @@ export async function removeDirectory(directory: string): Promise<void> {
   }
 }
 
-/** The words before a program that put it into a group first. The process id stays. */
+/**
+ * The words before a program that put it into a group first. The process id stays. The program also loses the service's
+ * protection from the kernel's out-of-memory killer.
+ */
 export function insideGroup(directories: readonly string[]): string[] {
-  if (directories.length === 0) return [];
+  const unprotect = Number(read(OOM_SCORE)) < 0 ? `echo 0 >${OOM_SCORE}; ` : "";
+  if (directories.length === 0 && unprotect === "") return [];
   const join_ = 'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs" || exit 1; shift; done; shift; exec "$@"';
-  return ["/bin/sh", "-c", join_, "muster-limits", ...directories, "--"];
+  return ["/bin/sh", "-c", unprotect + join_, "muster-limits", ...directories, "--"];
+}
+
+/** Sends SIGKILL to all processes of a group at once. Does nothing in version 1, and before Linux 5.14. */
+export function killAllIn(directory: string): void {
+  try {
+    writeFileSync(join(directory, "cgroup.kill"), "1", { flag: "r+" });
+  } catch {
+    // The caller also searches for the processes.
+  }
+}
+
+/** The names of the groups below a group; none if it does not exist. */
+export function groupsIn(directory: string): string[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true }).flatMap((one) => (one.isDirectory() ? [one.name] : []));
+  } catch {
+    return [];
+  }
 }
 
 /** @throws Error that explains why there can be no such group */
@@ -206,7 +234,7 @@ function handOn(parent: string, controller: string): void {
   }
   writeFileSync(file, `+${controller}`);
   if (controller === "cpu" && basename(parent) === OWN_UNIT)
-    writeFileSync(join(parent, OWN_PROCESSES, "cpu.weight"), String(OWN_WEIGHT));
+    writeFileSync(join(parent, OWN_PROCESSES, "cpu.weight"), String(Weight.High));
 }
 
 /** Without those of other PID namespaces, which are listed as 0. */
@@ -241,6 +269,3 @@ export function read(path: string): string {
     return "";
   }
 }
-
-/** The start of the name of the scope in which virtual machines outlive muster.service, together with their monitor. */
-export const VMS_SCOPE = "muster-machines-";

@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { kill, moveTo, processesIn, read, unifiedHierarchy } from "./control-group.ts";
+import { groupsIn, kill, moveTo, processesIn, read, unifiedHierarchy } from "./control-group.ts";
+import { guardedRoleScope, roleScopeDirectory } from "./role-slice.ts";
 
 /**
  * The freezer of cgroup v2 (Linux 5.2; Documentation/admin-guide/cgroup-v2.rst, "cgroup.freeze"). A frozen process
@@ -16,22 +17,18 @@ function hierarchy(): ReturnType<typeof unifiedHierarchy> {
   return (known ??= unifiedHierarchy());
 }
 
-/** Where the group of this name is, or would be: beside or below the group of this process. */
-export function ownGroupPath(name: string): string {
-  const parent = hierarchy()?.parent;
-  if (parent === undefined) throw new Error("cgroup v2 is not mounted");
-  return join(parent, name);
-}
-
-/** The names of the groups at {@link ownGroupPath}. */
-export function groupNames(): string[] {
-  const parent = hierarchy()?.parent;
-  return parent === undefined ? [] : groupsIn(parent);
+/** The directories in both places where {@link makeFreezerGroup} makes groups. */
+export function ownGroups(): string[] {
+  return [roleScopeDirectory(), hierarchy()?.parent].flatMap((parent) =>
+    parent == null ? [] : groupsIn(parent).map((name) => join(parent, name)),
+  );
 }
 
 /** @returns its directory @throws Error with the reason why this machine cannot have a group that freezes */
 export function makeFreezerGroup(name: string): string {
-  const directory = ownGroupPath(name);
+  const parent = guardedRoleScope() ?? hierarchy()?.parent;
+  if (parent === undefined) throw new Error("cgroup v2 is not mounted");
+  const directory = join(parent, name);
   mkdirSync(directory, { recursive: true });
   if (!existsSync(join(directory, FREEZE_FILE))) throw new Error("the kernel is older than Linux 5.2");
   return directory;
@@ -91,12 +88,4 @@ export function membersOf(directory: string): number[] {
 /** Sends SIGKILL to {@link membersOf}. */
 export function killMembers(directory: string): void {
   for (const processId of membersOf(directory)) kill(processId);
-}
-
-function groupsIn(directory: string): string[] {
-  try {
-    return readdirSync(directory, { withFileTypes: true }).flatMap((one) => (one.isDirectory() ? [one.name] : []));
-  } catch {
-    return [];
-  }
 }

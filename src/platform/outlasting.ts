@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { PREFERRED_SCOPE, ROLE_SLICE, Weight, guardedRoleScope } from "./role-slice.ts";
 import { runProgram, TOOL_PATH } from "./run.ts";
 import type { RunResult } from "./run.ts";
 
@@ -9,10 +10,17 @@ const SYSTEMD_DIRECTORY = "/run/systemd/system";
 /** Only a bound. Callers stop waiting earlier if they have to. */
 const LIMIT_MS = 14 * 86_400_000;
 
-/** The command line with which a program is not killed with this process's control group. */
-export function outlasting(command: readonly string[]): string[] {
-  const hasScopes = existsSync(SYSTEMD_DIRECTORY) && process.getuid!() === 0;
-  return [...(hasScopes ? ["systemd-run", "--scope", "--quiet", "--collect"] : []), ...command];
+/**
+ * The command line with which a program is not killed with this process's control group.
+ *
+ * @param share "preferred" = as the service, which waits for it; "background" = as a backup
+ */
+export function outlasting(command: readonly string[], share: "preferred" | "background" = "preferred"): string[] {
+  if (!existsSync(SYSTEMD_DIRECTORY) || process.getuid!() !== 0) return [...command];
+  const settings = share === "preferred" ? PREFERRED_SCOPE : { CPUWeight: Weight.Background };
+  const options = Object.entries(settings).map(([name, value]) => `--property=${name}=${value}`);
+  if (share === "background" && guardedRoleScope() !== null) options.push(`--slice=${ROLE_SLICE}`);
+  return ["systemd-run", "--scope", "--quiet", "--collect", ...options, ...command];
 }
 
 /**

@@ -1,5 +1,7 @@
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { getPriority, setPriority } from "node:os";
+import { insideGroup, moveTo } from "./control-group.ts";
+import { ScopeGroup, guardedRoleScope } from "./role-slice.ts";
 
 /**
  * Processor time for the parts of Muster that others wait for. A busy machine is not a broken one: what its programs
@@ -37,9 +39,31 @@ export function becomeOrdinary(processId: number): void {
   }
 }
 
-/** The command, at a lower priority than that of roles. `nice` counts from the priority of this process. */
-export function inBackground(command: readonly string[]): [program: string, ...args: string[]] {
-  return ["nice", "-n", String(Math.max(0, BACKGROUND - getPriority())), ...command];
+/** Gives a program that this process has just started, and that moves much data, the share of one role. */
+export function becomeBulk(processId: number): void {
+  becomeOrdinary(processId);
+  for (const directory of groupInScope(ScopeGroup.Copies)) moveTo(directory, processId);
+}
+
+/** The command, at a lower priority than that of roles. It stays in the control group of its caller. */
+export function inBackground(command: readonly string[]): string[] {
+  return [...insideGroup([]), ...atPriority(BACKGROUND), ...command];
+}
+
+/** The command, within the limits of all roles. It has the share of one role, or in the background a tenth of that. */
+export function amongRoles(command: readonly string[], isBackground: boolean): string[] {
+  const group = groupInScope(isBackground ? ScopeGroup.Backups : ScopeGroup.Copies);
+  return [...insideGroup(group), ...atPriority(isBackground ? BACKGROUND : ORDINARY), ...command];
+}
+
+/** `nice` counts from the priority of this process. */
+function atPriority(priority: number): string[] {
+  return ["nice", "-n", String(Math.max(0, priority - getPriority()))];
+}
+
+function groupInScope(name: string): string[] {
+  const scope = guardedRoleScope();
+  return scope === null ? [] : [`${scope}/${name}`];
 }
 
 /** The session of a terminal has other programs, which this process does not speak for. */

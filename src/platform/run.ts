@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { spawn } from "node:child_process";
 import { withinMs } from "./clock.ts";
 import { findExecutable, SYSTEM_PATH } from "./executables.ts";
-import { becomeOrdinary } from "./priority.ts";
+import { becomeBulk } from "./priority.ts";
 import { ActivityMeter } from "./progress.ts";
 import type { CountedBytes } from "./progress.ts";
 
@@ -117,7 +117,7 @@ function start(program: string, args: readonly string[], stdin: "ignore" | "pipe
     detached: hasOwnGroup,
     stdio: [stdin, outputs, outputs, ...descriptors],
   });
-  if (options.isBulk === true && child.pid !== undefined) becomeOrdinary(child.pid);
+  if (options.isBulk === true && child.pid !== undefined) becomeBulk(child.pid);
   let output = "";
   let errors = "";
   const kill = (killedFor: RunResult["killedFor"]): RunResult => {

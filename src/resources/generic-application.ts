@@ -7,8 +7,6 @@ import { monotonicMs, sleepMs, withinMs } from "../platform/clock.ts";
 import { readProcess, readProcesses, hasEnded } from "../platform/process-table.ts";
 import type { SystemUser } from "../platform/users.ts";
 import { findApplicationCopy } from "./application-copy.ts";
-import { LimitWatch, limitsOf } from "./application-limits.ts";
-import type { ReachedLimit } from "./application-limits.ts";
 import { environmentOf, placeOf, text, userOf, whyNotHere } from "./application-place.ts";
 import { builtIn } from "./built-in.ts";
 import { containerCommand, isContainer, removeContainer, validateContainer, whyNoImage } from "./container.ts";
@@ -26,9 +24,6 @@ interface Application {
   user: SystemUser | null;
   readonly health: HealthChecks;
   isStopping: boolean;
-  limits: LimitWatch | null;
-  /** The most likely cause of its exit. */
-  reached: ReachedLimit | null;
 }
 
 /**
@@ -69,8 +64,6 @@ export const genericApplication = defineResourceType<Application>({
       user,
       health: new HealthChecks(context, () => placeOf(context, user)),
       isStopping: false,
-      limits: null,
-      reached: null,
     };
   },
 
@@ -80,21 +73,16 @@ export const genericApplication = defineResourceType<Application>({
       ? await containerCommand(context)
       : parseCommandLine(text(context.values, "CommandLine"));
     if (application.isStopping) return;
-    const child = context.spawn(command, args, {
-      ...placeOf(context, application.user),
-      limits: limitsOf(context.values),
-    });
+    const child = context.spawn(command, args, placeOf(context, application.user));
     application.process = child;
-    application.limits = new LimitWatch(context, child);
     application.startedMs = monotonicMs();
     void child.exited.then((exit) => {
       application.exit = exit;
       if (application.isStopping || context.signal.aborted) return;
-      application.reached = application.limits?.ended() ?? null;
       const copy = findApplicationCopy(context);
       if (copy !== null) context.reportCopy(copy);
       const reason = describeEnd(context, application, exit);
-      context.signalFailure({ reason, isFinal: true }, application.reached?.limit);
+      context.signalFailure({ reason, isFinal: true });
     });
     const { health, startedMs } = application;
     const hasEnded = (): boolean => application.exit !== null || application.isStopping;
@@ -169,7 +157,6 @@ function inspect(context: ResourceContext, application: Application): Health {
   const child = application.process;
   if (child === null) return { reason: "it was not started" };
   if (application.exit !== null) return { reason: describeEnd(context, application, application.exit), isFinal: true };
-  application.limits?.check();
   const entry = readProcess(child.processId);
   if (entry === null || hasEnded(entry)) return { reason: `its process ${child.processId} is gone`, isFinal: true };
   if (entry.state === "T")
@@ -182,9 +169,7 @@ function describeEnd(context: ResourceContext, application: Application, exit: P
     return "it went to the background: start it in the foreground (for nginx: daemon off;)";
   const line = context.lastOutputLine();
   const last = line === null ? "" : `, last output: ${line}`;
-  const { reached } = application;
-  const why = reached === null ? "" : `, after it reached ${reached.limit} (${reached.value})`;
-  return `its process ${application.process?.processId} ${describeExit(exit.code, exit.signal)}${why}${last}`;
+  return `its process ${application.process?.processId} ${describeExit(exit.code, exit.signal)}${last}`;
 }
 
 /** The process that was started is gone, and others of the role are not: so do daemons. */

@@ -99,7 +99,7 @@ export class HealthChecks {
   /** Runs a short program beside the one that is asked. @returns what was wrong; null = it exited with code 0 */
   async runBeside(line: string, limitMs: number): Promise<string | null> {
     const [command = "", ...args] = parseCommandLine(line);
-    const child = this.#context.spawn(command, args, { ...this.#place(), main: false, capture: true });
+    const child = this.#context.spawn(command, args, { ...this.#place(), main: false, isControl: true, capture: true });
     this.#beside.add(child.processId);
     const exit = await withinMs(child.exited, limitMs, null);
     if (exit === null) {

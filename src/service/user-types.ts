@@ -2,6 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { describeResourceTypes } from "../core/index.ts";
 import { MusterError } from "../model/errors.ts";
 import type { ResourceTypeRecord } from "../model/objects.ts";
+import { withLimits } from "../model/resource-types.ts";
 import type { NodeTypes } from "../model/views.ts";
 import { describeResourceTypes as describeModules } from "../monitor/supervisor/describe-types.ts";
 import { clusterPaths } from "./directory/cluster-files.ts";
@@ -47,7 +48,7 @@ export class UserTypes {
     const refused: { file: string; problem: string }[] = [];
     for (const record of records) {
       const known = describeResourceTypes(this.#service.state()).find((type) => type.name === record.name);
-      if (known !== undefined && (known.builtIn || !replaces || isSame(known, record))) continue;
+      if (known !== undefined && (known.builtIn || !replaces || isSame(known, withLimits(record)))) continue;
       try {
         await this.#service.command({ verb: "type.register", type: record }, COMMAND_LIMIT_MS);
         this.#log(`resource type '${record.name}' was registered`);

@@ -5,6 +5,7 @@ import {
   describeHealth,
   describeNode,
   describeNodes,
+  describeResources,
 } from "../core/index.ts";
 import { describeReadiness, describeRoles, describeVolumeNetworks, linkNumbers, hostsOf } from "../core/index.ts";
 import { backupRisks, describeUnfilteredVms, describeUnfitMounts, describeVms } from "../core/index.ts";
@@ -20,6 +21,7 @@ import { attempt } from "../validation/gather.ts";
 import type { Place } from "../validation/gather.ts";
 import type { Contact } from "../validation/observe.ts";
 import type { Reports } from "../validation/reports.ts";
+import { roleDataOf } from "../validation/role-data.ts";
 import type { ClusterFacts, Fact, Link, ExaminedHost } from "../validation/rules/facts.ts";
 import { linkOf } from "../validation/rules/links.ts";
 import type { Ports } from "../validation/rules/links.ts";
@@ -111,7 +113,11 @@ export class ClusterValidation {
   #place(): Place {
     const { directory, nodeName } = this.#service;
     const { addresses, properties } = describeNode(this.#service.state(), nodeName);
-    return { directory, linkAddresses: addresses, watchdog: String(properties["Watchdog"] ?? "") };
+    const resources = describeResources(this.#service.state()).filter(
+      ({ possibleOwners }) => possibleOwners?.includes(nodeName) ?? true,
+    );
+    const roleData = roleDataOf(resources);
+    return { directory, linkAddresses: addresses, roleData, watchdog: String(properties["Watchdog"] ?? "") };
   }
 
   async #clusterFacts(): Promise<ClusterFacts> {

@@ -6,8 +6,9 @@ import { build } from "../model/version.ts";
 import { ASKING, findOtherHolder } from "../network/duplicates.ts";
 import { monotonicMs, withinMs } from "../platform/clock.ts";
 import { isInstalled, runTool } from "../platform/run.ts";
+import { dataBeside } from "./role-data.ts";
 import { adapterWith } from "./rules/facts.ts";
-import type { AdapterFacts, Fact, HostFacts, HostValues } from "./rules/facts.ts";
+import type { AdapterFacts, Fact, HostFacts, HostValues, RoleData } from "./rules/facts.ts";
 import { SYNC_WORST_MAX_MS } from "./rules/storage.ts";
 
 /** Reads the facts of this machine. It changes nothing, except for a temporary file in the state directory. */
@@ -18,6 +19,8 @@ export interface Place {
   readonly linkAddresses: readonly string[];
   /** The node property Watchdog; "" = none. */
   readonly watchdog: string;
+  /** The data of the roles that can run here; absent = there is no cluster. */
+  readonly roleData?: readonly RoleData[];
 }
 
 const LIMIT_MS = 10_000;
@@ -38,7 +41,12 @@ export function attempt<Value>(find: () => Value | Promise<Value>, limitMs = LIM
 }
 
 /** Everything except the clock, which only another machine can judge. */
-export async function gatherFacts({ directory, linkAddresses, watchdog }: Place): Promise<Omit<HostFacts, "clock">> {
+export async function gatherFacts({
+  directory,
+  linkAddresses,
+  watchdog,
+  roleData = [],
+}: Place): Promise<Omit<HostFacts, "clock">> {
   const [adapters, packages] = [once(readAdapters), once(readPackages)];
   const finders: { [Key in Exclude<keyof HostValues, "clock">]: () => Promise<HostValues[Key]> } = {
     system: readSystem,
@@ -54,6 +62,7 @@ export async function gatherFacts({ directory, linkAddresses, watchdog }: Place)
     flushesRuleset: async () => /^\s*flush ruleset/m.test(await textOf("/etc/nftables.conf")),
     updaters: async () => readUpdaters((await packages()).versions),
     stateDirectory: () => describeDirectory(directory),
+    dataBesideState: () => dataBeside(directory, roleData),
     syncLatency: () => measureSync(directory),
     watchdog: async () =>
       watchdog === ""

@@ -12,7 +12,7 @@ import type {
 } from "../../model/objects.ts";
 import { groupProperties, nodeProperties, resourceProperties, resourceTypeProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyTable, PropertyValue } from "../../model/property-definition.ts";
-import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { withLimits, builtInResourceTypes } from "../../model/resource-types.ts";
 import { hideSecrets } from "../../model/secrets.ts";
 import { GroupStatus, NodeDrainStatus, NodeStatus } from "../../model/states.ts";
 import type { GroupState, NodeState } from "../../model/states.ts";
@@ -326,7 +326,7 @@ export function describeResourceTypes(state: ClusterState): ResourceTypeView[] {
 
 /** @param type its name, or the description of one that is not registered @throws MusterError MUSTER_TYPE_NOT_FOUND */
 export function describeResourceType(state: ClusterState, type: string | ResourceTypeRecord): ResourceTypeView {
-  return typeView(typeof type === "string" ? findType(state, type) : type);
+  return typeView(typeof type === "string" ? findType(state, type) : withLimits(type));
 }
 
 function typeView(type: ResourceTypeRecord): ResourceTypeView {

@@ -8,6 +8,7 @@ import { whyOnFailedAdapter } from "../roles/failed-adapter.ts";
 import { lastOwner } from "../state/last-owner.ts";
 import { isOnHold, roleOnHold } from "../state/on-hold.ts";
 import { whyNotReady } from "../state/readiness.ts";
+import type { ResourceRow } from "../state/records.ts";
 import { findGroup } from "../state/resolve.ts";
 import type { Sight } from "../state/sight.ts";
 import type { ClusterState } from "../state/state.ts";
@@ -39,9 +40,10 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
   const facts = isAllThere && conditions === undefined ? "" : view.reason.text;
   const showsHold = facts !== "" && (view.reason.rule === "on hold" || roleOnHold(state, group));
   const hold = isOnHold(state, group) && !showsHold ? "It is on hold: it is neither restarted nor moved." : "";
+  const limit = view.state === "Online" ? recentLimitFailure(state, group) : undefined;
   const summary =
     view.state === "Online"
-      ? [`'${group.name}' is online${where}.`, facts, hold, cutOff ?? "", paused?.text ?? ""]
+      ? [`'${group.name}' is online${where}.`, facts, limit?.text ?? "", hold, cutOff ?? "", paused?.text ?? ""]
           .filter((sentence) => sentence !== "")
           .join(" ")
       : view.state === "StateUnknown" && view.known !== null
@@ -64,8 +66,17 @@ export function explainGroup(state: ClusterState, name: string): Explanation {
       view.known === null
         ? [...(volume === null ? [] : [volume.text]), ...changes(state, group, nodes, resources)]
         : [WITH_A_MAJORITY],
-    command: (volume ?? paused)?.command ?? view.reason.command,
+    command: (volume ?? paused)?.command ?? view.reason.command ?? limit?.command ?? null,
   };
+}
+
+/** A failure at a limit that was within the RestartPeriod of its resource. */
+function recentLimitFailure(state: ClusterState, group: GroupRecord): ResourceRow["limitFailure"] {
+  return resourcesOf(state, group.id).find(
+    ({ record, row: { limitFailure } }) =>
+      limitFailure !== undefined &&
+      untilMs(state, limitFailure.atMs + describeResource(state, record.id).failures.periodMs) > 0,
+  )?.row.limitFailure;
 }
 
 /** The closing sentence of every explanation of an unknown state. */

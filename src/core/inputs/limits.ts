@@ -1,3 +1,4 @@
+import type { Condition } from "../../model/conditions.ts";
 import { writeDuration } from "../../model/durations.ts";
 import type { NodeId } from "../../model/identifiers.ts";
 import type { ExceededLimit } from "../../model/inputs.ts";
@@ -48,6 +49,17 @@ export function stopFailed(context: StepContext, resource: ResourceRecord, node:
     next: `muster role log ${quote(group)}`,
     cause: context.group(resource.group).cause,
   });
+}
+
+/** Keeps the limit that made a resource fail, so that `why` still names it after a restart or a failover. */
+export function failedAtLimit(
+  context: StepContext,
+  { id, name }: ResourceRecord,
+  node: NodeId,
+  limit: Condition,
+): void {
+  const text = `'${name}' failed on ${context.nodeName(node)} because ${limit.text}.`;
+  context.setResource(id, { limitFailure: { text, command: limit.command ?? null, atMs: context.now } });
 }
 
 /** The command that allows twice as much. */

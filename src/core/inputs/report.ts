@@ -14,7 +14,7 @@ import { noteStatus, trimEnd } from "../roles/reported-status.ts";
 import { isRunning } from "../state/group-state.ts";
 import type { ResourceRow } from "../state/records.ts";
 import { noteDiskOnline } from "../storage/claims.ts";
-import { raise, startTakesTime, stopFailed, wasKilled } from "./limits.ts";
+import { failedAtLimit, raise, startTakesTime, stopFailed, wasKilled } from "./limits.ts";
 import { noteIncoming, noteSending } from "./migration.ts";
 import { seenRunning } from "./released.ts";
 import { noteProcessCopy } from "./unmanaged-copies.ts";
@@ -130,7 +130,9 @@ function reportedFailed(context: StepContext, input: ReportInput, resource: Reso
   }
   if (row.state === "OnlinePending") context.setResource(row.id, { hasFailedStart: true });
   if (input.copy !== undefined) noteProcessCopy(context, input.from.node, row.id, input.copy);
-  const next = input.exceeded === undefined ? null : raise(context.state, resource, input.exceeded);
+  const limit = input.status?.conditions?.find(({ kind }) => kind === "limitReached");
+  if (limit !== undefined) failedAtLimit(context, resource, input.from.node, limit);
+  const next = input.exceeded === undefined ? (limit?.command ?? null) : raise(context.state, resource, input.exceeded);
   failResource(context, row.id, input.reason === "" ? "no reason was given" : trimEnd(input.reason), next);
 }
 

@@ -11,7 +11,7 @@ import type {
 import { validateProperties } from "../../model/properties.ts";
 import type { PropertyBag, PropertyValue, PropertyTable } from "../../model/property-definition.ts";
 import { withWholeLists } from "../../model/property-lists.ts";
-import { builtInResourceTypes } from "../../model/resource-types.ts";
+import { builtInResourceTypes, withLimits } from "../../model/resource-types.ts";
 import { NAME_LENGTH_MAX } from "./limits.ts";
 import { compareText, foldName } from "./order.ts";
 import type { ClusterState } from "./state.ts";
@@ -58,9 +58,7 @@ export function findResource(state: ClusterState, name: unknown, field = "resour
 }
 
 export function resourceTypes(state: ClusterState): ResourceTypeRecord[] {
-  const registered = state.tables.resourceTypes
-    .keys()
-    .map((key) => state.tables.resourceTypes.get(key) as ResourceTypeRecord);
+  const registered = state.tables.resourceTypes.keys().map((key) => withLimits(state.tables.resourceTypes.get(key)!));
   return [...builtInResourceTypes, ...registered].sort((left, right) =>
     compareText(foldName(left.name), foldName(right.name)),
   );
@@ -68,10 +66,10 @@ export function resourceTypes(state: ClusterState): ResourceTypeRecord[] {
 
 export function typeNamed(state: ClusterState, name: string): ResourceTypeRecord | undefined {
   const folded = foldName(wholeTypeName(name));
-  return (
-    builtInResourceTypes.find((candidate) => foldName(candidate.name) === folded) ??
-    state.tables.resourceTypes.get(folded)
-  );
+  const builtIn = builtInResourceTypes.find((candidate) => foldName(candidate.name) === folded);
+  if (builtIn !== undefined) return builtIn;
+  const registered = state.tables.resourceTypes.get(folded);
+  return registered && withLimits(registered);
 }
 
 export function findType(state: ClusterState, name: unknown, field = "type"): ResourceTypeRecord {

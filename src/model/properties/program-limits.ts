@@ -1,10 +1,11 @@
 import { propertyTable } from "../property-definition.ts";
+import type { PropertyTable } from "../property-definition.ts";
 
 const MEBIBYTE = 1024 ** 2;
 
 /**
- * What a program and all that it starts may take. Windows has no such properties for a Generic Application; the names
- * are those of systemd, and so is what they mean.
+ * What the programs of a resource may take together. Windows has no such properties. The names are those of systemd,
+ * and so is what they mean.
  */
 export const programLimitProperties = propertyTable([
   {
@@ -35,7 +36,7 @@ export const programLimitProperties = propertyTable([
     minimum: 1,
     maximum: 4_000_000,
     unset: 0,
-    description: "Muster's own: how many processes and threads it may have at a time. 0 = any number.",
+    description: "Muster's own: how many processes and threads it may have at a time. 0 = the node's default.",
   },
   {
     name: "LimitNOFILE",
@@ -47,3 +48,8 @@ export const programLimitProperties = propertyTable([
     description: "Muster's own: files and connections that each of its processes may have open. 0 = as the service.",
   },
 ]);
+
+/** The private properties of a type, with the limits. A property of its own with such a name keeps its meaning. */
+export function withProgramLimits(own: PropertyTable): PropertyTable {
+  return [...own, ...programLimitProperties.filter(({ name }) => !own.some((one) => one.name === name))];
+}

@@ -1,12 +1,5 @@
-import {
-  groupNames,
-  isUnitFrozen,
-  ownGroupPath,
-  pinUnit,
-  setFrozen,
-  thawUnit,
-  unitGroups,
-} from "../../platform/freezer.ts";
+import { basename } from "node:path";
+import { isUnitFrozen, ownGroups, pinUnit, setFrozen, thawUnit, unitGroups } from "../../platform/freezer.ts";
 import { claimedUnits } from "./role-units.ts";
 import type { RoleToken } from "./token.ts";
 import { formatRoleToken, parseRoleToken } from "./token.ts";
@@ -32,9 +25,9 @@ export function freezerGroupName(token: RoleToken, part: string): string {
 
 /** The groups that monitors have made for the cluster's resources, and those of its systemd units. */
 export function freezerGroups(clusterId: string): FreezerGroup[] {
-  const made = groupNames().flatMap((name) => {
-    const token = parseRoleToken(NAME.exec(name)?.[1] ?? "");
-    return token === null ? [] : [{ token, directory: ownGroupPath(name), isUnit: false }];
+  const made = ownGroups().flatMap((directory) => {
+    const token = parseRoleToken(NAME.exec(basename(directory))?.[1] ?? "");
+    return token === null ? [] : [{ token, directory, isUnit: false }];
   });
   const claims = claimedUnits();
   const directories = unitGroups(claims.map(({ unit }) => unit));

@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, realpathSyn
 import { join } from "node:path";
 import type { NodeId, ResourceId } from "../../model/identifiers.ts";
 import { PollLimit, sleepMs } from "../../platform/clock.ts";
-import { VMS_SCOPE, removeGroups } from "../../platform/control-group.ts";
+import { removeGroups } from "../../platform/control-group.ts";
 import {
   hasEnded,
   ownLineage,
@@ -11,6 +11,7 @@ import {
   readProcesses,
   readVariable,
 } from "../../platform/process-table.ts";
+import { VMS_SCOPE } from "../../platform/role-slice.ts";
 import { tryLock, waitForLock } from "./flock.ts";
 import { isGroupOf } from "./program-limits.ts";
 import { clearRemainders } from "./remainders.ts";

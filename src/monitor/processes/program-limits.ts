@@ -1,5 +1,8 @@
+import { programLimitProperties, withProgramLimits } from "../../model/properties/program-limits.ts";
+import type { PropertyBag, PropertyTable } from "../../model/property-definition.ts";
 import type { GroupLimits } from "../../platform/control-group.ts";
 import { ControlGroup } from "../../platform/control-group.ts";
+import { defaultTasks, guardedRoleScope } from "../../platform/role-slice.ts";
 import { freezerGroupName } from "./freezer.ts";
 import type { RoleToken } from "./token.ts";
 import { rolePrefix } from "./token.ts";
@@ -26,16 +29,33 @@ const WITHOUT_GROUP: { readonly [Limit in keyof GroupLimits]-?: string } = {
   tasks: "the number of processes is not limited",
 };
 
+const LIMIT_KEYS = {
+  MemoryMax: "memoryBytes",
+  CPUQuota: "processorPercent",
+  TasksMax: "tasks",
+  LimitNOFILE: "openFiles",
+} as const satisfies Record<(typeof programLimitProperties)[number]["name"], keyof ProgramLimits>;
+
+/** The limits that the values of a resource set. @param table the private properties that its type declares */
+export function limitsOf(table: PropertyTable, values: PropertyBag): ProgramLimits {
+  const all = withProgramLimits(table);
+  const set = programLimitProperties.filter((one) => all.includes(one) && Number(values[one.name]) > 0);
+  return Object.fromEntries(set.map(({ name }) => [LIMIT_KEYS[name], Number(values[name])]));
+}
+
 /**
- * @param number of the program, among those that the resource has started in this lifecycle
+ * Makes the control group for these limits. In the scope of the roles there always is one, with a limit of processes.
+ *
+ * @param part distinguishes the groups of one start: letters and digits
  * @param freezes a process is in only one group of version 2, so that group must be frozen as well
  */
-export function keepLimits(limits: ProgramLimits, token: RoleToken, number: number, freezes = false): KeptLimits {
-  const { openFiles, ...together } = limits;
+export function keepLimits(limits: ProgramLimits, token: RoleToken, part: string, freezes = false): KeptLimits {
+  const { openFiles, ...given } = limits;
+  const together = guardedRoleScope() === null ? given : { ...given, tasks: given.tasks ?? defaultTasks() };
   const isGrouped = Object.values(together).some((value) => value !== undefined);
-  const name = freezes ? freezerGroupName(token, String(number)) : `${groupPrefix(token)}${token.generation}.${number}`;
+  const name = freezes ? freezerGroupName(token, part) : `${groupPrefix(token)}${token.generation}.${part}`;
   const group = isGrouped ? new ControlGroup(name, together) : null;
-  const refused = [...(group?.refused ?? [])];
+  const refused = [...(group?.refused ?? [])].filter(([limit]) => given[limit] !== undefined);
   const unkept = refused.map(([limit]) => WITHOUT_GROUP[limit]).join(", ");
   return {
     group,

@@ -27,6 +27,7 @@ import type { CallNotes } from "./call-record.ts";
 import { EntryCalls } from "./entry-calls.ts";
 import type { FreezeWatch } from "./freeze-watch.ts";
 import { HealthPolls } from "./health-polls.ts";
+import { LimitWatch } from "./limit-watch.ts";
 import type { OwnedAddresses } from "./owned-addresses.ts";
 import { resourceContext } from "./resource-context.ts";
 import type { ContextOptions } from "./resource-context.ts";
@@ -88,6 +89,7 @@ const CLEAR_PAUSE_MAX_MS = 30_000;
 export class ResourceLifecycle {
   readonly #options: IncarnationOptions;
   readonly #programs: RolePrograms;
+  readonly limits: LimitWatch;
   readonly #calls: EntryCalls;
   readonly #abort = new AbortController();
   readonly #polls: HealthPolls;
@@ -135,6 +137,16 @@ export class ResourceLifecycle {
     this.#resource = options.resource;
     this.#providers = options.providers;
     this.#programs = new RolePrograms(options);
+    this.limits = new LimitWatch({
+      resourceName: () => this.#resource.name,
+      limits: this.#programs.limits,
+      directories: () => [
+        ...this.#programs.workDirectories,
+        ...((this.#opened && options.type.controlGroups?.(this.#typeState)) || []),
+      ],
+      onCondition: (condition) => options.onCondition("limitReached", condition),
+      log: (text) => this.#output?.log(text),
+    });
     this.#calls = new EntryCalls(options.notes, () => this.#number("DeadlockTimeout"), options.onDeadlock);
     this.#progress = new StartProgress(this.#calls, () => this.#number("PendingTimeout"), options.onWaiting);
     this.freezing = options.freezeWatch && this.#makeFreezing(options.freezeWatch);
@@ -142,7 +154,7 @@ export class ResourceLifecycle {
       resource: () => this.#resource,
       spawn: (command, args) => {
         const place = options.type.placeOfPrograms?.(this.#context!, this.#typeState);
-        return this.#spawn(command, args, { ...place, main: false, capture: true });
+        return this.#spawn(command, args, { ...place, main: false, isControl: true, capture: true });
       },
       onScore: (score) => options.onStatus({ score }, null),
     });
@@ -542,6 +554,7 @@ export class ResourceLifecycle {
   }
 
   #ask(entry: "looksAlive" | "isAlive", limitMs: number): Promise<Health> {
+    if (!this.isEnding) this.limits.check();
     const ask = (): Promise<Health> => this.#askOnce(entry, limitMs);
     return this.freezing?.check(ask) ?? ask();
   }

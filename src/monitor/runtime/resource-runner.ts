@@ -46,6 +46,8 @@ interface Outcome {
   reason: string;
   effect: EffectId | null;
   permitEnded?: true;
+  /** The limit that made it fail. */
+  limit?: Condition;
 }
 
 interface End {
@@ -54,6 +56,7 @@ interface End {
   readonly copy?: ProcessCopy | null;
   readonly stopProblem?: string | null;
   readonly isSaved?: boolean;
+  readonly limit?: Condition | undefined;
 }
 
 /** The state of one resource, and the orders that change it. Lifecycles never overlap. */
@@ -69,6 +72,7 @@ export class ResourceRunner {
   #copy: ProcessCopy | null = null;
   #stopProblem: string | null = null;
   #isSaved = false;
+  #limit: Condition | null = null;
   #warnings = 0;
   /** When the current stop first met an obstacle. */
   #lingersSinceMs: number | null = null;
@@ -124,6 +128,7 @@ export class ResourceRunner {
       reason: this.#statusReason ?? this.#reason,
       processId: this.#lifecycle?.processId ?? null,
       ...(Object.keys(this.#status).length === 0 ? {} : { status: this.#status }),
+      ...(this.#limit === null ? {} : { status: { conditions: [this.#limit] } }),
       ...(this.#permitEnded ? { permitEnded: true } : {}),
       ...(this.#startNews.reported === null ? {} : { waits: this.#startNews.reported }),
       ...(this.#exceeded === null ? {} : { exceeded: this.#exceeded }),
@@ -299,7 +304,11 @@ export class ResourceRunner {
   #failed(lifecycle: ResourceLifecycle, { reason, isFinal }: Failure): void {
     if (this.#lifecycle !== lifecycle || this.#outcome !== null) return;
     lifecycle.stopMode = "turnOff";
-    this.#end(isFinal !== true, { state: "failed", reason, effect: null });
+    const cause = lifecycle.limits.causeOf(reason);
+    lifecycle.exceeded ??= cause?.property ?? null;
+    const explained = cause === null ? reason : `${cause.text}: ${reason}`;
+    const limit = cause && ({ kind: "limitReached", text: cause.text, command: cause.command } as const);
+    this.#end(isFinal !== true, { state: "failed", reason: explained, effect: null, ...(limit && { limit }) });
     this.#options.onFailing?.(lifecycle.resource);
   }
 
@@ -326,12 +335,12 @@ export class ResourceRunner {
     this.#ended = Promise.all([gone, this.#ended]).then(() => {
       if (this.#lifecycle !== lifecycle) return;
       this.#lifecycle = null;
-      const { state, reason, effect, permitEnded = false } = this.#outcome ?? outcome;
+      const { state, reason, effect, limit, permitEnded = false } = this.#outcome ?? outcome;
       this.#outcome = null;
       this.#status = {};
       const { exceeded, copy, stopProblem } = lifecycle;
       const isSaved = lifecycle.call((type, context, own) => type.migration?.isSaved(context, own)) === true;
-      this.#set(state, reason, effect, { permitEnded, exceeded, copy, stopProblem, isSaved });
+      this.#set(state, reason, effect, { permitEnded, exceeded, copy, stopProblem, isSaved, limit });
     });
   }
 
@@ -398,6 +407,7 @@ export class ResourceRunner {
     this.#exceeded = end.exceeded ?? null;
     this.#copy = end.copy ?? null;
     this.#stopProblem = end.stopProblem ?? null;
+    this.#limit = end.limit ?? null;
     this.#isSaved = end.isSaved ?? false;
     this.#startNews.reset();
     this.#reason = reason;

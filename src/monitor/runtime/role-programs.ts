@@ -4,6 +4,8 @@ import type { ProcessEntry } from "../../platform/process-table.ts";
 import type { InstanceInfo } from "../contract.ts";
 import type { MonitorOptions } from "../options.ts";
 import type { Guard } from "../processes/guard.ts";
+import { limitsOf } from "../processes/program-limits.ts";
+import type { ProgramLimits } from "../processes/program-limits.ts";
 import { stopRoleProcesses } from "../processes/role-processes.ts";
 import type { ResourceType, RoleProcess, SpawnOptions } from "../resource-type.ts";
 import type { FreezeWatch } from "./freeze-watch.ts";
@@ -12,7 +14,7 @@ import { RoleTree } from "./role-tree.ts";
 
 export interface RoleProgramsOptions {
   readonly monitor: MonitorOptions;
-  readonly type: Pick<ResourceType, "startsNoPrograms">;
+  readonly type: Pick<ResourceType, "startsNoPrograms" | "privateProperties" | "isInfrastructure">;
   readonly resource: ResourceRecord;
   readonly groupName: string;
   readonly instance: InstanceInfo | null;
@@ -35,12 +37,15 @@ const END_LIMIT_MS = 5_000;
 /** The programs of one lifecycle of a resource. They get its identity, and are proven gone afterwards. */
 export class RolePrograms {
   readonly #options: RoleProgramsOptions;
+  /** The limits that its properties set at the start. */
+  readonly limits: ProgramLimits;
   #tree: RoleTree;
   /** The process people look for; null when there is none, or no longer. */
   processId: number | null = null;
 
   constructor(options: RoleProgramsOptions) {
     this.#options = options;
+    this.limits = limitsOf(options.type.privateProperties, options.resource.privateProperties);
     this.#tree = this.#newTree(options.freezeWatch);
   }
 
@@ -49,7 +54,11 @@ export class RolePrograms {
   }
 
   get freezerProblem(): string | null {
-    return this.#tree.freezerProblem;
+    return this.#tree.groups.freezerProblem;
+  }
+
+  get workDirectories(): readonly string[] {
+    return this.#tree.groups.workDirectories;
   }
 
   isHelper(entry: ProcessEntry): boolean {
@@ -88,7 +97,8 @@ export class RolePrograms {
       isBare: options.isBare === true,
       outputDescriptor: options.capture === true ? null : output.descriptorFor(options.user ?? null),
       user: options.user ?? null,
-      limits: options.limits ?? {},
+      limits: Object.keys(options.limits ?? {}).length === 0 ? null : options.limits!,
+      isControl: options.isControl === true,
       onProblem: (problem) => output.log(problem),
       lockDescriptor,
       isHelper: options.main === false,
@@ -131,8 +141,9 @@ export class RolePrograms {
   }
 
   #newTree(freezeWatch: FreezeWatch | null): RoleTree {
-    const { monitor, resource, generation, guard } = this.#options;
-    return new RoleTree({ clusterId: monitor.clusterId, resource: resource.id, generation }, guard, freezeWatch);
+    const { monitor, resource, generation, guard, type } = this.#options;
+    const token = { clusterId: monitor.clusterId, resource: resource.id, generation };
+    return new RoleTree(token, guard, freezeWatch, type.isInfrastructure ? null : this.limits);
   }
 }
 

@@ -5,17 +5,14 @@ import { MusterError, invalid } from "../../model/errors.ts";
 import { isOnVolume } from "../../model/volumes.ts";
 import { withinMs } from "../../platform/clock.ts";
 import type { ControlGroup } from "../../platform/control-group.ts";
-import { insideGroup, moveTo, removeDirectory } from "../../platform/control-group.ts";
+import { insideGroup, moveTo } from "../../platform/control-group.ts";
 import { findExecutable } from "../../platform/executables.ts";
-import { makeFreezerGroup, setFrozen } from "../../platform/freezer.ts";
 import { becomeOrdinary } from "../../platform/priority.ts";
 import { readFileLocksLimit, readProcess } from "../../platform/process-table.ts";
 import type { ProcessEntry } from "../../platform/process-table.ts";
 import type { SystemUser } from "../../platform/users.ts";
-import { freezerGroupName } from "../processes/freezer.ts";
 import type { Guard } from "../processes/guard.ts";
 import type { ProgramLimits } from "../processes/program-limits.ts";
-import { keepLimits } from "../processes/program-limits.ts";
 import type { EndResult } from "../processes/role-processes.ts";
 import { endRoleProcesses } from "../processes/role-processes.ts";
 import type { RoleToken } from "../processes/token.ts";
@@ -23,6 +20,8 @@ import { MONITOR_VARIABLE, ROLE_TOKEN_VARIABLE, formatRoleToken, roleMark } from
 import type { ProcessExit, RoleProcess } from "../resource-type.ts";
 import { CapturedOutput } from "./captured-output.ts";
 import type { FreezeWatch } from "./freeze-watch.ts";
+import { GroupPart, ResourceGroups } from "./resource-groups.ts";
+import type { ResourceGroup } from "./resource-groups.ts";
 
 export interface TreeStart {
   readonly command: string;
@@ -35,7 +34,9 @@ export interface TreeStart {
   readonly outputDescriptor: number | null;
   /** null = the user of the monitor. */
   readonly user: SystemUser | null;
-  readonly limits: ProgramLimits;
+  /** Limits for this program alone; null = it shares a group of the resource. */
+  readonly limits: ProgramLimits | null;
+  readonly isControl: boolean;
   /** Called with the limits that this machine cannot enforce. */
   readonly onProblem: (problem: string) => void;
   /** Inherited as descriptor 3, so that the process holds the role's lock; -1 = none. */
@@ -51,22 +52,25 @@ export class RoleTree {
   readonly #guard: Guard;
   readonly #processes = new Map<number, ChildProcess>();
   readonly #exits: Promise<ProcessExit>[] = [];
-  readonly #groups: ControlGroup[] = [];
-  readonly #freezeWatch: FreezeWatch | null;
+  readonly groups: ResourceGroups;
+  readonly #limits: ProgramLimits | null;
+  readonly #freezes: boolean;
   /** The starts of the processes that still run. */
   readonly #starts = new Map<number, Pick<TreeStart, "isHelper" | "neverFreezes">>();
-  /** The control group that its processes are frozen in; null = it has none. */
-  #freezer: string | null = null;
-  /** Why this machine cannot freeze them; null = it can. */
-  freezerProblem: string | null = null;
+  #separateGroups = 0;
   #used = false;
   #closed = false;
 
-  /** @param freezeWatch null = its processes are never frozen */
-  constructor(token: RoleToken, guard: Guard, freezeWatch: FreezeWatch | null) {
+  /**
+   * @param freezeWatch null = its processes are never frozen
+   * @param limits null = its processes stay in the control group of the service
+   */
+  constructor(token: RoleToken, guard: Guard, freezeWatch: FreezeWatch | null, limits: ProgramLimits | null) {
     this.#token = token;
     this.#guard = guard;
-    this.#freezeWatch = freezeWatch;
+    this.groups = new ResourceGroups(token, guard, freezeWatch);
+    this.#freezes = freezeWatch !== null;
+    this.#limits = limits;
   }
 
   /** Whether the process belongs to a helper that has not exited. What an agent leaves behind is no helper. */
@@ -76,9 +80,11 @@ export class RoleTree {
 
   /** Moves processes that have left their control group into the frozen one. */
   capture(strays: readonly ProcessEntry[]): void {
-    if (this.#freezer === null) return;
+    if (!this.#used || this.#closed || !this.#freezes) return;
+    const { freezer } = this.groups.prepare(GroupPart.Work, this.#limits ?? {});
+    if (freezer === null) return;
     for (const { processId } of strays)
-      if (this.#starts.get(processId)?.neverFreezes !== true) moveTo(this.#freezer, processId);
+      if (this.#starts.get(processId)?.neverFreezes !== true) moveTo(freezer, processId);
   }
 
   /** True when something was (about to be) started here, so that {@link RoleTree.end} has something to prove. */
@@ -106,22 +112,12 @@ export class RoleTree {
     if (!mayBlock) requireProgram(start, environment["PATH"]);
 
     const mark = canMark() ? roleMark(this.#token) : 0n;
-    if (!this.#used) {
-      this.#guard.expect(token, mark);
-      this.#makeFreezer(token);
-    }
+    if (!this.#used) this.#guard.expect(token, mark);
     this.#used = true;
-    const freezer = this.#freezer === null || start.neverFreezes ? [] : [this.#freezer];
-    const { group, options, problem } = keepLimits(start.limits, this.#token, this.#groups.length, freezer.length > 0);
-    if (problem !== null) start.onProblem(problem);
-    if (group !== null) this.#groups.push(group);
-    for (const directory of group?.directories ?? []) this.#guard.made(token, directory);
-    const directories = [...freezer, ...(group?.directories ?? [])];
-    if (this.#freezeWatch?.isFrozen === true && freezer.length > 0)
-      for (const directory of directories) setFrozen(directory, true);
+    const { group = null, options = [], directories } = this.#groupFor(start) ?? {};
     // Each of these becomes the next one, and the last one the program: the process id stays.
     const [command = "", ...args] = [
-      ...insideGroup(directories),
+      ...(directories === undefined ? [] : insideGroup(directories)),
       ...withLimits(mark === 0n ? options : [`--locks=${mark}:${mark}`, ...options]),
       ...(mayBlock ? ["/bin/sh", "-c", 'cd -- "$0" && exec "$@"', start.currentDirectory] : []),
       ...(start.user === null ? [] : asUser(start.user)),
@@ -139,16 +135,17 @@ export class RoleTree {
     return this.#adopt(child, token, group, start.outputDescriptor === null ? new CapturedOutput(child) : null);
   }
 
-  #makeFreezer(token: string): void {
-    if (this.#freezeWatch === null) return;
-    try {
-      this.#freezer = makeFreezerGroup(freezerGroupName(this.#token, "all"));
-      this.#guard.made(token, this.#freezer);
-      // An earlier start of this generation may have left it frozen.
-      setFrozen(this.#freezer, this.#freezeWatch.isFrozen);
-    } catch (error) {
-      this.freezerProblem = `its node cannot freeze a control group (${(error as Error).message})`;
+  #groupFor({ limits, isControl, neverFreezes, onProblem }: TreeStart): ResourceGroup | null {
+    if (this.#limits === null && !this.#freezes) return null;
+    if (neverFreezes) {
+      // It may be the only one. The promise to freeze the resource needs to know whether this machine can.
+      this.groups.prepare(GroupPart.Control, {});
+      return null;
     }
+    if (limits !== null)
+      return this.groups.prepare(String(this.#separateGroups++), { ...this.#limits, ...limits }, onProblem);
+    if (isControl) return this.groups.prepare(GroupPart.Control, {});
+    return this.groups.prepare(GroupPart.Work, this.#limits ?? {}, onProblem);
   }
 
   #adopt(child: ChildProcess, token: string, group: ControlGroup | null, captured: CapturedOutput | null): RoleProcess {
@@ -192,6 +189,7 @@ export class RoleTree {
   killNow(): void {
     this.#closed = true;
     for (const processId of this.#processes.keys()) this.#signalGroup(processId, "SIGKILL");
+    this.groups.killNow();
   }
 
   /** Kills everything that belongs to the role and proves it. The guard forgets it only then. */
@@ -201,8 +199,7 @@ export class RoleTree {
     await withinMs(Promise.all(this.#exits), EXIT_WAIT_MS, undefined);
     const result = await endRoleProcesses({ ...this.#token, generationMax: this.#token.generation }, limitMs);
     if (result.remaining.length > 0) return result;
-    await Promise.all(this.#groups.map((group) => group.remove()));
-    if (this.#freezer !== null) await removeDirectory(this.#freezer);
+    await this.groups.remove();
     this.#guard.remove(formatRoleToken(this.#token));
     return result;
   }

@@ -1,5 +1,6 @@
 import type { AgentName } from "../../model/agents.ts";
 import { AgentProperty } from "../../model/agents.ts";
+import { programLimitProperties } from "../../model/properties/program-limits.ts";
 import type { PropertyBag } from "../../model/property-definition.ts";
 import { SYSTEM_PATH } from "../../platform/executables.ts";
 
@@ -35,7 +36,7 @@ export function waitFor(statedMs: number): number {
 
 /** The whole environment of a call. */
 export function environmentOf({ name, instance, values, ...call }: AgentCall): Record<string, string> {
-  const own: readonly string[] = Object.values(AgentProperty);
+  const own: readonly string[] = [...Object.values(AgentProperty), ...programLimitProperties.map((one) => one.name)];
   const parameters = Object.entries(values)
     .filter(([property, value]) => !own.includes(property) && value !== "")
     .map(([property, value]) => [property, String(value)] as const);

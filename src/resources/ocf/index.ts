@@ -60,7 +60,7 @@ interface Order {
   readonly isProbe?: true;
 }
 
-const ASIDE = { main: false, environment: { PATH } };
+const ASIDE = { main: false, isControl: true, environment: { PATH } };
 
 /** A probe that takes longer has found nothing. */
 const PROBE_LIMIT_MS = 5_000;
@@ -263,6 +263,7 @@ async function callAgent(
     currentDirectory: "/",
     isBare: true,
     main: false,
+    isControl: action !== "start",
     capture: isCheck,
     environment: environmentOf({
       name,

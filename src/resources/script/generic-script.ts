@@ -189,6 +189,7 @@ async function run(context: ResourceContext, script: Script, entry: ScriptEntry)
   const child: RoleProcess = context.spawn(text(context.values, "ScriptFilepath"), [entry.toLowerCase()], {
     ...placeOf(context, script.user),
     main: false,
+    isControl: entry !== "Online",
     capture: isCheck,
   });
   const { code, signal } = await child.exited;

@@ -9,7 +9,9 @@ import { formatRoleToken, roleMark } from "../../monitor/processes/token.ts";
 import type { Health, ResourceContext, RoleProcess } from "../../monitor/resource-type.ts";
 import { defineResourceType } from "../../monitor/resource-type.ts";
 import { monotonicMs, sleepMs, withinMs } from "../../platform/clock.ts";
+import { unitGroups } from "../../platform/freezer.ts";
 import { hasEnded, readProcess } from "../../platform/process-table.ts";
+import { ROLE_SLICE, defaultTasks, guardedRoleScope } from "../../platform/role-slice.ts";
 import { environmentOf, text } from "../application-place.ts";
 import { builtIn } from "../built-in.ts";
 import { HealthChecks, healthChecksLimitMs, untilSettled, validateHealthChecks } from "../health-checks.ts";
@@ -19,7 +21,7 @@ import { pidFileCopy, stopCopy } from "./pid-file.ts";
 import { roleSettings, validateRoleSettings } from "./role-settings.ts";
 import type { UnitFamily } from "./unit-family.ts";
 import { isEmptyUnit, readFamily, whyNoFamily } from "./unit-family.ts";
-import { environmentLines, startLines } from "./unit-settings.ts";
+import { environmentLines, limitLines, startLines } from "./unit-settings.ts";
 import type { UnitView } from "./unit-view.ts";
 import { isDown, judgeUnit, unitNameOf, unitNameProblem, wasStopped } from "./unit-view.ts";
 import { whyNotHere } from "./why-not-here.ts";
@@ -42,6 +44,8 @@ interface Service {
   parts: readonly string[];
   /** The parts that ran when it had started. Their failure is its failure. */
   watchedParts: readonly string[];
+  /** The control groups of its units, once they have started. */
+  groups: readonly string[];
   /** A unit that has set up something other than processes, such as nfs-server; null = none. */
   stateKeeper: string | null;
   /** Name of the lifeline's scope; "" until it is known. */
@@ -82,12 +86,14 @@ export const genericService = defineResourceType<Service>({
 
   whyNotHere,
   isAliveLimitMs: healthChecksLimitMs,
+  controlGroups: ({ groups }) => groups,
 
   open: (context) => ({
     health: new HealthChecks(context, () => ({ environment: environmentOf(context.values) })),
     unit: "",
     parts: [],
     watchedParts: [],
+    groups: [],
     stateKeeper: null,
     scope: "",
     lifeline: null,
@@ -188,7 +194,7 @@ async function stopUnits(context: ResourceContext, manager: UnitManager, units: 
 
 /** Root's systemctl talks to systemd directly, so it works while D-Bus restarts or after it has been stopped. */
 async function stopWithoutBus(context: ResourceContext, units: readonly string[]): Promise<void> {
-  const child = context.spawn("systemctl", ["stop", "--", ...units], { main: false, capture: true });
+  const child = context.spawn("systemctl", ["stop", "--", ...units], { main: false, isControl: true, capture: true });
   if ((await child.exited).code !== 0) throw new Error(`systemctl stop failed: ${await child.lastLine()}`);
 }
 
@@ -222,7 +228,7 @@ async function claim(
   context: ResourceContext,
   service: Service,
   manager: UnitManager,
-  { main, triggers }: UnitFamily,
+  { main, parts, triggers }: UnitFamily,
 ): Promise<void> {
   const { clusterId, resource, generation, values, groupName } = context;
   const token: RoleToken = { clusterId, resource: resource.id, generation };
@@ -245,10 +251,15 @@ async function claim(
     ...environmentLines(values["Environment"] as readonly string[]),
     ...(await roleSettings(context, claimed, main.user)),
   ];
-  claimUnit(claimed, [...settings, ...startLines(main.commands, more)]);
+  const defaults = guardedRoleScope() === null ? null : { slice: ROLE_SLICE, tasks: defaultTasks() };
+  const settingsOf = (unit: string): string[] => {
+    const hasTasksLimit = [main, ...parts].some((view) => view.name === unit && view.hasTasksLimit);
+    return [...settings, ...limitLines(values, defaults, hasTasksLimit)];
+  };
+  claimUnit(claimed, [...settingsOf(main.name), ...startLines(main.commands, more)]);
   // A socket that kept listening would start the service again, without the role.
   const others = [...service.parts, ...triggers].filter((unit) => claimOf(unit) === null);
-  for (const unit of others) claimUnit({ unit, lifeline, token, isPart: true }, settings);
+  for (const unit of others) claimUnit({ unit, lifeline, token, isPart: true }, settingsOf(unit));
   const isRead = async (): Promise<boolean> => {
     const views = await Promise.all([service.unit, ...others].map((unit) => manager.view(unit)));
     return views.every(({ load, boundTo }) => load !== "loaded" || boundTo.includes(lifeline));
@@ -284,6 +295,7 @@ async function start(
     const needed = [main, ...(lasting.length === 0 && isEmptyUnit(main) ? parts : lasting)];
     service.watchedParts = lasting.map(({ name }) => name);
     service.stateKeeper = needed.find((view) => view.mainProcess === 0 && view.stopCommands.length > 0)?.name ?? null;
+    service.groups = [...unitGroups(units).values()];
     service.isStarted = true;
     service.mainProcess = mainProcessOf(needed);
     const judgement = needed.map(judgeUnit).find((one) => one.kind === "ended");

@@ -20,7 +20,7 @@ export interface UnitManager {
   /** SIGKILL to all its processes. */
   kill(unit: string): Promise<void>;
   /** Creates a scope for a running process. The scope stops when the process exits. */
-  createScope(scope: string, processId: number, description: string): Promise<string>;
+  createScope(scope: string, processId: number, description: string, shares?: Shares): Promise<string>;
   /** Starts a unit that runs nothing. At shutdown, it keeps `needs` running until `stopsFirst` has stopped. */
   createOrdering(name: string, ordering: ShutdownOrdering): Promise<void>;
   /** The listener is called when something about the unit has changed. @returns a function that unsubscribes */
@@ -31,6 +31,9 @@ export interface UnitManager {
    */
   watchJobs(listener: (unit: string) => void): Promise<() => void>;
 }
+
+/** Numeric settings of a control group, such as CPUWeight. */
+type Shares = Readonly<Record<string, number>>;
 
 export interface ShutdownOrdering {
   readonly stopsFirst: string;
@@ -158,8 +161,9 @@ class SystemdBus implements UnitManager {
     await this.#manager("KillUnit", "ssi", unit, "all", 9);
   }
 
-  async createScope(scope: string, processId: number, description: string): Promise<string> {
+  async createScope(scope: string, processId: number, description: string, shares: Shares = {}): Promise<string> {
     const properties = [
+      ...Object.entries(shares).map(([name, value]) => [name, ["t", value]]),
       ["Description", ["s", description]],
       ["PIDs", ["au", [processId]]],
       ["DefaultDependencies", ["b", false]],
@@ -275,6 +279,7 @@ function toView(unit: Record<string, unknown>, service: Record<string, unknown>)
     result: text(service["Result"]) || "success",
     exitStatus: Number(service["ExecMainStatus"] ?? 0),
     mainProcess: Number(service["MainPID"] ?? 0),
+    hasTasksLimit: Number(service["TasksMax"]) < 2 ** 32,
     pidFile: text(service["PIDFile"]),
     user: text(service["User"]),
     endedByItself: service["RemainAfterExit"] !== true && ended > 0 && ended <= askedToStop,

@@ -1,3 +1,6 @@
+import { programLimitProperties } from "../../model/properties/program-limits.ts";
+import type { PropertyBag } from "../../model/property-definition.ts";
+
 /** Lines of a unit file that add to the unit's own settings. Pure. */
 
 /** A command of a unit as systemd reports it: the path, all arguments from the name on, and how it is run. */
@@ -19,6 +22,23 @@ const PREFIXES: Readonly<Record<string, string>> = {
 /** NAME=VALUE pairs as `Environment=` lines. */
 export function environmentLines(pairs: readonly string[]): string[] {
   return pairs.map((pair) => `Environment=${quoted(pair)}`);
+}
+
+/**
+ * The limits of the resource as lines, whose names are systemd's. Where it sets none, the unit's own stay.
+ *
+ * @param defaults null = the node has no slice for roles
+ */
+export function limitLines(
+  values: PropertyBag,
+  defaults: { readonly slice: string; readonly tasks: number } | null,
+  hasTasksLimit: boolean,
+): string[] {
+  const own = programLimitProperties
+    .filter(({ name }) => Number(values[name]) > 0)
+    .map(({ name, unit }) => `${name}=${Number(values[name])}${unit === "%" ? unit : ""}`);
+  if (defaults === null) return own;
+  return [`Slice=${defaults.slice}`, ...(hasTasksLimit ? [] : [`TasksMax=${defaults.tasks}`]), ...own];
 }
 
 /** The unit's commands once more, with more arguments for the last one; that is the service. */

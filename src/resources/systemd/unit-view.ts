@@ -48,6 +48,8 @@ export interface UnitView {
   readonly user: string;
   /** The main process exited before the unit was asked to stop. */
   readonly endedByItself: boolean;
+  /** Its TasksMax= is not "infinity". */
+  readonly hasTasksLimit: boolean;
   readonly needs: UnitNeeds;
 }
 

@@ -4,6 +4,7 @@ import { makeBackup } from "../../backup/attempt.ts";
 import type { Attempt } from "../../backup/attempt.ts";
 import { diskBytesAt, releaseSnapshots, removeSnapshotsOfFiles } from "../../backup/files.ts";
 import { removeSnapshotsOfGuest } from "../../backup/guests.ts";
+import { asBackgroundWork } from "../../backup/programs.ts";
 import { RepositoryLocked } from "../../backup/repository.ts";
 import { findBackupJob, findBackupTarget, fork, lastingIdOf, levelOf, ONLY } from "../../core/index.ts";
 import {
@@ -96,9 +97,11 @@ export async function runTask(
     if (work.kind === "sweep") return await sweep(sourcesOf(state, work.role, options.nodeName));
     target = findBackupTarget(state, targetOfWork(state, work));
     const repository = openRepository(options, target, signal);
-    if (work.kind !== "backup") return await runUpkeep(options.state, repository, work, claim!);
+    if (work.kind !== "backup") return await asBackgroundWork(() => runUpkeep(options.state, repository, work, claim!));
     const onLeftover = (): void => void (mayHaveSnapshots = true);
-    const backup = await backUp(options, state, work, claim!, { repository, signal, onProgress, onLeftover });
+    const backup = await asBackgroundWork(() =>
+      backUp(options, state, work, claim!, { repository, signal, onProgress, onLeftover }),
+    );
     return { outcome: "succeeded", backup, mayHaveSnapshots };
   } catch (error) {
     over.abort();

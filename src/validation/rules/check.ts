@@ -41,11 +41,13 @@ export interface Known<Value> {
   readonly value: Value;
 }
 
+const UNREPORTED = { problem: "it runs an older release, which does not report this" };
+
 /** One fact of all machines that have it. The others are reported as not checked. */
 export function* known<Key extends keyof HostValues>({ hosts }: Observed, key: Key): Remarks<Known<HostValues[Key]>[]> {
   const found: Known<HostValues[Key]>[] = [];
   for (const { name, facts } of hosts) {
-    const fact: Fact<HostValues[Key]> = "value" in facts ? facts.value[key] : facts;
+    const fact: Fact<HostValues[Key]> = "value" in facts ? (facts.value[key] ?? UNREPORTED) : facts;
     if ("value" in fact) found.push({ name, value: fact.value });
     else yield notChecked(`${name}: ${fact.problem}.`);
   }

@@ -19,6 +19,12 @@ export interface AdapterFacts {
   readonly addresses: readonly { readonly address: string; readonly length: number; readonly isDynamic: boolean }[];
 }
 
+/** A path at which a role keeps data. */
+export interface RoleData {
+  readonly role: string;
+  readonly path: string;
+}
+
 export interface HostValues {
   readonly system: {
     readonly hostName: string;
@@ -53,6 +59,8 @@ export interface HostValues {
     readonly restartsMuster: boolean;
   };
   readonly stateDirectory: { readonly path: string; readonly fileSystem: string; readonly freeBytes: number };
+  /** The data of roles that are on the file system of the state directory. */
+  readonly dataBesideState: readonly RoleData[];
   /**
    * The latency of small synchronous writes to the state directory. No median = a write has not returned after
    * `worstMs`.

@@ -44,6 +44,25 @@ export const storageChecks: Readonly<Record<string, Check>> = {
       }
     },
   },
+  "role-data": {
+    title: "Roles keep their data off the file system of the state directory",
+    why: "A role that fills it takes the node out of the cluster. A replicated database does that on all its members.",
+    needs: "machines",
+    *judge(seen) {
+      for (const { name, value } of yield* known(seen, "dataBesideState"))
+        for (const [path, data] of Map.groupBy(value, (one) => one.path)) {
+          const roles = listed([...new Set(data.map(({ role }) => `'${role}'`))]);
+          yield warning({
+            subject: `${name}/${path}`,
+            text:
+              `${path} of ${name}, with data of ${roles}, shares a file system with the state directory. ` +
+              "Give one of them its own.",
+            command: "lsblk --fs",
+            on: name,
+          });
+        }
+    },
+  },
   "sync-latency": {
     title: "Synchronous writes are fast",
     why: "Every change of the cluster, and so every failover, waits until a majority has written it to disk.",

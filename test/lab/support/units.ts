@@ -2,6 +2,8 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Lab, LabHost } from "../../../src/lab/lab.ts";
+import { readKernelFileOrNull } from "../../../src/platform/kernel-file.ts";
+import { ROLE_SLICE_DIRECTORY } from "../../../src/platform/role-slice.ts";
 import { reportViolation } from "../../support/safety.ts";
 
 const HERE = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -55,11 +57,9 @@ export class UnitCopies {
   }
 
   #runsOn(host: LabHost): boolean {
-    try {
-      const group = `/sys/fs/cgroup/system.slice/${this.#unit}.service/cgroup.procs`;
-      return readFileSync(inHost(host, group), "utf8") !== "";
-    } catch {
-      return false;
-    }
+    // A copy that the cluster did not start is outside the slice of the roles.
+    return [ROLE_SLICE_DIRECTORY, dirname(ROLE_SLICE_DIRECTORY)].some((slice) =>
+      readKernelFileOrNull(inHost(host, `${slice}/${this.#unit}.service/cgroup.procs`)),
+    );
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { PropertyBag } from "../../../src/model/property-definition.ts";
@@ -50,7 +50,7 @@ describe("what a program may take", () => {
   test("MemoryMax kills it when all its processes together need more, and the reason shows that", async (t) => {
     if (cannot("memoryBytes") !== false) return t.skip(String(cannot("memoryBytes")));
     const alone = await fails("m1", GREEDY, { MemoryMax: 64 * MEBIBYTE });
-    assert.match(alone.reason, /killed by SIGKILL, after it reached MemoryMax \(64M\)/);
+    assert.match(alone.reason, /^it reached MemoryMax \(64M\).* killed by SIGKILL/);
     assert.equal(alone.exceeded, "MemoryMax");
     // Each of the two is below the limit.
     const half = `perl -e 'my $a = "x" x 41943040; sleep 1000'`;
@@ -65,7 +65,7 @@ describe("what a program may take", () => {
     const line = `sh -c "perl -e 'my \\$a = 1 x 209715200'; echo done; sleep 1000"`;
     const resource = bench.application("m3", line, { MemoryMax: 64 * MEBIBYTE }, { LooksAlivePollInterval: 50 });
     await node.bringOnline(bench.online(resource));
-    await until("the line", () => /MemoryMax \(64M\) is reached: a process of it was killed/.test(bench.output("m3")));
+    await until("the line", () => /reached MemoryMax \(64M\), and a process of it was killed/.test(bench.output("m3")));
     // It exits later, for another reason.
     await new Promise((resolve) => setTimeout(resolve, 2_100));
     process.kill(Number(node.reports.findLast((report) => report.resource === "m3")?.processId), "SIGTERM");
@@ -76,14 +76,34 @@ describe("what a program may take", () => {
     if (cannot("tasks") !== false) return t.skip(String(cannot("tasks")));
     const line = `perl -e 'for (1 .. 10) { my $p = fork; defined $p or die "no fork: $!"; $p or sleep 1000 }'`;
     const failed = await fails("t1", line, { TasksMax: 5 });
-    assert.match(failed.reason, /after it reached TasksMax \(5\), last output: no fork/);
+    assert.match(failed.reason, /it reached TasksMax \(5\).* last output: no fork/);
     assert.equal(failed.exceeded, "TasksMax");
+  });
+
+  test("a script has the same limits, is still checked at them, and reports the one that it has reached", async (t) => {
+    if (cannot("tasks") !== false) return t.skip(String(cannot("tasks")));
+    const ScriptFilepath = join(bench.directory, "forks.sh");
+    const forks = "perl -e 'sleep 1; for (1 .. 10) { (fork // 1) or last } sleep 1000'";
+    writeFileSync(ScriptFilepath, `#!/bin/sh\nif [ $1 = online ]; then ${forks} & else /bin/true; fi`, { mode: 0o755 });
+    const resource = {
+      ...bench.application("s1", "", {}, { LooksAlivePollInterval: 50, HealthCheckThreshold: 1 }),
+      type: "Generic Script",
+      privateProperties: { ScriptFilepath, TasksMax: 5 },
+    };
+    await node.bringOnline(bench.online(resource));
+    const last = () => node.reports.findLast((report) => report.resource === "s1")!;
+    const condition = await until("the condition", () => last().status?.conditions?.[0]);
+    assert.equal(condition.text, "it reached TasksMax (5), and was refused a process");
+    assert.match(condition.command!, /^muster resource set .* TasksMax=10$/);
+    node.host.send({ kind: "offline", effect: bench.effect(), generation: 1, resource: "s1", reason: "test" });
+    assert.equal((await node.reaches("s1", "offline")).stopProblem, undefined);
+    assert.doesNotMatch(bench.output("s1"), /cannot fork/i);
   });
 
   test("LimitNOFILE holds for each of its processes", async () => {
     const line = `perl -e 'for (1 .. 100) { open my $f, "<", "/dev/null" or die "open: $!"; push @a, $f }'`;
     const failed = await fails("f1", line, { LimitNOFILE: 20 });
-    assert.match(failed.reason, /after it reached LimitNOFILE \(20\), last output: open: Too many open files/);
+    assert.match(failed.reason, /it reached LimitNOFILE \(20\).* last output: open: Too many open files/);
     assert.equal(failed.exceeded, "LimitNOFILE");
   });
 
@@ -140,7 +160,7 @@ describe("what a program may take", () => {
     const limits = `{ memoryBytes: ${64 * MEBIBYTE}, tasks: 5 }`;
     const script =
       `import { keepLimits } from ${JSON.stringify(href)};` +
-      `console.log(JSON.stringify(keepLimits(${limits}, ${JSON.stringify(token)}, 0)))`;
+      `console.log(JSON.stringify(keepLimits(${limits}, ${JSON.stringify(token)}, "all")))`;
     const without = ["--mount", "sh", "-c", 'umount --lazy /sys/fs/cgroup; exec "$@"', "sh", process.execPath];
     const output = execFileSync("unshare", [...without, "--input-type=module", "-e", script], { encoding: "utf8" });
     const { options, problem } = JSON.parse(output) as KeptLimits;

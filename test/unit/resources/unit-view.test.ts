@@ -45,6 +45,7 @@ const RUNNING: UnitView = {
   mainProcess: 100,
   user: "",
   endedByItself: false,
+  hasTasksLimit: true,
   pidFile: "",
   needs: { user: "", units: [], hooks: [], sources: [], paths: null },
 };

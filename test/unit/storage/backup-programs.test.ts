@@ -4,7 +4,7 @@ import { getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Hooks } from "../../../src/backup/hooks.ts";
-import { ProgramFailure, run } from "../../../src/backup/programs.ts";
+import { asBackgroundWork, ProgramFailure, run } from "../../../src/backup/programs.ts";
 import { notDeleted } from "../../../src/backup/unread-files.ts";
 import { PREFERRED } from "../../../src/platform/priority.ts";
 import { runProgram } from "../../../src/platform/run.ts";
@@ -25,7 +25,8 @@ test("backups, their hooks and bulk copies do not inherit the raised priority of
     return t.skip("this process may not raise its priority");
   }
   t.after(() => setPriority(before));
-  assert.equal(await run({ command: ["nice"] }, t.signal), "10\n");
+  assert.equal(await asBackgroundWork(() => run({ command: ["nice"] }, t.signal)), "10\n");
+  assert.equal(await run({ command: ["nice"] }, t.signal), "0\n", "a restore is not background work");
   const hooks = new Hooks({ before: "nice; exit 1", after: "" }, {});
   await assert.rejects(hooks.before(t.signal), /exited with 1: 10$/).finally(() => hooks.after());
   const copy = await runProgram("sh", ["-c", "read _; nice"], PATIENCE_MS, { input: "\n", isBulk: true });

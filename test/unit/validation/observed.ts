@@ -36,6 +36,7 @@ export function valuesOf(number: number, addresses = [`10.0.0.${number}`, `10.0.
     updaters: { upgradesUnattended: false, rebootsUnattended: false, restartsMuster: false },
     stateDirectory: { path: "/var/lib/muster", fileSystem: "ext4", freeBytes: GIB },
     syncLatency: { medianMs: 1, worstMs: 300 },
+    dataBesideState: [],
     watchdog: { device: "/dev/watchdog", isPresent: true },
     clock: { aheadMs: 10 * number, errorMs: 1 },
   };
