@@ -10,7 +10,7 @@ import { withLab } from "./support/with-lab.ts";
 
 const SCOPE = `${ROLE_SLICE_DIRECTORY}/${PROGRAMS_SCOPE}`;
 const source = (path: string): string => JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href);
-/** It takes the place of the service in the real unit. Its role has no token and no guard, so only the scope kills it. */
+/** A stand-in for the service in the real unit. Its role has no token and no guard, so only the scope kills it. */
 const SERVICE = `
 import { spawn } from "node:child_process";
 import { amongRoles } from ${source("platform/priority.ts")};

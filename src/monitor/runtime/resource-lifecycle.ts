@@ -5,10 +5,9 @@ import type { ProviderRecord, ResourceRecord } from "../../model/objects.ts";
 import { numberPropertyOf, resourceProperties } from "../../model/properties.ts";
 import type { ProcessCopy } from "../../model/unmanaged-copies.ts";
 import { ownTurn, sleepMs, withinMs } from "../../platform/clock.ts";
-import type { InstanceInfo, MigrateOrder } from "../contract.ts";
+import type { MigrateOrder } from "../contract.ts";
 import { LimitExceededError, asText, pendingLimit, reasonOf } from "../limits.ts";
 import type { CallLimit } from "../limits.ts";
-import type { Guard } from "../processes/guard.ts";
 import { takeRoleLock } from "../processes/role-lock.ts";
 import type { RoleLock } from "../processes/role-lock.ts";
 import { formatRoleToken } from "../processes/token.ts";
@@ -17,58 +16,23 @@ import type {
   Failure,
   Health,
   PrivateValues,
-  Receiving,
   ResourceContext,
   ResourceType,
   RoleProcess,
   SpawnOptions,
 } from "../resource-type.ts";
-import type { CallNotes } from "./call-record.ts";
 import { EntryCalls } from "./entry-calls.ts";
 import type { FreezeWatch } from "./freeze-watch.ts";
 import { HealthPolls } from "./health-polls.ts";
+import type { IncarnationOptions } from "./lifecycle-options.ts";
 import { LimitWatch } from "./limit-watch.ts";
-import type { OwnedAddresses } from "./owned-addresses.ts";
 import { resourceContext } from "./resource-context.ts";
-import type { ContextOptions } from "./resource-context.ts";
 import { ResourceFreezing } from "./resource-freezing.ts";
 import { ResourceMigration } from "./resource-migration.ts";
 import { RoleOutput } from "./role-output.ts";
 import { RolePrograms } from "./role-programs.ts";
 import { ScorePolls } from "./score-polls.ts";
 import { StartProgress } from "./start-progress.ts";
-
-export interface IncarnationOptions extends ContextOptions {
-  readonly type: ResourceType;
-  readonly resource: ResourceRecord;
-  /** The resource's dependencies when the order was given. */
-  readonly providers: readonly ProviderRecord[];
-  /** The value of %ADDRESS%; absent = it depends on no address. */
-  readonly address?: string | undefined;
-  readonly instance: InstanceInfo | null;
-  /** null = it is not the target of a migration. */
-  readonly incoming: Receiving | null;
-  readonly reason: string;
-  readonly guard: Guard;
-  /** null = its programs are never frozen. */
-  readonly freezeWatch: FreezeWatch | null;
-  readonly addresses: OwnedAddresses;
-  readonly notes: CallNotes;
-  /**
-   * Why it may not start, or no longer; null = it may. Asked last thing before the type is called, and before each
-   * program. The age of the order counts only until the type is called; after that, the node's permit decides.
-   */
-  readonly refusal: (hasBegun: boolean) => string | null;
-  /** Noticed by an event or a poll. At most once. */
-  readonly onFailure: (failure: Failure) => void;
-  /** Something went wrong, and it keeps running. */
-  readonly onWarning: (warning: Omit<ResourceWarning, "number">) => void;
-  /** Why it is not online yet; the same may be reported repeatedly. */
-  readonly onWaiting: (reason: string) => void;
-  /** It should have stopped, but something of it is still there; repeated every few seconds. */
-  readonly onLingering: (problem: string) => void;
-  readonly onDeadlock: (entry: string, limitMs: number) => void;
-}
 
 /** Longest time for killing what an earlier copy left. */
 const END_LIMIT_MS = 5_000;

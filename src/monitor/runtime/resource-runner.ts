@@ -12,7 +12,7 @@ import { monotonicMs } from "../../platform/clock.ts";
 import type { MigrateOrder, MonitorOrder, MonitorReport } from "../contract.ts";
 import { reasonOf } from "../limits.ts";
 import type { Failure } from "../resource-type.ts";
-import type { IncarnationOptions } from "./resource-lifecycle.ts";
+import type { IncarnationOptions } from "./lifecycle-options.ts";
 import { ResourceLifecycle } from "./resource-lifecycle.ts";
 import { StartNews } from "./start-news.ts";
 
