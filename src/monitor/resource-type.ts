@@ -506,11 +506,10 @@ export function privateValuesOf(
   surroundings: Surroundings = { isGated: false },
   address: string | null = null,
 ): PrivateValues {
-  const { privateProperties } = withLimits(type);
-  validateProperties(privateProperties, bag, `a resource of type ${type.name}`);
-  requireProperties(privateProperties, bag, type.name);
+  validateProperties(withLimits(type).privateProperties, bag, `a resource of type ${type.name}`);
+  requireProperties(type.privateProperties, bag, type.name);
   const values: Record<string, PropertyValue> = {};
-  for (const definition of privateProperties) values[definition.name] = bag[definition.name] ?? definition.default;
+  for (const definition of type.privateProperties) values[definition.name] = bag[definition.name] ?? definition.default;
   const resolved = resolveReferences(type.name, values, address);
   type.validate?.(resolved, surroundings);
   return resolved;

@@ -16,7 +16,9 @@ import { DETECTION_TIME, sh } from "./whole-site.ts";
 
 /**
  * On a whole machine, one role takes all memory and another starts processes without end. Neither has a limit set. Then
- * the service is killed, and the roles must be gone before the watchdog is disarmed. Option: `--debian 12`.
+ * the service is killed, and the roles must be gone before the watchdog is disarmed.
+ *
+ * Options: `--debian 12`, and `--package FILE` for the packages of another build.
  */
 
 const until = untilWith({ limitMs: 180_000, everyMs: 2_000 });
@@ -113,9 +115,10 @@ async function killService(n1: LabHost, before: string): Promise<void> {
   report("The roles were gone before the watchdog was disarmed, and are back in their groups.");
 }
 
-const { values } = parseArgs({ options: { debian: { type: "string", default: "13" } } });
+const { values } = parseArgs({ options: { debian: { type: "string", default: "13" }, package: { type: "string" } } });
 install(WHOLE_PROGRAMS);
-const kernel = { whole: { release: values.debian as DebianRelease }, memoryMb: 1_280, progress: report };
+const whole = { release: values.debian as DebianRelease, ...(values.package && { packageFile: values.package }) };
+const kernel = { whole, memoryMb: 1_280, progress: report };
 await withLab({ hosts: ["n1", "n2"], kernel }, async (lab) => {
   const n1 = lab.host("n1");
   const n2 = lab.host("n2");

@@ -62,7 +62,9 @@ test("the default limit of processes is reported for a while", (t) => {
 test("a type has the limits without declaring them, and its own property of that name is not a limit", () => {
   const own = { name: "MemoryMax", type: "number", default: 0, description: "" } as const;
   const custom = defineResourceType({ name: "Cache", privateProperties: [own], online() {} });
-  assert.deepEqual(limitsOf([own], privateValuesOf(custom, { MemoryMax: 5, TasksMax: 9 })), { tasks: 9 });
+  const values = { MemoryMax: 5, TasksMax: 9 };
+  assert.deepEqual(privateValuesOf(custom, values), { MemoryMax: 5 });
+  assert.deepEqual(limitsOf([own], values), { tasks: 9 });
   for (const { name, privateProperties, isInfrastructure } of builtInTypes)
     assert.equal(
       privateProperties.some((one) => one.name === "TasksMax"),
