@@ -43,6 +43,8 @@ export interface Failure {
   readonly isFinal?: boolean;
   /** Only from a health check: it is shown until a check passes, and stops nothing. The type has its own time limit. */
   readonly isWarning?: boolean;
+  /** The kernel has killed it for lack of memory. Only needed for a process that `spawn` did not start. */
+  readonly isOutOfMemory?: boolean;
 }
 
 /** The fields that a type may set with {@link ResourceContext.setStatus}. */

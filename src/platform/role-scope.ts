@@ -3,8 +3,9 @@ import { existsSync, writeFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { basename } from "node:path";
 import { withinMs } from "./clock.ts";
-import { ROLE_SLICE, ScopeGroup, Weight, roleMemoryBytes, roleScopeDirectory } from "./role-slice.ts";
-import { TOOL_PATH } from "./run.ts";
+import { readKernelFileOrNull } from "./kernel-file.ts";
+import { ROLE_SLICE, ROLE_SLICE_DIRECTORY, ScopeGroup, Weight, roleScopeDirectory } from "./role-slice.ts";
+import { runTool, TOOL_PATH } from "./run.ts";
 
 /**
  * The scope in which roles run, tied to the unit of this process (docs/safety.md, "The scope of the roles"). A _tether_
@@ -26,6 +27,10 @@ echo ready
 read -r _
 echo 1 >cgroup.kill`;
 
+/** With default dependencies, a shutdown would stop the roles before the cluster has moved them. */
+const SLICE_UNIT = "[Unit]\nDescription=Muster's roles\nDefaultDependencies=no\n[Slice]\nTasksMax=75%\n";
+
+const SET_LIMIT_MS = 30_000;
 const START_LIMIT_MS = 5_000;
 const RETRY_MS = 100;
 const RETRY_MAX_MS = 60_000;
@@ -53,17 +58,19 @@ export async function keepRoleScope(log: (text: string) => void): Promise<void> 
   await withinMs(ready.promise, START_LIMIT_MS, undefined);
 }
 
-/** The unit file of the slice. An administrator's drop-ins take precedence over it. */
-function sliceUnit(): string {
-  // With default dependencies, a shutdown would stop the roles before the cluster has moved them.
-  const unit = "[Unit]\nDescription=Muster's roles\nDefaultDependencies=no";
-  return `${unit}\n[Slice]\nMemoryMax=${roleMemoryBytes()}\nTasksMax=75%\n`;
+/** Sets the memory limit of all roles, where they have a slice. @throws Error if systemd refuses */
+export async function limitRoleMemory(bytes: number): Promise<void> {
+  const limit = roleScopeDirectory() && readKernelFileOrNull(`${ROLE_SLICE_DIRECTORY}/memory.max`);
+  if (limit === null || Number(limit) === bytes) return;
+  const args = ["set-property", "--runtime", ROLE_SLICE, `MemoryMax=${bytes}`];
+  const { code, errors } = await runTool("systemctl", args, SET_LIMIT_MS);
+  if (code !== 0) throw new Error(`systemctl ${args.join(" ")} failed: ${errors}`);
 }
 
 /** Runs one sentinel with its tether. @returns why it has exited */
 async function runSentinel(directory: string, onReady: () => void): Promise<string> {
   const file = `/run/systemd/system/${ROLE_SLICE}`;
-  if (!existsSync(file)) writeFileSync(file, sliceUnit());
+  if (!existsSync(file)) writeFileSync(file, SLICE_UNIT);
   const names = [`--unit=${basename(directory)}`, `--slice=${ROLE_SLICE}`, "--description=Programs of Muster's roles"];
   // With Delegate=, systemd does not stop the scope when the kernel kills one of its processes.
   const settings = ["Delegate=yes", "DefaultDependencies=no", "TasksMax=infinity", "KillSignal=SIGKILL"];

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { totalmem } from "node:os";
 import { readKernelFileOrNull } from "./kernel-file.ts";
+import { parseGroupMemory } from "./usage-files.ts";
 
 /** The control groups that keep roles apart from the service under systemd (docs/reference/role-limits.md). */
 
@@ -21,18 +22,24 @@ export const Weight = { High: 1_000, Background: 10 } as const;
 /** The settings of a scope that works for the service. */
 export const PREFERRED_SCOPE = { CPUWeight: Weight.High, MemoryLow: 64 * MEBIBYTE } as const;
 
-const RESERVE_BYTES = 768 * MEBIBYTE;
-const RESERVE_SHARE = 0.02;
+/** Guests are placed in all memory but the reserve, and QEMU itself needs some more. */
+const RESERVE_SHARE = 0.75;
 /** The default of systemd for a unit. */
 const TASKS_SHARE = 0.15;
 /** A monitor reads all processes at each start and stop, and must not seem to hang meanwhile. */
 const DEFAULT_TASKS_MAX = 8_192;
 const OWN_UNIT = new RegExp(`^0::/system\\.slice/(?:muster\\.service(?:/service)?|(${VMS_SCOPE}\\d+)\\.scope)$`, "m");
 
-/** The memory that all roles of a node may use together, in whole mebibytes. */
-export function roleMemoryBytes(totalBytes = totalmem()): number {
-  const reserveBytes = Math.min(RESERVE_BYTES + RESERVE_SHARE * totalBytes, totalBytes / 2);
+/** The memory that all roles of a node may use together, in whole mebibytes. @param reserveMib its MemoryReserve */
+export function roleMemoryBytes(reserveMib: number, totalBytes = totalmem()): number {
+  const reserveBytes = Math.min(RESERVE_SHARE * reserveMib * MEBIBYTE, totalBytes / 2);
   return Math.floor((totalBytes - reserveBytes) / MEBIBYTE) * MEBIBYTE;
+}
+
+/** The memory that roles can still take before they reach their common limit; Infinity = there is none. */
+export function freeRoleMemoryBytes(slice = ROLE_SLICE_DIRECTORY): number {
+  const limitBytes = Number(readKernelFileOrNull(`${slice}/memory.max`)) || Number.POSITIVE_INFINITY;
+  return limitBytes - (parseGroupMemory(readKernelFileOrNull(`${slice}/memory.stat`) ?? "") ?? 0);
 }
 
 /** The limit of processes and threads for a resource without TasksMax. */

@@ -28,6 +28,7 @@ import type { Controller } from "./controllers/contract.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { OPERATION_TOOLS, operationRecords, OperationRunner } from "./operations/runner.ts";
 import { callNode } from "./peers/rpc.ts";
+import { roleMemory } from "./role-memory.ts";
 import { SeparateMonitors } from "./separate-monitors.ts";
 import { LinkWatch } from "./storage/link-watch.ts";
 import { POOL_TOOLS, poolRepairs, Pools } from "./storage/pools.ts";
@@ -69,6 +70,7 @@ export function createControllers(options: SubsystemOptions, incarnation: Parts,
       close: () => readiness.close(),
     },
     lease && cephHealth,
+    lease && roleMemory(self.id),
     new LoadWatch({ self: self.id, inventory: () => monitor.inventory(), report: (report) => node.reportLoad(report) }),
     lease && new RouteWatch({ self: self.id, state, report: (report) => node.reportRoutes(report) }),
     // Only a service that runs as root can run virtual machines.

@@ -86,7 +86,9 @@ export const nodeProperties = propertyTable([
     minimum: 0,
     maximum: 16 * 1024 ** 2,
     unit: "MiB",
-    description: "Muster's own: memory that is kept for the host. Virtual machines are placed in the rest.",
+    description:
+      "Muster's own: memory that is kept for the host. Virtual machines are placed in the rest, and roles " +
+      "are killed if they take over a quarter of it.",
   },
   {
     name: "NodeCapacity",

@@ -68,9 +68,11 @@ export class LimitWatch {
   }
 
   /** The limit that most likely caused a failure just now; null = none did. */
-  causeOf(reason: string): ReachedLimit | null {
+  causeOf(reason: string, isOutOfMemory = false): ReachedLimit | null {
     this.#read();
     if (this.#last !== null && this.#nowMs() - this.#last.atMs < CAUSE_MS) return this.#last;
+    // systemd removes the group of a unit that has failed, with its counters.
+    if (isOutOfMemory) return { text: "it ran out of memory", property: null, command: SHOW_USE };
     for (const [property, key, pattern] of COMPLAINTS) {
       const value = this.#options.limits[key];
       if (value !== undefined && pattern.test(reason)) return this.#reached(property, value, true, "");

@@ -379,7 +379,7 @@ async function check(context: ResourceContext, service: Service): Promise<Health
     const { reason } = ended.map(judgeUnit).find((one) => one.kind === "ended")!;
     // Units of the same service that still run get their orderly stop.
     const isAlone = views.every((view) => ended.includes(view) || view.mainProcess === 0);
-    return { reason, isFinal: isAlone };
+    return { reason, isFinal: isAlone, isOutOfMemory: ended.some(({ result }) => result === "oom-kill") };
   }
   if (changing !== undefined) {
     service.changingSinceMs ??= monotonicMs();

@@ -6,6 +6,7 @@ import type { VmDisk, VmSpec } from "../../model/vms.ts";
 import type { Examining } from "../../monitor/resource-type.ts";
 import { hangSignal } from "../../platform/clock.ts";
 import type { Probe } from "../../platform/probe.ts";
+import { freeRoleMemoryBytes } from "../../platform/role-slice.ts";
 import { isInstalled } from "../../platform/run.ts";
 import { hostSize } from "../../platform/usage.ts";
 import { firmwareOf } from "../../qemu/arguments.ts";
@@ -47,7 +48,7 @@ async function whyUnsafe(spec: VmSpec, probe: Probe): Promise<string | null> {
 /** The same just before a start, without the files: they may be on a paused volume. */
 export function whyNotNow(spec: VmSpec): Promise<string | null> {
   const freeKib = /^MemAvailable:\s*(\d+)/m.exec(readFileSync("/proc/meminfo", "utf8"))![1];
-  return whyNoHardware(spec, Number(freeKib) * 1024, "can spare");
+  return whyNoHardware(spec, Math.min(Number(freeKib) * 1024, freeRoleMemoryBytes()), "can spare");
 }
 
 function bootFilesOf({ kernel }: VmSpec): (readonly [property: string, path: string])[] {

@@ -91,6 +91,16 @@ async function exhaust(n1: LabHost, n2: LabHost): Promise<void> {
   assert.match(await muster(n2, "status || true"), /forks.*TasksMax/);
 }
 
+/** systemd stops a unit when the kernel has killed one of its processes. */
+async function exhaustUnit(n1: LabHost): Promise<void> {
+  const old = await sh(n1, NEIGHBOURS);
+  const enter = `echo 0 > ${ROLE_SLICE_DIRECTORY}/neighbour.service/cgroup.procs; echo 0 > /proc/self/oom_score_adj`;
+  await sh(n1, `(${enter}; perl -e '$m = "x"; $m x= 100 << 20') || true`);
+  const cause = /is online on n1\. .* because it (ran out of memory|reached MemoryMax)/;
+  await until("why names the unit", async () => cause.test(await muster(n1, "why unit || true")));
+  assert.notEqual(await sh(n1, NEIGHBOURS), old);
+}
+
 /** The unit writes its "V" to a terminal here, which prints whether the scope of the roles has processes by then. */
 const KILL = String.raw`
 import os, pty, subprocess, sys
@@ -129,6 +139,7 @@ await withLab({ hosts: ["n1", "n2"], kernel }, async (lab) => {
   await createRoles(n1);
   await checkGroups(n1);
   await exhaust(n1, n2);
+  await exhaustUnit(n1);
   await killService(n1, "true");
   // Without the sentinel, and with a process that no search finds, because it has no token.
   const stray = `(echo 0 > ${SCOPE}/copies/cgroup.procs; setsid -f sleep 9003) >/dev/null 2>&1`;

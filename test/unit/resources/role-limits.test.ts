@@ -9,7 +9,7 @@ import { limitsOf } from "../../../src/monitor/processes/program-limits.ts";
 import type { ProgramLimits } from "../../../src/monitor/processes/program-limits.ts";
 import { defineResourceType, privateValuesOf } from "../../../src/monitor/resource-type.ts";
 import { LimitWatch } from "../../../src/monitor/runtime/limit-watch.ts";
-import { roleMemoryBytes } from "../../../src/platform/role-slice.ts";
+import { freeRoleMemoryBytes, roleMemoryBytes } from "../../../src/platform/role-slice.ts";
 import { builtInTypes } from "../../../src/resources/index.ts";
 import { limitLines } from "../../../src/resources/systemd/unit-settings.ts";
 import { dataBeside, roleDataOf } from "../../../src/validation/role-data.ts";
@@ -35,7 +35,7 @@ function watching(t: TestContext, files: Readonly<Record<string, string | number
   const all = { "../memory.max": 8 * GIB, "../memory.events.local": "oom 1", "memory.max": "max", ...files };
   for (const [name, text] of Object.entries(all)) writeFileSync(join(directory, name), `${text}\n`);
   watch.check();
-  return { watch, seen };
+  return { watch, seen, sliceDirectory };
 }
 
 test("when memory runs out, the role that has most of it is named, and a victim is not blamed", (t) => {
@@ -81,8 +81,14 @@ test("a unit keeps its own limits where its resource sets none", () => {
 });
 
 test("the reserve leaves roles half of a small node, and nearly all of a large one", () => {
-  assert.equal(roleMemoryBytes(GIB), GIB / 2);
-  assert.equal(roleMemoryBytes(100 * GIB), 97.25 * GIB);
+  assert.equal(roleMemoryBytes(1_024, GIB), GIB / 2);
+  assert.equal(roleMemoryBytes(1_024, 100 * GIB), 99.25 * GIB);
+});
+
+test("the page cache of roles counts as free for the start of a guest", (t) => {
+  const { sliceDirectory } = watching(t, { "../memory.stat": `anon ${5 * GIB}\nfile ${3 * GIB}` });
+  assert.equal(freeRoleMemoryBytes(sliceDirectory), 3 * GIB);
+  assert.equal(freeRoleMemoryBytes(join(sliceDirectory, "role")), Number.POSITIVE_INFINITY);
 });
 
 test("data are beside the state unless they are on a cluster disk or another file system", async () => {
