@@ -26,6 +26,7 @@ const LOGGED_REASON = /\S+Z \S+ the previous service exited unexpectedly: .*(\s+
 
 /** What systemd logs in a whole machine when a service of Muster has crashed, or was killed because it hung. */
 const UNIT_FAILURE = /muster(-\w+)?\.service: Failed with result '[\w-]+'/g;
+const KILLED_UNIT = "muster.service: Failed with result 'signal'";
 
 interface Service {
   /** The host's /proc. It is gone with the host's power. */
@@ -41,6 +42,8 @@ const watches = new WeakMap<LabHost, HostWatch>();
 class HostWatch {
   readonly #host: LabHost;
   readonly #exits = new Set<string>();
+  /** In a whole machine: the positions, among the failures of its units, of the kills that a test has announced. */
+  readonly #expectedKills = new Set<number>();
   #service: Service | null = null;
   /** The root directory of the host, when it was last on. */
   #root = "";
@@ -63,6 +66,7 @@ class HostWatch {
   /** @param pattern only if the command line of the service has it */
   expectExit(pattern: string | RegExp = ""): void {
     this.poll();
+    if (pattern === "") this.#expectedKills.add(this.#unitFailures().length);
     if (this.#service === null) return;
     const line = commandLineOf(this.#service);
     if (typeof pattern === "string" ? line.includes(pattern) : pattern.test(line)) this.#service.isExitExpected = true;
@@ -73,10 +77,15 @@ class HostWatch {
     this.poll();
     for (const directory of this.#nodeDirectories())
       for (const [line] of read(join(directory, "service.log")).matchAll(FINAL_MESSAGE)) this.#exits.add(line);
-    if (this.#host instanceof KernelHost && this.#host.isWhole)
-      for (const [line] of this.#host.consoleOfAllBoots.matchAll(UNIT_FAILURE)) this.#exits.add(line);
+    for (const [position, line] of this.#unitFailures().entries())
+      if (line !== KILLED_UNIT || !this.#expectedKills.has(position)) this.#exits.add(line);
     if (this.#exits.size > 0) this.#addRecordedReasons();
     return [...this.#exits].map((exit) => `the service of ${this.#host.name}: ${exit}`);
+  }
+
+  #unitFailures(): readonly string[] {
+    const host = this.#host;
+    return (host instanceof KernelHost && host.isWhole && host.consoleOfAllBoots.match(UNIT_FAILURE)) || [];
   }
 
   /** Adds the reason of the last exit, and those that later starts have logged. */
