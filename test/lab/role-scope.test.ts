@@ -15,7 +15,8 @@ const SERVICE = `
 import { spawn } from "node:child_process";
 import { amongRoles } from ${source("platform/priority.ts")};
 import { keepRoleScope } from ${source("platform/role-scope.ts")};
-await keepRoleScope(console.error);
+import { leaveServiceUnit } from ${source("resources/systemd/own-scope.ts")};
+await (process.argv[2] === "guests" ? leaveServiceUnit() : keepRoleScope(console.error));
 const [program, ...args] = amongRoles(["sleep", "9000"], false);
 spawn(program, args, { detached: true, stdio: "ignore" });`;
 
@@ -58,5 +59,19 @@ test("the scope of the roles is killed with the unit of the service", (t) =>
       );
       const left = await until("the unit has stopped", async () => (await sh(host, "cat /run/left || :")) || null);
       checkSafety("two owners", () => assert.equal(left, "0"));
+    });
+
+    await t.test("but that of kept guests only with the scope of their monitor", async () => {
+      writeFileSync(file, unit.replace(/^ExecStart=(.*)/m, "ExecStart=/bin/sh -c '$1 guests & exec sleep 9001'"));
+      await sh(host, "systemctl daemon-reload; systemctl restart muster");
+      const id = await until("the guest runs", async () => (await role()) || null);
+      const scope = /roles\.slice\/(muster-machines-\d+)-guests\.scope/.exec(
+        await sh(host, `cat /proc/${id}/cgroup`),
+      )![1];
+      assert.equal(await sh(host, `systemctl show --value -p CPUWeight ${scope}.scope`), "1000");
+      await sh(host, "systemctl stop muster");
+      assert.equal(await role(), id);
+      await sh(host, `systemctl kill -s KILL ${scope}.scope || :`);
+      await until("the guest is gone", async () => (await role()) === "");
     });
   }));
