@@ -59,7 +59,9 @@ export function checkReplacement(disk: ReplicatedDisk, old: string, isInPlace: b
   if (!ledger.complete.includes(kept)) throw needed("is not known to be complete");
   if (isPartlyCopied(ledger, kept)) throw needed("is partly copied");
   if (recordOfCopy(ledger, kept).fault === "failed") throw needed("is not attached, because its device has failed");
-  if (!isDispensable(disk, old)) throw needed("is not attached yet");
+  // Even a copy that is not listed as complete may have become so just before the other device failed.
+  const isUnseen = recordOfCopy(ledger, kept).start?.awaits === "device" && ledger.chosen !== kept;
+  if (isUnseen || !isDispensable(disk, old)) throw needed("is not attached yet");
   if (!isInPlace || whyUnusable(disk, old) !== null) return;
   const risk =
     `DRBD refuses to connect the copies, so the one on ${nodeOfCopy(old)} may have data that the other lacks. ` +

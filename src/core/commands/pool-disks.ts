@@ -139,7 +139,9 @@ function relocateCopy(configuring: Configuring, command: CommandOf<"disk.relocat
   const copy = newCopy(configuring, pool, command.to, disk.id, entry.sizeBytes);
   const replace = { verb: "disk.replace", resource: resource.id, node: from, copy } as const;
   const reaction = diskCopiesHandlers["disk.replace"](configuring, replace);
-  const isWorthKeeping = recordOfCopy(before.ledger, old).isNew !== true;
+  // A copy can be complete before the log knows, and is the newest if the other device fails at that moment.
+  const isWorthKeeping =
+    !before.ledger.fresh.some((one) => one.copy === old) || recordOfCopy(before.ledger, old).isNew !== true;
   const erasure = { prefix: volumeOfCopy(old), ...(isWorthKeeping && { afterRebuildOf: disk.id }) };
   const members = pool.members.map((one) => (one === memberOfCopy(pool, old) ? withErasure(one, erasure) : one));
   putPool(state, withEntry({ ...pool, members }, disk.id, entry));

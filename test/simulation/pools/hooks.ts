@@ -85,10 +85,12 @@ function* finish(world: World, cluster: SimulatedCluster, hosts: PoolHosts): Ste
   const { restic, lvms } = hosts;
   for (const lvm of lvms.values()) lvm.isCrowded = false;
   const hasAllDevices = ![...lvms.values()].some(({ isDestroyed }) => isDestroyed);
+  let isAvailable = hasAllDevices;
   if (hasAllDevices)
     yield* until(world, () => {
       const { state, reason } = describeGroup(stateOf(cluster), "db");
-      confirmKeptCopy(world, cluster);
+      isAvailable = confirmKeptCopy(world, cluster, hosts);
+      if (!isAvailable) return null;
       if (state === "Failed") askAnyNode(world, cluster, [{ verb: "group.online", group: "db" }]);
       return state === "Online" ? poolProblem(stateOf(cluster), hosts) : `the role is ${state}: ${reason.text}`;
     });
@@ -99,7 +101,7 @@ function* finish(world: World, cluster: SimulatedCluster, hosts: PoolHosts): Ste
     const { broken } = describeHealth(stateOf(cluster), null);
     const isReported = broken.some(({ command }) => command?.startsWith("muster backup run nightly"));
     const hasRun = restic.hasBackupSince(dueAtMs);
-    const canRun = hasAllDevices && restic.outage === null;
+    const canRun = isAvailable && restic.outage === null;
     if (!hasRun && (canRun || !isReported)) {
       passHours(world, 2);
       return canRun ? "a due backup does not run" : "a due backup neither runs nor is reported";
@@ -110,13 +112,20 @@ function* finish(world: World, cluster: SimulatedCluster, hosts: PoolHosts): Ste
   yield* until(world, () => leftSnapshot(stateOf(cluster), hosts));
 }
 
-/** If a copy is replaced before DRBD has proven the other one, only an administrator can (docs/safety.md). */
-function confirmKeptCopy(world: World, cluster: SimulatedCluster): void {
+/**
+ * If a copy is replaced before DRBD has proven the other one, only an administrator can (docs/safety.md).
+ *
+ * @returns false if the kept copy is not the newest. The role then rightly waits, and the former volume must stay
+ */
+function confirmKeptCopy(world: World, cluster: SimulatedCluster, { replicated }: PoolHosts): boolean {
   const { ledger } = diskIn(stateOf(cluster))!;
   const kept = ledger.complete[0]!;
   const isUnproven = ledger.fresh.some(({ isUnconfirmed }) => isUnconfirmed) && ledger.chosen === null;
-  if (isUnproven && recordOfCopy(ledger, kept).start?.awaits === "peer")
-    askAnyNode(world, cluster, [{ verb: "disk.choose", resource: "data", node: nodeOfCopy(kept) }]);
+  if (!isUnproven || recordOfCopy(ledger, kept).start?.awaits !== "peer") return true;
+  const newest = replicated.copiesWithAllWrites;
+  if (newest.length > 0 && !newest.includes(kept)) return false;
+  askAnyNode(world, cluster, [{ verb: "disk.choose", resource: "data", node: nodeOfCopy(kept) }]);
+  return true;
 }
 
 function poolProblem(state: ClusterState, { lvms }: PoolHosts): string | null {

@@ -34,8 +34,6 @@ export class PoolHosts implements Background {
   readonly replicated: ReplicatedDisk;
   readonly #world: World;
   readonly #pools = new Map<number, Pools>();
-  /** The copies that the log has ever listed as complete. */
-  readonly #known = new Set<string>();
 
   constructor(world: World, cluster: SimulatedCluster) {
     this.#world = world;
@@ -85,10 +83,7 @@ export class PoolHosts implements Background {
     });
     return {
       tick: () => controllers.tick(nowMs()),
-      onEntry: () => {
-        for (const copy of replicatedDisks(service.state())[0]?.ledger.complete ?? []) this.#known.add(copy);
-        controllers.onEntry();
-      },
+      onEntry: () => controllers.onEntry(),
       close: () => controllers.close(),
     };
   }
@@ -126,7 +121,7 @@ export class PoolHosts implements Background {
     const [last, ...others] = this.replicated.copiesWithAllWrites.filter((copy) =>
       this.lvmOf(copy).holds(volumeOfCopy(copy)),
     );
-    if (last !== undefined && others.length === 0 && volumeOfCopy(last) === volume && this.#known.has(last))
+    if (last !== undefined && others.length === 0 && volumeOfCopy(last) === volume)
       throw new BrokenInvariant(`the last complete copy is erased: ${last}`);
   }
 }

@@ -616,3 +616,16 @@ test("an incomplete copy is not given up while DRBD needs it to prove that the o
   rig.report(1, null);
   assert.deepEqual(duties(), ["disk.relocate"]);
 });
+
+test("a copy that may have become complete unnoticed is needed while the other is detached, and is kept", () => {
+  const rig = new Rig();
+  rig.nodes.synchronizes = false;
+  rig.add("db", 100);
+  const relocate = { verb: "disk.relocate", resource: "db-data", from: "node2", to: "node3" } as const;
+  rig.report(1, "device");
+  assert.match(rig.refusal(relocate), /is not attached yet/);
+  rig.report(1, null);
+  assert.equal(rig.refusal(relocate), "accepted");
+  rig.nodes.follow();
+  assert.equal(rig.nodes.lvmOn("node2").volumes.size, 2);
+});
