@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { backupTasks, nextBackupTask, viewOfAttempt } from "../../core/index.ts";
 import type { ClusterState } from "../../core/index.ts";
-import { PROBLEM_LENGTH_MAX, taskKey } from "../../model/backups/records.ts";
+import { PROBLEM_LENGTH_MAX, RETRY_MS, taskKey } from "../../model/backups/records.ts";
 import type { BackupTask } from "../../model/backups/records.ts";
 import type { CommandOf } from "../../model/commands/index.ts";
 import type { Controller, Pass, PassResult } from "../controllers/contract.ts";
@@ -55,6 +55,8 @@ export class BackupKeeper implements Controller {
   /** By the id of the claim. */
   readonly #runs = new Map<string, Run>();
   #claimAtMs = 0;
+  /** The last attempt that has failed here, and when, on the monotonic clock. */
+  #failed = { id: "", atMs: 0 };
   #tidied: Promise<void> | null = null;
 
   constructor(options: BackupKeeperOptions) {
@@ -74,6 +76,7 @@ export class BackupKeeper implements Controller {
     for (const [id, run] of this.#runs) {
       if (own.some(({ claim }) => claim!.id === id)) continue;
       run.abort.abort(new Error("it was cancelled"));
+      if (run.report?.outcome === "failed") this.#failed = { id, atMs: pass.nowMs };
       if (run.report !== null) this.#runs.delete(id);
     }
     // An attempt that was cancelled still removes its mounts, which the next one would use.
@@ -93,12 +96,18 @@ export class BackupKeeper implements Controller {
   #claimNext({ state, isOrderer, nowMs, wallMs, send }: Pass): void {
     const { nodeName: node, incarnation, tools } = this.#options;
     const next = nextBackupTask(state, { name: node, isOrderer }, wallMs);
-    if (next === null) this.#claimAtMs = nowMs + this.everyMs;
+    if (next === null || this.#isTooSoon(next, nowMs)) this.#claimAtMs = nowMs + this.everyMs;
     else
       void send(
         { verb: "backup.begin", task: taskKey(next.work), id: tools.newId(), node, incarnation },
         { key: "begin" },
       );
+  }
+
+  /** The orderer's clock sets the time of a retry. A node whose clock is ahead must still pause after a failure. */
+  #isTooSoon({ retry, failure }: BackupTask, nowMs: number): boolean {
+    if (retry === undefined || failure?.id !== this.#failed.id) return false;
+    return nowMs < this.#failed.atMs + Math.min(RETRY_MS.failed, retry.atWallMs - failure.atWallMs);
   }
 
   #follow({ state, send, start }: Pass, task: BackupTask, mayStart: boolean): void {

@@ -622,6 +622,9 @@ test("a copy that may have become complete unnoticed is needed while the other i
   rig.nodes.synchronizes = false;
   rig.add("db", 100);
   const relocate = { verb: "disk.relocate", resource: "db-data", from: "node2", to: "node3" } as const;
+  const { generation } = core.describeGroup(rig.driver.state, "db");
+  const change = { kind: "take", generation, isPromoted: true } as const;
+  rig.driver.do({ verb: "disk.ledger", id: rig.contents.disks[0]!.disk.id, node: "node1", lineage: 0, change });
   rig.report(1, "device");
   assert.match(rig.refusal(relocate), /is not attached yet/);
   rig.report(1, null);
